@@ -209,6 +209,11 @@ impl Simulation {
         let authority =
             (self.machines[machine].role == Role::Studio).then(|| Box::new(self.authority.clone()));
         self.log(|| format!("machine {studio} removes machine {machine}"));
+        // What a studio had deleted comes back when it is removed. Nobody keeps count of who deleted what.
+        if self.machines[machine].role == Role::Studio {
+            let deleted = |entry: &&mut Entry| matches!(entry.wish, Wish::Deleted(_));
+            self.book.rolls.values_mut().filter(deleted).for_each(|entry| entry.wish = Wish::Unclear);
+        }
         self.tell(studio, Event::Remove { node, authority, confirmed: Confirmed::default() });
         self.stir();
         true
