@@ -174,7 +174,13 @@ async fn look_at(
         let choose: Choose =
             Arc::new(move |source| is_finished(&source.path) && !listed.has(&Looks::of(source)));
         let paths = vec![folder.path.clone()];
-        let request = Ingest { paths, shoot: folder.shoot.clone(), wait: Wait::Stored, by_listing: true };
+        let request = Ingest {
+            paths,
+            shoot: folder.shoot.clone(),
+            wait: Wait::Stored,
+            by_listing: true,
+            verify_source: false,
+        };
         let done = ingest_chosen(shell, request, choose, &reporter).await?.document;
         taken = done.files_new + done.files_known;
         problem = done.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));

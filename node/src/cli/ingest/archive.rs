@@ -22,7 +22,12 @@ const QUICKER_BY_HAND_DAYS: f64 = 14.0;
 const MAX_TOLD: usize = 20;
 
 /// Takes in each folder below `paths` that was not taken in before.
-pub fn ingest(paths: &[PathBuf], wait: Wait, global: &GlobalArgs) -> Result<Shown, Failure> {
+pub fn ingest(
+    paths: &[PathBuf],
+    wait: Wait,
+    verify_source: bool,
+    global: &GlobalArgs,
+) -> Result<Shown, Failure> {
     let paths = paths.iter().map(|path| absolute(path)).collect::<Result<_, _>>()?;
     let client = global.client()?;
     let mut display = Display::new();
@@ -39,7 +44,7 @@ pub fn ingest(paths: &[PathBuf], wait: Wait, global: &GlobalArgs) -> Result<Show
         let which = format!("{} of {}: {}", at + 1, new.len(), told(folder));
         display.show(Report::Notice(which));
         let (paths, shoot) = (vec![folder.path.clone()], folder.shoot.clone());
-        let request = Ingest { paths, shoot, wait, by_listing: true };
+        let request = Ingest { paths, shoot, wait, by_listing: true, verify_source };
         let outcome = client
             .perform(request.into(), |report| display.show(report))
             .map_err(|failure| broke_off(failure, taken.document.len()))?;

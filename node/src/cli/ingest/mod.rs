@@ -39,6 +39,9 @@ pub struct IngestArgs {
     /// months are looked into. Goes on where it stopped
     #[arg(long, requires = "paths", conflicts_with = "shoot")]
     shoot_per_folder: bool,
+    /// Read the cards twice, and compare: for a card, reader or cable that you do not trust. Takes twice the time
+    #[arg(long)]
+    verify_source: bool,
     /// When to end: stored on this computer, or safe in several places
     #[arg(long, value_enum, default_value_t = Wait::Stored)]
     wait: Wait,
@@ -46,9 +49,9 @@ pub struct IngestArgs {
 
 /// `ingest`.
 pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let IngestArgs { paths, shoot, shoot_per_folder, wait } = args;
+    let IngestArgs { paths, shoot, shoot_per_folder, verify_source, wait } = args;
     if shoot_per_folder {
-        return archive::ingest(&paths, wait, global);
+        return archive::ingest(&paths, wait, verify_source, global);
     }
     if shoot.is_none() && !global.asks() {
         return Err(Failure::usage(
@@ -64,7 +67,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         Some(shoot) => shoot,
         None => cards::ask_name(&global.client()?, proposed.as_deref())?,
     };
-    global.ask(Ingest { paths, shoot, wait, by_listing: false }, page)
+    global.ask(Ingest { paths, shoot, wait, by_listing: false, verify_source }, page)
 }
 
 pub(super) fn page(document: &IngestDoc) -> String {

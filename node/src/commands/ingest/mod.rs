@@ -97,6 +97,9 @@ pub struct Ingest {
     /// Files that the shoot has by name, size and date are passed over unread. Then no card may be formatted for it.
     #[serde(default)]
     pub by_listing: bool,
+    /// Every new file is read twice, and has to come the same each time.
+    #[serde(default)]
+    pub verify_source: bool,
 }
 
 impl Action for Ingest {
@@ -126,6 +129,8 @@ pub type Choose = Arc<dyn Fn(&Source) -> bool + Send + Sync>;
 pub struct Settings {
     /// All, unless something chooses.
     pub choose: Option<Choose>,
+    /// Files are read twice, and compared.
+    reads_twice: bool,
     /// Most bytes of files in a roll.
     roll_bytes: u64,
     /// Most files in a roll.
@@ -140,6 +145,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             choose: None,
+            reads_twice: false,
             roll_bytes: ROLL_BYTES,
             roll_files: ROLL_FILES,
             least_bytes: 64 * 1024 * 1024,
@@ -174,7 +180,8 @@ pub async fn ingest(
         }
         false => None,
     };
-    ingest_with(shell, request, reporter, Settings { choose, ..Settings::default() }).await
+    let settings = Settings { choose, reads_twice: request.verify_source, ..Settings::default() };
+    ingest_with(shell, request, reporter, settings).await
 }
 
 /// Takes in only the files that are chosen.

@@ -31,6 +31,12 @@ pub enum ReadError {
     /// Its length or time changed: what was read is neither the old file nor the new one.
     #[error("it changed while it was read")]
     Changed,
+    /// It was read twice, and came differently.
+    #[error(
+        "it reads differently each time, so nobody knows which is right; its card, reader or cable is damaged: keep it, and try \
+         another reader"
+    )]
+    Differs,
     /// It ends early, and nobody has changed it.
     #[error(
         "only {came} of its {told} bytes can be read; its card or drive may be damaged: keep it, and try another reader"
@@ -167,18 +173,36 @@ impl Reading {
 
     /// Hashes the whole file, whose first bytes were read already, then goes back to behind those.
     pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<Hash, ReadError> {
-        let (mut hasher, first) = (head.hasher.clone(), self.at);
-        if self.at < self.len {
-            let mut buffer = vec![0; SEGMENT];
-            while self.at < self.len {
-                if ended() {
-                    return Err(cancelled());
-                }
-                let read = self.read(&mut buffer)?;
-                hasher.update(&buffer[..read]);
-            }
+        let first = self.at;
+        let hash = self.hash_rest(head.hasher.clone(), ended)?;
+        if self.at > first {
             self.at = first;
             self.file.seek(SeekFrom::Start(self.at))?;
+        }
+        Ok(hash)
+    }
+
+    /// Reads all of the file once more, from its card and not from memory, and compares it with what was read before.
+    pub fn check_again(&mut self, before: Hash, ended: impl Fn() -> bool) -> Result<(), ReadError> {
+        // Where the system keeps its copy all the same, as that of a file in use, this is a weaker proof.
+        let _ = fadvise(&self.file, 0, None, Advice::DontNeed);
+        self.at = 0;
+        self.file.seek(SeekFrom::Start(0))?;
+        match self.hash_rest(blake3::Hasher::new(), ended)? == before {
+            true => Ok(()),
+            false => Err(ReadError::Differs),
+        }
+    }
+
+    /// Hashes what comes from here on to the end.
+    fn hash_rest(&mut self, mut hasher: blake3::Hasher, ended: impl Fn() -> bool) -> Result<Hash, ReadError> {
+        let mut buffer = vec![0; if self.at < self.len { SEGMENT } else { 0 }];
+        while self.at < self.len {
+            if ended() {
+                return Err(cancelled());
+            }
+            let read = self.read(&mut buffer)?;
+            hasher.update(&buffer[..read]);
         }
         self.unchanged()?;
         Ok(hasher.finalize().into())

@@ -23,6 +23,7 @@ use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
 use crate::commands::failure::Failure;
 use crate::commands::ingest::document::IngestDoc;
+use crate::commands::ingest::reading::BetweenReads;
 use crate::commands::ingest::{Ingest, Settings, Wait, ingest, ingest_with};
 use crate::commands::init::found;
 use crate::commands::new_node::make::NodePlan;
@@ -97,6 +98,7 @@ impl Lab {
             shoot: shoot.into(),
             wait: Wait::Stored,
             by_listing: false,
+            verify_source: false,
         };
         let outcome = ingest_with(self.shell(), request, reporter, settings).await?;
         Ok((outcome.exit, outcome.document))
@@ -474,6 +476,31 @@ async fn a_full_volume_takes_what_it_can() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_card_that_reads_differently_each_time_is_not_taken_in() {
+    let lab = Lab::with(&["ssd"]).await;
+    lab.put("good.NEF", &photo(1, 3 * MIB));
+    let flips = lab.put("flips.NEF", &photo(2, 3 * MIB));
+    let between = move |path: &Path, at: u64| {
+        // Nothing but the second reading asks for the beginning here.
+        if path == flips && at == 0 {
+            let file = fs::File::options().write(true).open(path).expect("there");
+            let time = file.metadata().and_then(|meta| meta.modified()).expect("a time");
+            file.write_all_at(b"!", 1_000_000).and_then(|()| file.set_modified(time)).expect("flipped");
+        }
+    };
+    let between: Option<BetweenReads> = Some(Arc::new(between));
+    let settings = Settings { between: between.clone(), ..Settings::default() };
+    let (exit, done) = lab.run("once", settings.clone()).await;
+    assert_eq!((exit, done.files_new), (Exit::Done, 2), "one reading cannot tell");
+    let (exit, done) = lab.run("twice", Settings { reads_twice: true, ..settings }).await;
+    assert_eq!((exit, done.files_new + done.files_known, done.failed()), (Exit::Done, 2, 0), "all is known");
+    lab.put("flips.NEF", &photo(3, 3 * MIB));
+    let (exit, done) = lab.run("twice", Settings { reads_twice: true, between, ..Settings::default() }).await;
+    assert_eq!((exit, done.failed()), (Exit::Attention, 1), "{done:?}");
+    assert!(done.files_failed[0].error.contains("reads differently each time"), "{done:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_file_larger_than_all_room_is_refused_before_it_is_read() {
     let lab = Lab::with(&["ssd,capacity=4MB"]).await;
     let film = lab.put("film.MOV", &photo(1, 9 * MIB));
@@ -619,14 +646,24 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
     let lab = Lab::with(&["ssd"]).await;
     lab.put("a.NEF", &photo(1, 100_000));
     let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
-    let request =
-        Ingest { paths: vec![lab.card().into()], shoot: "one".into(), wait: Wait::Safe, by_listing: false };
+    let request = Ingest {
+        paths: vec![lab.card().into()],
+        shoot: "one".into(),
+        wait: Wait::Safe,
+        by_listing: false,
+        verify_source: false,
+    };
     let alone = ingest(lab.shell(), request, &reporter).await.expect("an outcome");
     assert_eq!(alone.exit, Exit::Attention, "one volume keeps no rule");
 
     let others = [lab.other(11, "friend", Media::Nas).await, lab.other(12, "cloud", Media::Cloud).await];
-    let request =
-        Ingest { paths: vec![lab.card().into()], shoot: "two".into(), wait: Wait::Safe, by_listing: false };
+    let request = Ingest {
+        paths: vec![lab.card().into()],
+        shoot: "two".into(),
+        wait: Wait::Safe,
+        by_listing: false,
+        verify_source: false,
+    };
     // A file of its own, so that the shoot does not hang on a roll that was laid out before.
     lab.put("a.NEF", &photo(2, 100_000));
     let shell = Arc::clone(lab.shell());

@@ -323,7 +323,13 @@ impl Worker {
             self.report(done);
         }
         reading.unchanged()?;
-        self.add(entry(source, reading, id, hasher.finalize().into(), extents), source);
+        let hash = hasher.finalize().into();
+        if self.settings.reads_twice {
+            let checked = reading.check_again(hash, || self.reporter.is_cancelled());
+            self.check_cancelled()?;
+            checked?;
+        }
+        self.add(entry(source, reading, id, hash, extents), source);
         self.batch.tally.new += 1;
         self.batch.tally.took(source.root);
         self.batch.tally.bytes += len;

@@ -76,6 +76,7 @@ fn the_bytes_of_a_path_survive() {
         shoot: "a".into(),
         wait: Wait::Safe,
         by_listing: false,
+        verify_source: false,
     });
     assert!(there_and_back(command).contains(r#"{"hex":"2f636172642ffffe2e4a5047"}"#));
 }
