@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ed25519_dalek::SigningKey;
 use safelight_core::event::{Confirmed, Event, InviteState};
 use safelight_core::settings::Settings;
-use safelight_core::world::book::Wish;
+use safelight_core::world::book::{Entry, Wish};
 use safelight_core::world::dice::Dice;
 use safelight_core::world::drive::Drive;
 use safelight_core::world::home::Home;
