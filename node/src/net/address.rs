@@ -43,6 +43,16 @@ impl Address {
         is_relayed(&self.place)
     }
 
+    /// Whether it leads to this very machine.
+    pub fn is_loopback(&self) -> bool {
+        match self.place.iter().next() {
+            Some(Protocol::Ip4(ip)) => ip.is_loopback(),
+            Some(Protocol::Ip6(ip)) => ip.is_loopback(),
+            Some(Protocol::Dns(name)) => name == "localhost",
+            _ => false,
+        }
+    }
+
     /// The way through this node to another one.
     pub fn through_to(&self, node: NodeId) -> Option<Self> {
         let relay = peer_id(&self.node).ok()?;

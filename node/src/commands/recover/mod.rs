@@ -105,7 +105,9 @@ pub async fn recover(
     let keys = Keys { secret, library: phrase.library(), reading_key: Some(reading_key) };
     let made = make(&home, &plan, keys, &records, peers.iter().map(ToString::to_string).collect()).await?;
     let _lock = made.lock()?;
-    let listen = vec![([0, 0, 0, 0], 0).into()];
+    // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
+    let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
+    let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
     let running = Running::start(&made, listen, None)
         .await
         .map_err(|error| NodeError::System { reason: error.to_string() })?;
