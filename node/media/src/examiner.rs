@@ -1,0 +1,129 @@
+//! The parent's side: keeps a child, and replaces it when it fails.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::{Examined, Want, wire};
+
+/// With `EXIT_WAIT`, less than the 8 s that `finish` promises.
+const ANSWER_WAIT: Duration = Duration::from_millis(7500);
+const EXIT_WAIT: Duration = Duration::from_millis(400);
+
+/// Examines files in a child process, one at a time.
+pub struct Examiner {
+    program: PathBuf,
+    args: Vec<OsString>,
+    worker: Option<Worker>,
+    pending: Option<Pending>,
+}
+
+/// What the answer to a request is checked against.
+struct Pending {
+    file_bytes: u64,
+    want: Want,
+}
+
+impl Examiner {
+    /// `program`, given `args`, has to call [`serve`](crate::serve). It is started when it is first needed.
+    pub fn new(program: PathBuf, args: Vec<OsString>) -> Self {
+        Self { program, args, worker: None, pending: None }
+    }
+
+    /// Sets the child to work and returns. Discards an earlier `begin` that was not finished.
+    pub fn begin(&mut self, path: &Path, want: Want) {
+        if self.pending.take().is_some() || self.worker.as_mut().is_some_and(Worker::has_exited) {
+            self.stop();
+        }
+        let Ok(metadata) = path.metadata() else { return };
+        if self.worker.is_none() {
+            self.worker = Worker::start(&self.program, &self.args);
+        }
+        match self.worker.as_mut().and_then(|worker| worker.send(&wire::encode_request(path, want))) {
+            Some(()) => self.pending = Some(Pending { file_bytes: metadata.len(), want }),
+            None => self.stop(),
+        }
+    }
+
+    /// Waits at most 8 s for the answer to the last `begin`. What could not be found is `None`.
+    pub fn finish(&mut self) -> Examined {
+        let (Some(pending), Some(worker)) = (self.pending.take(), &self.worker) else {
+            return Examined::default();
+        };
+        let deadline = Instant::now() + ANSWER_WAIT;
+        let facts = worker.receive(deadline).and_then(|frame| wire::decode_facts(&frame, pending.file_bytes));
+        let last_frame = facts.as_ref().and_then(|_| worker.receive(deadline));
+        if last_frame.is_none() {
+            self.stop();
+        }
+        let thumbnail =
+            last_frame.filter(|_| pending.want == Want::FactsAndThumbnail).and_then(wire::decode_thumbnail);
+        Examined { thumbnail, ..facts.unwrap_or_default() }
+    }
+
+    fn stop(&mut self) {
+        if let Some(worker) = self.worker.take() {
+            worker.kill();
+        }
+    }
+}
+
+impl Drop for Examiner {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}
+
+/// A running child, and the frames that a thread reads from it.
+struct Worker {
+    child: Child,
+    frames: Receiver<Vec<u8>>,
+}
+
+impl Worker {
+    fn start(program: &Path, args: &[OsString]) -> Option<Self> {
+        let mut command = Command::new(program);
+        // The environment may hold passwords, and the child needs none of it.
+        command.args(args).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        let (send_child, child) = mpsc::channel();
+        let (send_frame, frames) = mpsc::sync_channel(2);
+        // Linux kills the child when the thread that started it ends. The caller's may end early; this one stays.
+        let listen = move || -> Option<()> {
+            let mut child = command.spawn().ok()?;
+            let answers = child.stdout.take();
+            send_child.send(child).ok()?;
+            let mut answers = answers?;
+            loop {
+                send_frame.send(wire::read_frame(&mut answers).ok()?).ok()?;
+            }
+        };
+        thread::Builder::new().name("examiner".into()).spawn(listen).ok()?;
+        Some(Self { child: child.recv().ok()?, frames })
+    }
+
+    fn send(&mut self, request: &[u8]) -> Option<()> {
+        let requests = self.child.stdin.as_mut()?;
+        // A child that does not read must not hold up its parent.
+        rustix::io::ioctl_fionbio(&*requests, true).ok()?;
+        wire::write_frame(requests, request).ok()
+    }
+
+    fn receive(&self, deadline: Instant) -> Option<Vec<u8>> {
+        self.frames.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok()
+    }
+
+    fn has_exited(&mut self) -> bool {
+        !matches!(self.child.try_wait(), Ok(None))
+    }
+
+    /// A read from a failing card can outlast a kill, so a thread does the reaping and is not awaited for long.
+    fn kill(mut self) {
+        let _ = self.child.kill();
+        let (send_exit, exit) = mpsc::channel();
+        let _ = thread::Builder::new().spawn(move || send_exit.send(self.child.wait()));
+        let _ = exit.recv_timeout(EXIT_WAIT);
+    }
+}

@@ -1,0 +1,41 @@
+//! Decodes JPEG at a fraction of its size, and encodes thumbnails.
+
+use mozjpeg::{ColorSpace, Compress, Decompress};
+
+use super::LONGER_SIDE_PIXELS;
+use super::canvas::{Canvas, Image};
+use crate::span::Span;
+
+pub fn decode(jpeg: Span) -> Option<Canvas> {
+    let mut decoder = Decompress::new_reader(jpeg.reader()).ok()?;
+    let longer = decoder.width().max(decoder.height());
+    let eighths = (8 * LONGER_SIDE_PIXELS as usize).div_ceil(longer).min(8);
+    decoder.scale(eighths as u8);
+    decoder.do_fancy_upsampling(false);
+    decoder.do_block_smoothing(false);
+    let is_for_print = matches!(decoder.color_space(), ColorSpace::JCS_CMYK | ColorSpace::JCS_YCCK);
+    let colours = if is_for_print { ColorSpace::JCS_CMYK } else { ColorSpace::JCS_EXT_RGBA };
+    let mut decoder = decoder.to_colorspace(colours).ok()?;
+    let mut canvas = Canvas::new(decoder.width(), decoder.height())?;
+    let mut row = vec![[0u8; 4]; decoder.width()];
+    for y in 0..decoder.height() {
+        decoder.read_scanlines_into(&mut row).ok()?;
+        // Inks are stored inverted, so the first three are RGB and the fourth darkens them.
+        let pixels = row.iter().map(|&[colour @ .., light]| match is_for_print {
+            true => colour.map(|value| (u16::from(value) * u16::from(light) / 255) as u8),
+            false => colour,
+        });
+        canvas.paint(y, pixels.enumerate());
+    }
+    Some(canvas)
+}
+
+pub fn encode(image: &Image, quality: f32) -> Option<Vec<u8>> {
+    let mut encoder = Compress::new(ColorSpace::JCS_RGB);
+    encoder.set_fastest_defaults();
+    encoder.set_size(image.width, image.height);
+    encoder.set_quality(quality);
+    let mut encoder = encoder.start_compress(Vec::new()).ok()?;
+    encoder.write_scanlines(image.pixels.as_flattened()).ok()?;
+    encoder.finish().ok()
+}
