@@ -10,7 +10,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use crate::span::Span;
 use crate::{Want, formats, thumbnail, wire};
 
-/// Room for the program itself and for a large progressive JPEG, which takes up to 6 bytes a pixel.
+/// Room for the program itself and for pictures that are decoded in one piece, at up to 6 bytes a pixel.
 const ADDRESS_SPACE_BYTES_MAX: u64 = 768 << 20;
 
 /// The child's main: answers requests on standard input until that ends.

@@ -20,8 +20,12 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     let with_header = file.part(body.offset - 8, body.length + 8)?.head(META_BYTES_MAX);
     let bytes = with_header.bytes()?;
     let meta = meta::parse(&bytes).ok()?;
+    let data = |item| extents(file, &meta, item)?.first().copied();
     let related = |kind| sources(&meta.refs, meta.primary, kind).into_iter().take(RELATED_ITEMS_MAX);
     for item in related(RefKind::Thmb).chain([meta.primary]) {
+        if meta.item(item).is_some_and(|item| &item.item_type == b"jpeg") {
+            found.add_preview(data(item));
+        }
         let Ok(properties) = props::gather(&meta.props, item) else { continue };
         let Some((_, pixels)) = visible_area(&properties) else { continue };
         found.pictures.push(Picture { pixels, data: PictureData::Heif { file, meta: with_header, item } });
@@ -34,7 +38,7 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     let any_exif = meta.items.iter().find(|item| &item.item_type == b"Exif").map(|item| item.id);
     let mut exif = None;
     for item in related(RefKind::Cdsc).chain(any_exif).filter_map(|id| meta.item(id)) {
-        let data = extents(file, &meta, item.id).and_then(|extents| extents.first().copied());
+        let data = data(item.id);
         match &item.item_type {
             b"Exif" => fill(&mut exif, data.and_then(|data| data.skip(4 + data.be::<4>(0)?))),
             b"mime" => fill(&mut found.xmp, data),

@@ -15,7 +15,7 @@ const APPENDED_PICTURES_MAX: u64 = 8;
 /// By how much the proportions of a preview may differ from the photo's.
 const SHAPE_TOLERANCE: f64 = 0.02;
 
-const START_OF_SCAN: u8 = 0xda;
+pub const START_OF_SCAN: u8 = 0xda;
 const APP1: u8 = 0xe1;
 const APP2: u8 = 0xe2;
 
@@ -80,7 +80,7 @@ fn appended_previews<'a>(file: Span<'a>) -> Option<impl Iterator<Item = Picture<
 }
 
 /// Markers and bodies, up to the first scan's header.
-fn segments<'a>(jpeg: Span<'a>) -> impl Iterator<Item = (u8, Span<'a>)> {
+pub fn segments<'a>(jpeg: Span<'a>) -> impl Iterator<Item = (u8, Span<'a>)> {
     let mut rest = jpeg.after(b"\xff\xd8");
     let step = move || {
         let here = rest?;

@@ -9,6 +9,7 @@ use crate::span::Span;
 
 const ITEM_BYTES_MAX: u64 = 64 << 20;
 const TILE_PIXELS_MAX: u64 = 64 << 20;
+const CHROMA_420: u8 = 1;
 
 /// What iPhones use without saying so in the container.
 const USUAL_COLOURS: Nclx = Nclx {
@@ -49,7 +50,8 @@ pub fn decode_upright(file: Span, meta: Span, item: u32) -> Option<Image> {
 
 fn decode_tile(file: Span, meta: &Meta, item: u32, colours: Option<Nclx>) -> Option<heic_rs::Image> {
     let properties = props::gather(&meta.props, item).ok()?;
-    let setup = properties.hvcc?;
+    // The library misreads 4:2:2 and 4:4:4, and no thumbnail is better than a garbled one.
+    let setup = properties.hvcc.filter(|setup| setup.chroma_format <= CHROMA_420)?;
     let parameters = setup.parameter_sets();
     hevc::probe(&parameters)
         .ok()

@@ -4,6 +4,7 @@ mod canvas;
 mod heic;
 mod jpeg;
 mod png;
+mod progressive;
 mod strips;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -29,7 +30,9 @@ pub fn make(found: &Findings) -> Option<Vec<u8>> {
 
 fn render(picture: &Picture, orientation: u8) -> Option<Vec<u8>> {
     let image = match &picture.data {
-        PictureData::Jpeg(span) => jpeg::decode(*span)?.upright(orientation),
+        PictureData::Jpeg(span) => {
+            progressive::decode(*span).or_else(|| jpeg::decode(*span))?.upright(orientation)
+        }
         PictureData::Png(span) => png::decode(*span)?.upright(orientation),
         PictureData::Strips(directory) => strips::decode(directory, picture.pixels)?.upright(orientation),
         PictureData::Heif { file, meta, item } => heic::decode_upright(*file, *meta, *item)?,
