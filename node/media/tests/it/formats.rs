@@ -1,0 +1,77 @@
+//! The facts of each format.
+
+use std::os::unix::fs::FileExt;
+
+use safelight_media::{Examined, Taken, is_media};
+
+use crate::samples::{self, TAKEN_SECONDS};
+use crate::support::{examine, examine_bytes, examiner, file};
+
+const TAKEN: Taken =
+    Taken { local_ms: TAKEN_SECONDS as i64 * 1000, offset_minutes: Some(-210), is_utc: false };
+
+#[test]
+fn a_jpeg_gives_every_fact() {
+    let expected = Examined {
+        taken: Some(Taken { local_ms: TAKEN.local_ms + 690, ..TAKEN }),
+        camera: Some("Acme One".into()),
+        serial: Some("0042".into()),
+        lens: Some("50mm".into()),
+        artist: Some("A & B".into()),
+        pixels: Some((48, 32)),
+        orientation: Some(6),
+        position: Some((-33.5, 151.25)),
+        ..Examined::default()
+    };
+    assert_eq!(Examined { thumbnail: None, ..examine_bytes(&samples::jpeg(48, 32, 6)) }, expected);
+}
+
+#[test]
+fn every_format_is_recognised_and_dated() {
+    for (name, bytes) in samples::dated() {
+        assert!(is_media(&bytes[..bytes.len().min(512)]), "{name}");
+        assert_eq!(
+            examine_bytes(&bytes).taken.expect(name).local_ms / 1000,
+            i64::from(TAKEN_SECONDS),
+            "{name}"
+        );
+    }
+    assert!(!is_media(b"") && !is_media(b"Good morning"));
+}
+
+#[test]
+fn a_raw_points_to_its_preview() {
+    for (name, bytes) in samples::raws() {
+        let found = examine_bytes(&bytes);
+        let (offset, length) = found.embedded.expect(name);
+        assert!(bytes[offset as usize..][..length as usize] == samples::preview(), "{name}");
+        assert!(found.thumbnail.is_some(), "{name}");
+    }
+}
+
+#[test]
+fn a_cut_off_or_lossless_jpeg_is_no_preview() {
+    let mut jpeg = samples::preview();
+    assert_eq!(examine_bytes(&samples::dng(&jpeg[..jpeg.len() - 5])).embedded, None);
+    let frame_at = jpeg.windows(2).position(|marker| marker == b"\xff\xc0").unwrap();
+    jpeg[frame_at + 1] = 0xc3;
+    assert_eq!(examine_bytes(&samples::dng(&jpeg)).embedded, None);
+}
+
+#[test]
+fn videos_keep_their_zone() {
+    for bytes in [samples::mov(), samples::sony_mp4(), samples::mts()] {
+        let found = examine_bytes(&bytes);
+        assert_eq!((found.taken, found.pixels), (Some(TAKEN), Some((1920, 1080))));
+    }
+}
+
+#[test]
+fn a_plain_video_of_gigabytes_is_dated_in_utc() {
+    let frames_bytes = 5_u64 << 30;
+    let sparse = file(&[*b"\0\0\0\x01mdat", frames_bytes.to_be_bytes()].concat());
+    sparse.as_file().write_all_at(&samples::mp4(&[]), frames_bytes).unwrap();
+    let found = examine(&mut examiner(), sparse.path());
+    assert_eq!(found.taken, Some(Taken { offset_minutes: None, is_utc: true, ..TAKEN }));
+    assert_eq!((found.orientation, found.position), (Some(6), Some((-33.5, 151.25))));
+}

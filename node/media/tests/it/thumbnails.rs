@@ -1,0 +1,66 @@
+//! Size, colours and orientation of thumbnails.
+
+use rand_core::{Rng, SeedableRng};
+
+use crate::samples::{self, QUARTERS};
+use crate::support::{decode, examine_bytes};
+
+/// The size of a file's thumbnail, and the initials of its quarters' colours in reading order.
+fn look(bytes: &[u8]) -> String {
+    let ((width, height), pixels) = decode(&examine_bytes(bytes).thumbnail.expect("a thumbnail"));
+    let initials = [(1, 1), (3, 1), (1, 3), (3, 3)].map(|(x, y)| {
+        let pixel = pixels[y * height / 4 * width + x * width / 4];
+        let is_close = |colour: &[u8; 3]| colour.iter().zip(pixel).all(|(a, b)| a.abs_diff(b) < 32);
+        QUARTERS.iter().position(is_close).map_or("?", |index| ["R", "G", "B", "W"][index])
+    });
+    format!("{width}x{height} {}", initials.concat())
+}
+
+#[test]
+fn every_orientation_comes_out_upright() {
+    for (orientation, colours) in (1..).zip(["RGBW", "GRWB", "WBGR", "BWRG", "RBGW", "BRWG", "WGBR", "GWRB"])
+    {
+        let size = if orientation < 5 { "320x213" } else { "213x320" };
+        assert_eq!(look(&samples::jpeg(750, 500, orientation)), format!("{size} {colours}"));
+    }
+}
+
+#[test]
+fn every_decoder_keeps_the_colours_and_enlarges_nothing() {
+    assert_eq!(look(&samples::png(500, 750)), "213x320 RGBW");
+    assert_eq!(look(&samples::plain_tiff()), "24x16 RGBW");
+    assert_eq!(look(samples::HEIC), "64x96 RBGW");
+    assert!(look(&samples::jpeg(4000, 2, 1)).starts_with("320x1 "));
+}
+
+#[test]
+fn an_appended_picture_is_used_only_if_it_is_a_fitting_preview() {
+    let photo = samples::jpeg(900, 600, 1);
+    let with_white = |class, width, height| {
+        look(&samples::with_appended(
+            &photo,
+            class,
+            &samples::encode(width, height, &vec![255; width * height * 3], 1),
+        ))
+    };
+    assert_eq!(with_white(1, 480, 320), "320x213 WWWW");
+    assert_eq!(with_white(0, 480, 320), "320x213 RGBW", "a gain map");
+    assert_eq!(with_white(1, 480, 360), "320x213 RGBW", "another shape");
+    assert_eq!(with_white(1, 300, 200), "320x213 RGBW", "too small");
+}
+
+#[test]
+fn of_a_large_progressive_jpeg_only_the_first_scan_is_read() {
+    assert_eq!(look(&samples::progressive(750, 500)), "320x213 RGBW");
+    let mut large = samples::progressive(2563, 401);
+    // A second start of the image instead of its end is an error to whoever gets that far.
+    *large.last_mut().unwrap() = 0xd8;
+    assert_eq!(look(&large), "320x51 RGBW");
+}
+
+#[test]
+fn noise_fits_too() {
+    let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
+    let noise: Vec<_> = (0..320 * 320).flat_map(|_| [(random.next_u32() % 2 * 255) as u8; 3]).collect();
+    assert!(look(&samples::encode(320, 320, &noise, 1)).starts_with("320x320"));
+}
