@@ -34,11 +34,13 @@ pub const WAYS: &str = "notify.json";
 pub const NOTES: &str = "notified.json";
 /// Held by the running node; contains its process id.
 const LOCK: &str = "lock";
+/// What a studio can make again.
+const CACHE: &str = "cache";
 /// The catalog blobs of every roll.
 const CATALOGS: &str = "catalogs";
 
 /// What a home that was begun and never finished may hold.
-const LEFTOVERS: [&str; 4] = [API, LOCK, CATALOGS, keys::FOLDER];
+const LEFTOVERS: [&str; 5] = [API, LOCK, CACHE, CATALOGS, keys::FOLDER];
 
 /// A command that only looks whether a node runs takes the lock for a moment; a node that starts waits it out.
 const LOCK_ATTEMPTS: u32 = 20;
@@ -214,6 +216,11 @@ impl Home {
         files.any(|file| {
             path == file || path == file.with_extension("new") || path == file.with_extension("json.new")
         })
+    }
+
+    /// The folder of what a studio can make again: indexes and thumbnails.
+    pub fn cache(&self) -> PathBuf {
+        self.dir.join(CACHE)
     }
 
     /// The folder of catalog blobs.

@@ -5,6 +5,7 @@
 
 mod api;
 mod blobs;
+mod browse;
 mod catalogs;
 mod cli;
 mod commands;
@@ -17,8 +18,10 @@ mod home;
 mod home_disk;
 mod hours;
 mod keys;
+mod memory;
 mod meter;
 mod names;
+mod naming;
 mod net;
 mod notify;
 mod pace;
@@ -32,6 +35,7 @@ mod telemetry;
 mod units;
 mod volumes;
 mod workers;
+mod working;
 
 fn main() -> std::process::ExitCode {
     // Before anything else: there is no secret in this process yet.
@@ -39,6 +43,9 @@ fn main() -> std::process::ExitCode {
         screen::tell(&format!(
             "safelight: after a crash the system may store the keys that this program works with: {error}"
         ));
+    }
+    if std::env::args_os().nth(1).is_some_and(|word| word == commands::ingest::describe::CHILD) {
+        return u8::from(safelight_media::serve().is_err()).into();
     }
     cli::run(std::env::args_os().collect())
 }

@@ -1,5 +1,6 @@
 //! The node's settings: kept in its store, at work at once.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,20 +13,24 @@ use crate::blobs::blocking;
 use crate::commands::config::{ConfigDoc, SettingDoc, SettingError};
 use crate::commands::failure::Failure;
 use crate::commands::outcome::Outcome;
+use crate::commands::rights::studio_only;
+use crate::commands::working::WorkingError;
 use crate::hours::{Hours, NotHours};
 use crate::net::Endpoint;
 use crate::notify::pace::Pace;
 use crate::shell::Shell;
 use crate::store::Store;
 use crate::workers::drives;
+use crate::working::{fill, staging};
 
 pub mod inbox;
 mod list;
 
 use list::{
-    ANNOUNCE, BRAKE, GRACE_NODE, GRACE_SITE, HOURS, Kind, NONE, OFF, ON, PHRASE_PERIOD,
+    ANNOUNCE, BRAKE, GRACE_NODE, GRACE_SITE, HOURS, KEEP_LOCAL, Kind, OFF, ON, PHRASE_PERIOD,
     PHRASE_PERIOD_DEFAULT, RELEASE, SETTINGS, Setting, VOLUME_AGE, VOLUME_AGE_DEFAULT, YIELD,
 };
+pub use list::{NONE, WORKING_FOLDER};
 
 /// Milliseconds of a day.
 const DAY: u64 = 86_400_000;
@@ -72,6 +77,14 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
     check(setting.kind, value).map_err(|reason| SettingError::NotAValue { reason })?;
     // An empty text clears hours, too.
     let value = if setting.kind == Kind::Hours && value.trim().is_empty() { NONE } else { value };
+    if key == WORKING_FOLDER && value != NONE {
+        studio_only(shell, "keep a working folder: it cannot read photos")?;
+        let folder = PathBuf::from(value);
+        blocking(move || staging::mark(&folder)).await.map_err(fill::unwritable)?;
+    }
+    if key == KEEP_LOCAL && span(value) != Ok(Duration::ZERO) && working_folder(&shell.store).is_none() {
+        return Err(WorkingError::NoWorkingFolder.into());
+    }
     if value != RELEASE {
         let (store, text) = (Arc::clone(&shell.store), value.to_owned());
         blocking(move || store.set(setting.key, &text)).await?;
@@ -92,6 +105,7 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
     }
     // Whoever waits for the old span learns of the new one.
     shell.desk.bell.notify_one();
+    shell.watches.bell.notify_one();
     if key == BRAKE {
         shell.core.settle(Event::ReleaseBrake).await?;
     }
@@ -154,6 +168,18 @@ pub async fn apply(shell: &Shell) {
     shell.core.tell(Event::Configure(care)).await;
 }
 
+pub fn working_folder(store: &Store) -> Option<PathBuf> {
+    store.setting(WORKING_FOLDER).filter(|folder| folder != NONE).map(PathBuf::from)
+}
+
+/// How recent the shoots are that are fetched into the working folder; zero for none.
+pub fn keep_local(store: &Store) -> Duration {
+    working_folder(store)
+        .and(store.setting(KEEP_LOCAL))
+        .and_then(|value| span(&value).ok())
+        .unwrap_or_default()
+}
+
 /// How old a drive may become before it is to be replaced.
 pub fn volume_age(store: &Store) -> Duration {
     let set = store.setting(VOLUME_AGE).and_then(|value| span(&value).ok());
@@ -184,6 +210,8 @@ fn check(kind: Kind, value: &str) -> Result<(), String> {
         Kind::Rate => rate(value).map(drop),
         Kind::Span => span(value).map(drop),
         Kind::Endpoints => endpoints(value).map(drop),
+        Kind::Folder if value == NONE || value.starts_with('/') => Ok(()),
+        Kind::Folder => Err(format!("'{value}' is no whole path; write one such as /photos/work, or none")),
         Kind::Switch if matches!(value, ON | OFF) => Ok(()),
         Kind::Switch => Err(format!("'{value}' is neither {ON} nor {OFF}")),
         Kind::Percent if value == RELEASE => Ok(()),

@@ -7,6 +7,7 @@ use safelight_core::seal::ReadingKey;
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::vocabulary::Site;
 
+use crate::browse::cache::Cache;
 use crate::catalogs::Catalogs;
 use crate::driver::Core;
 use crate::hints::Hints;
@@ -44,6 +45,8 @@ pub struct Shell {
     pub volumes: Volumes,
     /// Every roll's catalog.
     pub catalogs: Catalogs,
+    /// Indexes and thumbnails.
+    pub cache: Cache,
     /// Names of shoots, opened once.
     pub names: Names,
     /// What went to whom.
@@ -58,4 +61,6 @@ pub struct Shell {
     pub desk: Desk,
     /// How its watched folders fare.
     pub watches: Watches,
+    /// Held by whoever changes the working folder, or what is noted of it.
+    pub working: tokio::sync::Mutex<()>,
 }

@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
+use crate::browse::cache::Cache;
 use crate::catalogs::{CatalogError, Catalogs};
 use crate::commands::drill;
 use crate::driver::{self, Driver};
@@ -34,7 +35,7 @@ use crate::store::{Store, StoreError};
 use crate::volumes::Volumes;
 use crate::workers::scrub::{self, Scrubs};
 use crate::workers::watch::{self as watching, Watches};
-use crate::workers::{carry, drives, errands, housekeeping, index, notify, pack};
+use crate::workers::{browse, carry, drives, errands, housekeeping, index, notify, pack};
 
 /// How long each part of a node is waited for that is to end.
 const STOPPING: Duration = Duration::from_secs(4);
@@ -125,6 +126,8 @@ impl Running {
             scrubs: Scrubs::default(),
             desk,
             watches: Watches::default(),
+            working: Default::default(),
+            cache: Cache::new(home.cache(), kept.identity.reading_key.as_ref()),
         });
         let tokens = Arc::new(Tokens::default());
         let volumes = kept.volumes.clone();
@@ -137,14 +140,7 @@ impl Running {
         drives::start(&shell, volumes, trust_declared).await;
         let mut tasks = JoinSet::new();
         tasks.spawn(listen_to(Arc::clone(&shell), tokens, events, name.clone()));
-        tasks.spawn(housekeeping::tick(Arc::clone(&shell)));
-        tasks.spawn(home_disk::keep(Arc::clone(&shell)));
-        tasks.spawn(index::keep(Arc::clone(&shell)));
-        tasks.spawn(scrub::keep(Arc::clone(&shell)));
-        tasks.spawn(drill::keep(Arc::clone(&shell)));
-        tasks.spawn(pack::keep(Arc::clone(&shell)));
-        tasks.spawn(watching::keep(Arc::clone(&shell)));
-        tasks.spawn(notify::keep(Arc::clone(&shell), name));
+        start_workers(&mut tasks, &shell, name);
         let _ = settings::tell_grace(&shell).await;
         tasks.spawn(drives::keep(Arc::clone(&shell), trust_declared));
         Ok(Self { shell, tasks, ended, gives_way })
@@ -174,6 +170,18 @@ impl Running {
             in_time("a volume's index", volume.shutdown()).await;
         }
     }
+}
+
+fn start_workers(tasks: &mut JoinSet<()>, shell: &Arc<Shell>, name: String) {
+    tasks.spawn(housekeeping::tick(Arc::clone(shell)));
+    tasks.spawn(home_disk::keep(Arc::clone(shell)));
+    tasks.spawn(index::keep(Arc::clone(shell)));
+    tasks.spawn(scrub::keep(Arc::clone(shell)));
+    tasks.spawn(drill::keep(Arc::clone(shell)));
+    tasks.spawn(pack::keep(Arc::clone(shell)));
+    tasks.spawn(watching::keep(Arc::clone(shell)));
+    tasks.spawn(notify::keep(Arc::clone(shell), name));
+    tasks.spawn(browse::keep(Arc::clone(shell)));
 }
 
 /// The reason that is given, as soon as it is; nothing when nobody is left to give one.

@@ -3,6 +3,9 @@
 //! A catalog comes out of a sealed segment, so only a member of the library can have written it. All the same
 //! every bound is checked before memory is taken for what it promises.
 
+mod details;
+
+pub use details::{Details, Position, Sums, Taken};
 use prost::Message as _;
 use prost::bytes::Buf as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -78,6 +81,8 @@ pub struct Entry {
     pub rights: Option<u32>,
     /// Where the bytes lie, in order. Empty for an empty file.
     pub extents: Vec<Extent>,
+    /// Date, camera, thumbnail and the like. Empty where an earlier version took it in.
+    pub details: Details,
 }
 
 /// A file that came in again, under the name that it came in under before. It is no further file: it tells what the files
@@ -131,8 +136,11 @@ impl Catalog {
         let len = u64::from_le_bytes(*len);
         bounded("a length", len, CATALOG_BYTES_MAX)?;
         let message = rest.get(..len as usize).ok_or_else(|| malformed("it breaks off"))?;
-        let catalog = Self::decode(message)?;
+        let mut catalog = Self::decode(message)?;
         catalog.check(shape.data_bytes)?;
+        for entry in &mut catalog.entries {
+            entry.details.thumbnail.take_if(|at| at.roll.is_none() && at.range().end > shape.data_bytes);
+        }
         Ok(catalog)
     }
 
@@ -141,6 +149,17 @@ impl Catalog {
         let mut seen = std::collections::BTreeSet::new();
         let rolls = self.entries.iter().flat_map(|entry| &entry.extents).filter_map(|extent| extent.roll);
         rolls.filter(|roll| seen.insert(*roll)).collect()
+    }
+
+    /// The same without the entries at some places.
+    pub fn without(mut self, left_out: &std::collections::BTreeSet<u32>) -> Self {
+        let mut places = 0u32..;
+        self.entries.retain(|_| places.next().is_some_and(|place| !left_out.contains(&place)));
+        let left_out: Vec<u32> = left_out.iter().copied().collect();
+        for repeat in &mut self.repeats {
+            repeat.after -= left_out.partition_point(|place| *place < repeat.after) as u32;
+        }
+        self
     }
 
     /// Walks the message field by field, so that a file takes memory only once it is known to be in bounds.
@@ -193,6 +212,20 @@ impl Catalog {
 }
 
 impl Entry {
+    /// Its path as the file system had it.
+    pub fn path_bytes(&self) -> &[u8] {
+        self.raw_path.as_deref().unwrap_or(self.path.as_bytes())
+    }
+
+    /// The same file for another catalog than that of `roll`, where it stands.
+    pub fn referred_to(&self, roll: RollId) -> Self {
+        let mut entry = self.clone();
+        for extent in entry.extents.iter_mut().chain(&mut entry.details.thumbnail) {
+            extent.roll.get_or_insert(roll);
+        }
+        entry
+    }
+
     /// The first half of the BLAKE3 of a file's first MiB, or of all of it where it is shorter.
     pub fn head_of(first: &[u8]) -> [u8; 16] {
         let hash = Hash::of(&first[..first.len().min(SEGMENT)]);
@@ -215,11 +248,6 @@ impl Entry {
     }
 
     fn to_message(&self) -> schema::CatalogEntry {
-        let extents = self.extents.iter().map(|extent| schema::CatalogExtent {
-            roll: extent.roll.map_or_else(Vec::new, |roll| roll.as_bytes().to_vec()),
-            offset: extent.offset,
-            len: extent.len,
-        });
         schema::CatalogEntry {
             path: self.path.clone(),
             raw_path: self.raw_path.clone().unwrap_or_default(),
@@ -228,18 +256,12 @@ impl Entry {
             head: self.head.to_vec(),
             modified_ns: self.modified_ns,
             rights: self.rights,
-            extents: extents.collect(),
+            extents: self.extents.iter().copied().map(Extent::to_message).collect(),
+            details: self.details.encode(),
         }
     }
 
     fn from_message(message: schema::CatalogEntry) -> Result<Self, CatalogError> {
-        let extent = |extent: schema::CatalogExtent| {
-            let roll = match extent.roll.as_slice() {
-                [] => None,
-                id => Some(RollId::from_slice(id).map_err(malformed)?),
-            };
-            Ok(Extent { roll, offset: extent.offset, len: extent.len })
-        };
         Ok(Self {
             path: message.path,
             raw_path: Some(message.raw_path).filter(|raw| !raw.is_empty()),
@@ -248,8 +270,29 @@ impl Entry {
             head: message.head.try_into().map_err(|_| malformed("a head that has not 16 bytes"))?,
             modified_ns: message.modified_ns,
             rights: message.rights.map(|rights| rights & RIGHTS),
-            extents: message.extents.into_iter().map(extent).collect::<Result<_, CatalogError>>()?,
+            extents: message.extents.into_iter().map(Extent::from_message).collect::<Result<_, _>>()?,
+            details: Details::decode(&message.details, message.bytes),
         })
+    }
+}
+
+impl Extent {
+    /// Where it lies in its roll.
+    pub fn range(&self) -> std::ops::Range<u64> {
+        self.offset..self.offset + self.len
+    }
+
+    fn to_message(self) -> schema::CatalogExtent {
+        let roll = self.roll.map_or_else(Vec::new, |roll| roll.as_bytes().to_vec());
+        schema::CatalogExtent { roll, offset: self.offset, len: self.len }
+    }
+
+    fn from_message(message: schema::CatalogExtent) -> Result<Self, CatalogError> {
+        let roll = match message.roll.as_slice() {
+            [] => None,
+            id => Some(RollId::from_slice(id).map_err(malformed)?),
+        };
+        Ok(Self { roll, offset: message.offset, len: message.len })
     }
 }
 
@@ -297,7 +340,17 @@ mod tests {
         let hash = Hash([7; 32]);
         let path = "DCIM/é 1.NEF".into();
         let (modified_ns, rights) = (Some(-5), Some(0o640));
-        Entry { path, raw_path: None, bytes, hash, head: [9; 16], modified_ns, rights, extents }
+        Entry {
+            path,
+            raw_path: None,
+            bytes,
+            hash,
+            head: [9; 16],
+            modified_ns,
+            rights,
+            extents,
+            details: Details::default(),
+        }
     }
 
     fn catalog(entries: Vec<Entry>) -> Catalog {

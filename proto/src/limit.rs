@@ -43,8 +43,12 @@ pub const SHOOT_NAME_MAX: usize = 1024;
 pub const ENTRIES_MAX: usize = 65_536;
 /// Most extents of one file.
 pub const EXTENTS_MAX: usize = 1024;
-/// Longest entry of a catalog on the wire: two paths and the extents.
+/// Longest entry of a catalog on the wire: two paths, the extents and the details.
 pub const ENTRY_BYTES_MAX: usize = 2 * PATH_MAX + 64 * EXTENTS_MAX + 256;
+/// Longest text among the details of a file, in bytes.
+pub const DETAIL_BYTES: usize = 128;
+/// Longest thumbnail.
+pub const THUMBNAIL_BYTES: u64 = 64 * 1024;
 /// Longest catalog, in bytes before padding.
 pub const CATALOG_BYTES_MAX: u64 = 96 * 1024 * 1024;
 

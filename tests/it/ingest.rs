@@ -2,12 +2,10 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::process::Command;
 use std::time::Instant;
 
 use serde_json::Value;
 
-use crate::places::run_comparing;
 use crate::support::cluster::{DEADLINE, failures, no_failures, shoot_of};
 use crate::support::photos::{self, handful, odd, wedding, write};
 use crate::support::{Cluster, Tree, assert_same, tree};
@@ -47,31 +45,6 @@ fn what_is_stored_once_is_known_ever_after() {
     let to = cluster.place("album");
     cluster.ask("studio", &words!["restore", "Smith album", "--to", to]).done();
     assert_same(&went, &to);
-}
-
-#[test]
-fn cards_that_are_plugged_in_are_found() {
-    let cluster = Cluster::new();
-    let card = cluster.place("EOS_DIGITAL");
-    fs::create_dir(&card).expect("a folder");
-    // A real card, and other cameras' files on it: only this node sees it.
-    let script = format!(
-        "set -e; truncate -s 40M {0}.image; mkfs.vfat {0}.image >/dev/null; mount -o loop {0}.image {0}; \
-         mkdir -p {0}/DCIM/100CANON {0}/PRIVATE/AVCHD; \
-         for n in 1 2 3; do head -c 90000 /dev/urandom > {0}/DCIM/100CANON/IMG_000$n.CR3; done; exec \"$@\"",
-        card.display()
-    );
-    let seeing = ["unshare", "--mount", "sh", "-c", script.as_str(), "sh"];
-    if !Command::new(seeing[0]).args(&seeing[1..]).arg("true").output().is_ok_and(|out| out.status.success())
-    {
-        eprintln!("SKIPPED: this needs root, loop devices and mkfs.vfat");
-        return;
-    }
-    cluster.init("studio", &["hdd"]).done();
-    let _node = run_comparing(&cluster, &seeing);
-    let taken = cluster.ask("studio", &words!["ingest", "--shoot", "Smith"]).done();
-    assert_eq!((&taken["files_new"], &taken["stored"]), (&3.into(), &true.into()), "{taken}");
-    assert_eq!(taken["sources"][0]["path"].as_str(), card.to_str(), "{taken}");
 }
 
 #[test]

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::support::photos::bytes;
-use crate::support::{Cluster, assert_same, tree};
+use crate::support::{Cluster, assert_same, column, tree};
 use crate::words;
 
 /// The collection, if it is here.
@@ -37,6 +37,8 @@ fn real_photographs_and_broken_ones_come_back_byte_for_byte() {
     for (_, shoot) in &shoots {
         cluster.until_safe("studio", shoot);
     }
+    let near = cluster.ask("studio", &words!["find", "--near", "-33.857,151.215", "--shoot", "card"]).done();
+    assert_eq!(column(&near["files"], "path"), ["DCIM/110MISC/sydney_opera_house.jpg"]);
     let peer = cluster.address("cloud");
     cluster.burn("studio");
     let back = cluster.place("back");

@@ -11,14 +11,6 @@ use crate::support::photos::{handful, noise, one, write};
 use crate::support::{Cluster, assert_same, tree};
 use crate::words;
 
-/// One node, and a rule that its one drive meets: an ingest that got everything may say "safe to format".
-fn easily_safe() -> Cluster {
-    let mut cluster = Cluster::new();
-    cluster.found("studio", &["hdd"]);
-    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
-    cluster
-}
-
 /// What the document says of a named path.
 fn source(document: &Value, path: &Path) -> (u64, Option<String>) {
     let sources = document["sources"].as_array().expect("sources");
@@ -28,7 +20,7 @@ fn source(document: &Value, path: &Path) -> (u64, Option<String>) {
 
 #[test]
 fn a_file_is_read_to_its_end_whatever_its_told_size() {
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     // The kernel's own files are told as empty, and are not.
     let told_empty = Path::new("/proc/version");
     let content = fs::read(told_empty).expect("Linux");
@@ -51,7 +43,7 @@ fn a_file_that_ends_before_its_told_size_is_not_taken_for_whole() {
         return;
     };
     assert!(meta.len() > content.len() as u64, "the kernel tells a page");
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     let card = cluster.place("card");
     handful(&card, 80);
     let taken = cluster.ask("studio", &words!["ingest", card, told_long, "--shoot", "odd"]).exit(3);
@@ -62,7 +54,7 @@ fn a_file_that_ends_before_its_told_size_is_not_taken_for_whole() {
 
 #[test]
 fn a_card_that_gives_nothing_is_named_beside_one_that_does() {
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     let (card, empty, missing) = (cluster.place("card"), cluster.place("empty"), cluster.place("missing"));
     let went = handful(&card, 81);
     // A card that is not mounted, or was formatted: folders, and no file.
@@ -83,7 +75,7 @@ fn a_card_that_gives_nothing_is_named_beside_one_that_does() {
 
 #[test]
 fn an_ingest_that_finds_nothing_has_failed() {
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     let (empty, missing) = (cluster.place("empty"), cluster.place("missing"));
     fs::create_dir(&empty).expect("made");
     for paths in [vec![&empty], vec![&missing], vec![&empty, &missing]] {
@@ -98,7 +90,7 @@ fn an_ingest_that_finds_nothing_has_failed() {
 
 #[test]
 fn what_nodes_keep_for_themselves_is_no_photo() {
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     // A person's own folder: photos, the home and the drive of another node, and a link to the home of this one.
     let mine = cluster.place("mine");
     let went = one(&mine, "Pictures/1.NEF", 82, 90_000);
@@ -134,7 +126,7 @@ fn what_nodes_keep_for_themselves_is_no_photo() {
 
 #[test]
 fn what_only_an_absent_drive_has_is_stored_again() {
-    let mut cluster = easily_safe();
+    let mut cluster = Cluster::easily_safe();
     let card = cluster.place("card");
     let went = handful(&card, 83);
     let first = cluster.ingest("studio", &card, "Smith");
@@ -167,7 +159,7 @@ fn what_only_an_absent_drive_has_is_stored_again() {
 
 #[test]
 fn a_refusal_names_the_file_the_user_and_the_next_step() {
-    let cluster = easily_safe();
+    let cluster = Cluster::easily_safe();
     let card = cluster.place("card");
     write(&card, "1.NEF", &noise(84, 0, 1_000));
     // Nobody may read this one, not even root.
@@ -179,4 +171,24 @@ fn a_refusal_names_the_file_the_user_and_the_next_step() {
         assert!(failed[0].1.contains(part), "no '{part}' in {taken}");
     }
     assert_eq!(tree(&card).len() as u64, taken["files_new"], "{taken}");
+}
+
+#[test]
+fn each_card_has_its_own_lights_and_a_second_slot_is_compared() {
+    let cluster = Cluster::easily_safe();
+    let [a, b, other] = ["A", "B", "other"].map(|name| cluster.place(name));
+    for (card, frames) in [(&a, 0..2), (&b, 0..5), (&other, 7..9)] {
+        frames.for_each(|frame| write(card, &format!("DCIM/{frame}.NEF"), &noise(85, frame, 900)));
+    }
+    write(&a, ".Spotlight-V100/store.db", b"litter");
+    write(&a, ".Trashes/501/9.txt", b"may be somebody's work");
+    symlink("nowhere", other.join("link")).expect("a link");
+    let taken = cluster.ask("studio", &words!["ingest", a, b, other, "--shoot", "slots"]).exit(3);
+    let told = |at: usize| {
+        ["files", "copied", "safe_to_format", "only_here"]
+            .map(|key| taken["sources"][at][key].to_string())
+            .join(" ")
+    };
+    assert_eq!([0, 1, 2].map(told), ["3 true true 0", "5 true true 3", "2 false false null"]);
+    assert_eq!(taken["left_out"].to_string(), r#"[".Spotlight-V100"]"#);
 }

@@ -1,7 +1,8 @@
 //! The bare pipeline over real files: read, hash, seal, code, hash, write, fsync; no network, no database, no read-back.
 //! What a whole ingest costs beyond this is overhead of ours.
 //!
-//! `cargo bench -p safelight-core --bench pipeline -- SOURCE TARGET [K] [N]`; `tests/bench/run` measures it.
+//! `cargo bench -p safelight-core --bench pipeline -- SOURCE TARGET [K] [N] [COPIES]`; `tests/bench/run` measures it. With a
+//! folder for copies it also writes each file there, reads it back, and decodes each JPEG: the floor of a photographer's import.
 
 use std::fs::{self, File};
 use std::hint::black_box;
@@ -25,13 +26,20 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let k = args.next().map_or(Ok(2), |k| k.parse())?;
     let n = args.next().map_or(Ok(4), |n| n.parse())?;
-    let bytes = pipeline(Path::new(&source), Path::new(&target), k, n)?;
+    let copies = args.next().map(PathBuf::from);
+    let bytes = pipeline(Path::new(&source), Path::new(&target), (k, n), copies.as_deref())?;
+    copies.as_deref().map_or(Ok(()), read_back)?;
     println!("{bytes}");
     Ok(())
 }
 
 /// Makes one roll of every file under `source`, its shards as files in `target`. Gives the bytes read.
-fn pipeline(source: &Path, target: &Path, k: u8, n: u8) -> Result<u64, Box<dyn std::error::Error>> {
+fn pipeline(
+    source: &Path,
+    target: &Path,
+    (k, n): (u8, u8),
+    copies: Option<&Path>,
+) -> Result<u64, Box<dyn std::error::Error>> {
     let (library, roll) = (LibraryId([1; 32]), RollId([2; 32]));
     let reading = ReadingKey::from_secret(&[3; 32]);
     let mut random = ChaCha8Rng::seed_from_u64(5);
@@ -54,8 +62,9 @@ fn pipeline(source: &Path, target: &Path, k: u8, n: u8) -> Result<u64, Box<dyn s
     }
     let mut write = |index: u8, unit: &[u8]| shards[usize::from(index)].write_all(unit);
     let mut bytes = 0;
-    for path in files(source)? {
+    for (number, path) in files(source)?.iter().enumerate() {
         let mut file = File::open(path)?;
+        let mut copy = copies.map(|folder| File::create(folder.join(number.to_string()))).transpose()?;
         let mut hasher = blake3::Hasher::new();
         loop {
             let buffer = encoder.buffer();
@@ -64,6 +73,7 @@ fn pipeline(source: &Path, target: &Path, k: u8, n: u8) -> Result<u64, Box<dyn s
                 break;
             }
             hasher.update(&buffer[..read]);
+            copy.iter_mut().try_for_each(|copy| copy.write_all(&buffer[..read]))?;
             bytes += read as u64;
             encoder.advance(read, &mut write)?;
         }
@@ -85,6 +95,22 @@ fn pipeline(source: &Path, target: &Path, k: u8, n: u8) -> Result<u64, Box<dyn s
     }
     File::open(target)?.sync_all()?;
     Ok(bytes)
+}
+
+/// Makes the copies durable, reads and hashes them, and decodes those that are JPEGs.
+fn read_back(copies: &Path) -> io::Result<()> {
+    let mut bytes = Vec::new();
+    for path in files(copies)? {
+        let mut file = File::open(path)?;
+        file.sync_all()?;
+        bytes.clear();
+        file.read_to_end(&mut bytes)?;
+        black_box(blake3::hash(&bytes));
+        if bytes.starts_with(&[0xff, 0xd8, 0xff, 0xe1]) {
+            black_box(mozjpeg::Decompress::new_mem(&bytes)?.rgb()?.read_scanlines::<u8>()?);
+        }
+    }
+    Ok(())
 }
 
 /// The regular files under `root`.

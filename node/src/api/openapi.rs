@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::line::Line;
 use crate::commands::{
     Command, Request, config, drill, failure, files, inbox, ingest, invite, lost, moved, notify, phrase,
-    phrase_check, plan, remove, restore, rights, trash, verify, volume, watch, who,
+    phrase_check, plan, remove, restore, rights, shoot, trash, verify, volume, watch, who, working,
 };
 
 /// The description, as OpenAPI 3.1.
@@ -81,11 +81,13 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         remove::error::RemoveError,
         restore::error::RestoringError,
         rights::RightsError,
+        shoot::MoveError,
         trash::error::TrashError,
         verify::error::VerifyError,
         volume::error::VolumeError,
         watch::WatchError,
         who::NameError,
+        working::WorkingError,
     ]
 }
 

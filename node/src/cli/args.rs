@@ -8,7 +8,9 @@ use clap::{ArgAction, Args, Parser, Subcommand, ValueHint};
 use super::config::{self, ConfigArgs};
 use super::demo::{self, DemoArgs};
 use super::drill::DrillArgs;
-use super::files::{self, FilesArgs};
+use super::eject::{self, EjectArgs};
+use super::files::{self, FilesArgs, VersionsArgs};
+use super::find::{self, FindArgs};
 use super::inbox::InboxArgs;
 use super::ingest::{self, IngestArgs};
 use super::init::{self, InitArgs};
@@ -18,11 +20,13 @@ use super::join::{self, JoinArgs};
 use super::kit::{self, KitArgs};
 use super::lost::{self, LostArgs};
 use super::manual::{self, CompletionsArgs};
+use super::naming::{self, NamingArgs};
 use super::nodes::{self, NodesArgs};
 use super::notify::{self, NotifyVerb};
 use super::output::Shown;
 use super::phrase_check::{self, PhraseVerb};
 use super::plan::{self, PlanVerb};
+use super::previews::{self, PreviewsArgs};
 use super::recover::{self, RecoverArgs};
 use super::rekey::{self, RekeyArgs};
 use super::remove::{self, RemoveArgs};
@@ -33,12 +37,14 @@ use super::run::{self, RunArgs};
 use super::salvage::{self, SalvageArgs};
 use super::service::{self, ServiceVerb};
 use super::setup::{self, SetupArgs};
+use super::shoot::{self, ShootVerb};
 use super::status::{self, StatusArgs};
 use super::support_bundle::{self, BundleArgs};
 use super::trash::{self, DeleteArgs};
 use super::verify::{self, VerifyArgs};
 use super::volume::{self, VolumeVerb};
 use super::watch::{self, WatchVerb};
+use super::working::{self, WorkingArgs};
 use super::{doctor, shoots, values, volumes};
 use crate::commands::failure::Failure;
 
@@ -109,15 +115,30 @@ pub enum Verb {
     JoiningId,
     /// Take photos in from cards, folders and files
     Ingest(IngestArgs),
+    /// Unmount memory cards, so that you can pull them out
+    Eject(EjectArgs),
     /// Is everything safe, and what is there to do?
     Status(StatusArgs),
-    /// Take in by itself whatever appears in a folder
+    /// Have memory cards, or whatever appears in a folder, taken in without asking
     #[command(subcommand)]
     Watch(WatchVerb),
+    /// See how the working folder stands, or put shoots there
+    Working(WorkingArgs),
+    /// Show or change how files are named in the working folder
+    Naming(NamingArgs),
     /// List the shoots
     Shoots,
+    /// Rename, merge or split shoots
+    #[command(subcommand)]
+    Shoot(ShootVerb),
     /// List the files of a shoot
     Files(FilesArgs),
+    /// List the versions of an edited file
+    Versions(VersionsArgs),
+    /// Find photos by name, date, camera or where they were taken
+    Find(FindArgs),
+    /// Write small JPEGs of a shoot, to look through it at once
+    Previews(PreviewsArgs),
     /// List the computers of the library, and how they are connected
     Nodes(NodesArgs),
     /// Find out what keeps computers apart, and what to do about it
@@ -198,6 +219,13 @@ impl Verb {
             Self::Watch(verb) => watch::watch(verb, global),
             Self::Shoots => shoots::shoots(global),
             Self::Files(args) => files::files(args, global),
+            Self::Versions(args) => files::versions(args, global),
+            Self::Find(args) => find::find(args, global),
+            Self::Previews(args) => previews::previews(args, global),
+            Self::Shoot(verb) => shoot::shoot(verb, global),
+            Self::Working(args) => working::working(args, global),
+            Self::Naming(args) => naming::naming(args, global),
+            Self::Eject(args) => eject::eject(args),
             Self::Nodes(args) => nodes::nodes(args, global),
             Self::Doctor => doctor::doctor(global),
             Self::Volumes => volumes::volumes(global),

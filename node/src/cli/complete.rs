@@ -36,5 +36,5 @@ fn names() -> Option<Vec<String>> {
     let answer = Client::find(&home, PATIENCE).ok()?.perform(Shoots {}.into(), |_| {}).ok()?;
     let document: ShootsDoc = serde_json::from_value(answer.document).ok()?;
     // A name that is no argument is not offered.
-    Some(document.shoots.into_iter().filter_map(|shoot| values::shoot(&shoot.name?).ok()).collect())
+    Some(document.shoots.into_iter().filter_map(|dated| values::shoot(&dated.shoot.name?).ok()).collect())
 }

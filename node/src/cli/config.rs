@@ -3,6 +3,7 @@
 use clap::Args;
 
 use super::args::GlobalArgs;
+use super::home::absolute;
 use super::output::Shown;
 use super::table::{Align, table};
 use crate::commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
@@ -26,6 +27,10 @@ pub struct ConfigArgs {
 pub fn config(args: ConfigArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match (args.key, args.value) {
         (key, None) => global.ask(ConfigGet { key }, page),
+        (Some(key), Some(value)) if key == settings::WORKING_FOLDER && value != settings::NONE => {
+            let value = absolute(value.as_ref())?.as_path().display().to_string();
+            global.ask(ConfigSet { key, value }, page)
+        }
         (Some(key), Some(value)) => global.ask(ConfigSet { key, value }, page),
         (None, Some(_)) => Err(Failure::usage("say which setting to change")),
     }

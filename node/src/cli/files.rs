@@ -1,4 +1,4 @@
-//! `files`: the files of a shoot.
+//! `files` and `versions`: the files of a shoot.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use super::table::{Align, table};
 use super::{complete, values};
 use crate::commands::failure::Failure;
 use crate::commands::files::{FileDoc, Files, FilesDoc};
-use crate::units::{bytes, counted, plain};
+use crate::units::{bytes, counted, moment, plain};
 
 use Align::{Left, Right};
 
@@ -27,7 +27,33 @@ pub struct FilesArgs {
 
 /// `files`.
 pub fn files(args: FilesArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Files { shoot: args.shoot }, page)
+    global.ask(Files { shoot: args.shoot, versions_of: None }, page)
+}
+
+/// `versions`
+#[derive(Debug, Args)]
+#[command(after_help = "Example: safelight versions Smith IMG_0001.xmp")]
+pub struct VersionsArgs {
+    #[command(flatten)]
+    of: FilesArgs,
+    /// The file, or a part of its name
+    file: String,
+}
+
+/// `versions`.
+pub fn versions(args: VersionsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    global.ask(Files { shoot: args.of.shoot, versions_of: Some(args.file) }, |document| {
+        let row = |file: &FileDoc| {
+            vec![
+                file.taken_in.as_deref().map(moment).unwrap_or_default(),
+                bytes(file.bytes),
+                file.path.clone(),
+            ]
+        };
+        let rows: Vec<_> = document.files.iter().map(row).collect();
+        table(&[("taken in", Left), ("size", Right), ("path", Left)], &rows)
+            + "To bring one back: safelight restore SHOOT --include PATH --to DIR\n"
+    })
 }
 
 pub(super) fn page(document: &FilesDoc) -> String {

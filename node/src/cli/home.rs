@@ -9,7 +9,9 @@ use super::args::GlobalArgs;
 use super::client::Client;
 use super::output::Shown;
 use super::progress::Display;
+use super::shoots::ask_which;
 use crate::commands::failure::Failure;
+use crate::commands::outcome::Outcome;
 use crate::commands::typed::{RawPath, VolumeName};
 use crate::commands::{Action, Command};
 
@@ -35,10 +37,23 @@ impl GlobalArgs {
         R: Action<Document: DeserializeOwned + 'static>,
         Command: From<R>,
     {
+        Ok(Shown::new(self.perform(request.into())?, page))
+    }
+
+    /// The same without the text. Where a name may mean several shoots, a person is asked which.
+    pub fn perform(&self, mut command: Command) -> Result<Outcome, Failure> {
         let client = self.client()?;
-        let mut display = Display::new();
-        let outcome = client.perform(request.into(), |report| display.show(report))?;
-        Ok(Shown::new(outcome, page))
+        loop {
+            let mut display = Display::new();
+            let outcome = client.perform(command.clone(), |report| display.show(report));
+            drop(display);
+            match outcome {
+                Err(failure) if failure.code == "which-shoot" && self.asks() => {
+                    command = ask_which(&command, failure)?
+                }
+                outcome => return outcome,
+            }
+        }
     }
 }
 

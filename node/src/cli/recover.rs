@@ -18,6 +18,7 @@ use crate::commands::failure::Failure;
 use crate::commands::outcome::Outcome;
 use crate::commands::phrase::parse_phrase;
 use crate::commands::recover::{RecoverDoc, Recovery, recover as bring_back};
+use crate::naming::template::Template;
 use crate::units::moment;
 
 /// `recover`
@@ -40,11 +41,14 @@ pub struct RecoverArgs {
     /// Bring every photo back into this folder, too
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: Option<PathBuf>,
+    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    #[arg(long, value_name = "TEMPLATE", requires = "to")]
+    name_template: Option<Template>,
 }
 
 /// `recover`.
 pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let RecoverArgs { phrase_file, mut peers, node, to } = args;
+    let RecoverArgs { phrase_file, mut peers, node, to, name_template } = args;
     if phrase_file.is_none() && !global.asks() {
         return Err(Failure::usage("this needs the recovery phrase; nothing was made")
             .next("safelight recover --phrase-file FILE --peer HOST"));
@@ -64,7 +68,7 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         peers.extend(ask_for(question, None, address)?);
     }
     let plan = node.plan(global)?;
-    let recovery = Recovery { home: global.home()?, plan, peers, to: to.clone() };
+    let recovery = Recovery { home: global.home()?, plan, peers, to: to.clone(), name_template };
     let outcome = attend(global.timeout, |reporter| {
         block_on(async {
             let recovered = bring_back(recovery, &phrase, reporter).await?;

@@ -13,6 +13,7 @@ use super::{complete, values};
 use crate::commands::failure::Failure;
 use crate::commands::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::commands::restore::{Restore, Selection};
+use crate::naming::template::Template;
 use crate::units::{bytes, counted, plain};
 
 mod owner;
@@ -45,6 +46,9 @@ pub struct RestoreArgs {
     /// Do as if this place were gone; may be given several times
     #[arg(long, value_name = "PLACE", value_parser = values::site)]
     without: Vec<Site>,
+    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    #[arg(long, value_name = "TEMPLATE")]
+    name_template: Option<Template>,
 }
 
 /// `restore`.
@@ -52,6 +56,7 @@ pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure>
     let request = Restore {
         what: args.shoot.map_or(Selection::All, Selection::Shoot),
         to: absolute(&args.to)?,
+        name_template: args.name_template,
         include: args.include,
         exclude: args.exclude,
         without: args.without.iter().map(|site| site.name().to_owned()).collect(),

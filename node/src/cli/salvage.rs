@@ -12,6 +12,7 @@ use super::restore::{note_owner, page};
 use crate::commands::failure::Failure;
 use crate::commands::phrase::parse_phrase;
 use crate::commands::salvage::salvage as read_drives;
+use crate::naming::template::Template;
 
 /// `salvage`
 #[derive(Debug, Args)]
@@ -28,12 +29,17 @@ pub struct SalvageArgs {
     /// The folder to fill; nothing in it is ever overwritten
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: PathBuf,
+    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    #[arg(long, value_name = "TEMPLATE")]
+    name_template: Option<Template>,
 }
 
 /// `salvage`.
 pub fn salvage(args: SalvageArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let SalvageArgs { dirs, phrase_file, to } = args;
+    let SalvageArgs { dirs, phrase_file, to, name_template } = args;
     let phrase = parse_phrase(&phrase::read(&phrase_file)?)?;
-    let outcome = attend(global.timeout, |reporter| read_drives(&dirs, &phrase, &to, reporter))?;
+    let outcome = attend(global.timeout, |reporter| {
+        read_drives(&dirs, &phrase, &to, name_template.as_ref(), reporter)
+    })?;
     Ok(Shown::new(outcome.encode(), page).with(|document| note_owner(document, &to)))
 }

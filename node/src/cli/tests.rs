@@ -120,7 +120,7 @@ fn an_ingest_never_says_format_too_early() {
     let document = |stored, verdict, safe, failed: Value| {
         let document = json!({"shoot": "a", "files_new": 2, "files_known": 1, "files_failed": failed, "bytes": 10,
             "rolls": [], "stored": stored, "verdict": verdict, "safe_to_format": safe});
-        shown(ingest::page, &document)
+        shown(ingest::text::page, &document)
     };
     assert!(document(true, "safe", true, json!([])).contains("SAFE TO FORMAT"));
     let failed = json!([{"path": "DCIM/a.JPG", "error": "bad sector"}]);
@@ -141,7 +141,7 @@ fn an_ingest_says_which_card_to_keep() {
         let document = json!({"shoot": "a", "files_new": 2, "files_known": 0, "files_failed": [], "bytes": 10,
             "rolls": [], "stored": true, "verdict": "safe", "safe_to_format": problem.is_null(), "sources": [
                 {"path": "/card1", "files": 2, "problem": null}, {"path": "/card2", "files": 0, "problem": problem}]});
-        shown(ingest::page, &document)
+        shown(ingest::text::page, &document)
     };
     let text = document(json!("there is no file in it"));
     assert!(text.contains("KEEP /card2: there is no file in it") && !text.contains("KEEP /card1"), "{text}");
@@ -208,7 +208,7 @@ fn a_document_of_another_kind_is_an_error() {
     let other = || Outcome::done(json!({"other": 1}));
     for shown in [
         Shown::new(other(), status::page),
-        Shown::new(other(), ingest::page),
+        Shown::new(other(), ingest::text::page),
         Shown::new(other(), demo::page),
     ] {
         let failure = output::show(shown, false).expect_err("not of this command");

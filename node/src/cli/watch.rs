@@ -10,8 +10,10 @@ use super::output::Shown;
 use super::table::{Align, table};
 use super::{complete, values};
 use crate::commands::failure::Failure;
-use crate::commands::watch::{WatchAdd, WatchDoc, WatchList, WatchRemove, WatchedDoc};
+use crate::commands::watch::{WatchAdd, WatchCards, WatchDoc, WatchList, WatchRemove, WatchedDoc};
+use crate::naming::template::Template;
 use crate::units::{number, plain};
+use crate::workers::watch::{CardWatch, Watched};
 
 use Align::{Left, Right};
 
@@ -27,6 +29,18 @@ pub enum WatchVerb {
         /// The shoot that the files go to [default: the folder's name]
         #[arg(long, value_name = "NAME", value_parser = values::shoot, add = complete::shoots())]
         shoot: Option<String>,
+        /// Also copy them into the working folder, named by this; see `safelight naming --help`
+        #[arg(long, value_name = "TEMPLATE")]
+        name_template: Option<Template>,
+    },
+    /// Take in every memory card that is plugged in from now on
+    Cards {
+        /// The shoot that they go to [default: the day of the newest photo]
+        #[arg(long, value_name = "NAME", value_parser = values::shoot, add = complete::shoots())]
+        shoot: Option<String>,
+        /// Not any more
+        #[arg(long, conflicts_with = "shoot")]
+        off: bool,
     },
     /// List the watched folders
     List,
@@ -41,7 +55,7 @@ pub enum WatchVerb {
 /// `watch`.
 pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
-        WatchVerb::Add { folder, shoot } => {
+        WatchVerb::Add { folder, shoot, name_template } => {
             let path = absolute(&folder)?;
             let name = path.as_path().file_name().unwrap_or_default().to_string_lossy().into_owned();
             let shoot = shoot.map_or_else(|| values::shoot(&name), Ok);
@@ -49,7 +63,10 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 Failure::usage("say which shoot the files go to")
                     .next("safelight watch add FOLDER --shoot NAME")
             })?;
-            global.ask(WatchAdd { path, shoot }, page)
+            global.ask(WatchAdd { folder: Watched { path, shoot, name_template } }, page)
+        }
+        WatchVerb::Cards { shoot, off } => {
+            global.ask(WatchCards { cards: (!off).then_some(CardWatch { shoot }) }, page)
         }
         WatchVerb::List => global.ask(WatchList {}, page),
         WatchVerb::Remove { folder } => global.ask(WatchRemove { path: absolute(&folder)? }, page),
@@ -57,15 +74,19 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 pub(super) fn page(document: &WatchDoc) -> String {
+    let cards = document.cards.as_ref().map(|cards| {
+        let shoot = cards.shoot.as_deref().map_or("a shoot named after the day".into(), plain);
+        format!("Memory cards are taken in when you plug them in. They go to {shoot}.\n")
+    });
     if document.folders.is_empty() {
-        return "No folder is watched. Next: safelight watch add FOLDER --shoot NAME\n".into();
+        return cards.unwrap_or("Nothing is watched. Next: safelight watch add FOLDER --shoot NAME\n".into());
     }
-    let row = |folder: &WatchedDoc| {
+    let row = |WatchedDoc { folder, files, problem }: &WatchedDoc| {
         let path = plain(&folder.path.as_path().display().to_string());
-        let state =
-            folder.problem.as_deref().map_or_else(|| "ok".into(), |why| format!("WAITS: {}", plain(why)));
-        vec![path, plain(&folder.shoot), number(folder.files), state]
+        let state = problem.as_deref().map_or_else(|| "ok".into(), |why| format!("WAITS: {}", plain(why)));
+        vec![path, plain(&folder.shoot), number(*files), state]
     };
     let rows: Vec<_> = document.folders.iter().map(row).collect();
     table(&[("folder", Left), ("shoot", Left), ("files since the start", Right), ("", Left)], &rows)
+        + &cards.unwrap_or_default()
 }

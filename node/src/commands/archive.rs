@@ -49,7 +49,7 @@ impl Action for Archive {
             .map_err(|error| Failure::from(NodeError::broke_off("looking through the folders", error)))?;
         let mut folders = Vec::new();
         for folder in found {
-            let listed = Listed::of(shell, &folder.document.shoot, reporter).await?;
+            let listed = Listed::of(shell, &folder.document.shoot).await?;
             let taken_in = folder.files.iter().all(|file| listed.has(file));
             folders.push(FolderDoc { taken_in, ..folder.document });
         }

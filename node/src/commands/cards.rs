@@ -1,28 +1,40 @@
 //! `cards`: the memory cards that are plugged into this computer.
 
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
+use chrono::{Local, TimeZone};
+use safelight_media::Want;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::blobs::blocking;
+use crate::browse::date::clock;
+use crate::browse::kind::Kind as FileKind;
+use crate::browse::locate::Content;
 use crate::commands::Action;
-use crate::commands::failure::{Failure, NodeError};
+use crate::commands::failure::Failure;
+use crate::commands::ingest::describe::examiner;
+use crate::commands::ingest::listed::nanoseconds;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::typed::RawPath;
-use crate::disk::device::mounted;
+use crate::disk::device::removable;
 use crate::disk::walk::{Kind, walk};
 use crate::shell::Shell;
-use crate::units::rfc3339;
 
 /// Where cameras keep photos: every stills camera.
 const PHOTOS: &str = "DCIM";
 /// Where video cameras keep films: AVCHD, XAVC and XDCAM of Sony, XF of Canon, P2 of Panasonic.
 const FILMS: [&str; 7] =
     ["PRIVATE/AVCHD", "PRIVATE/M4ROOT", "M4ROOT", "XDROOT", "BPAV", "CONTENTS/CLIPS001", "CONTENTS/VIDEO"];
+
+/// So many photos of a card are asked for their camera.
+const MAX_SAMPLES: usize = 32;
+/// A longer film is not read just to see whether the card is known.
+const MAX_HASHED_BYTES: u64 = 256 << 20;
 
 /// Lists the memory cards that are plugged in.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -32,12 +44,11 @@ impl Action for Cards {
     type Document = CardsDoc;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, _shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<CardsDoc>, Failure> {
-        let reporter = reporter.clone();
-        let cards = tokio::task::spawn_blocking(move || {
-            mounted().iter().filter_map(|folder| card(folder, &reporter)).collect()
-        });
-        let cards = cards.await.map_err(|error| NodeError::broke_off("looking for memory cards", error))?;
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<CardsDoc>, Failure> {
+        let mut cards = Vec::new();
+        for (folder, _) in blocking(plugged_in).await {
+            cards.extend(card_at(shell, &folder, reporter).await);
+        }
         Ok(Outcome::done(CardsDoc { cards }))
     }
 }
@@ -58,51 +69,81 @@ pub struct CardDoc {
     pub files: u64,
     /// Their bytes.
     pub bytes: u64,
-    /// When the newest photo or film was last changed, by the clock of the camera; null where there is none.
-    pub newest: Option<String>,
-    /// The folders that cameras made for photos: their names tell the maker, as in `100CANON`.
-    pub folders: Vec<String>,
+    /// The day of its newest photo or film, such as `2026-11-21`; null where there is none.
+    pub day: Option<String>,
+    /// The cameras that wrote to it.
+    pub cameras: BTreeSet<String>,
+    /// A shoot that has its newest photo. It says nothing of its other files.
+    pub looks_like: Option<String>,
+}
+
+/// Where cards are mounted, each with a mark that tells it from the next one there. Blocks.
+pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
+    removable().into_iter().filter(|(folder, _)| !of_cameras(folder).is_empty()).collect()
+}
+
+fn of_cameras(folder: &Path) -> Vec<PathBuf> {
+    FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(|path| path.is_dir()).collect()
 }
 
 /// What is in `folder`, if a camera has written there.
-fn card(folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
-    let of_cameras: Vec<PathBuf> =
-        FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(|path| path.is_dir()).collect();
-    if of_cameras.is_empty() {
-        return None;
+pub async fn card_at(shell: &Arc<Shell>, folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
+    let (folder, reporter) = (folder.to_owned(), reporter.clone());
+    let (mut card, newest) = blocking(move || {
+        let (mut card, samples) = card(&folder, &reporter)?;
+        let mut examiner = examiner();
+        for sample in &samples[samples.len().saturating_sub(MAX_SAMPLES)..] {
+            examiner.begin(sample, Want::Facts);
+            let found = examiner.finish();
+            card.cameras.extend(found.camera);
+            let taken = found.taken.filter(|taken| !taken.is_utc && samples.last() == Some(sample));
+            card.day = taken.map(|taken| clock(taken.local_ms).date().to_string()).or(card.day);
+        }
+        let is_short = |path: &&PathBuf| path.metadata().is_ok_and(|meta| meta.len() <= MAX_HASHED_BYTES);
+        Some((card, samples.last().filter(is_short).and_then(|path| Content::read(path).ok())))
+    })
+    .await?;
+    if let Some(newest) = newest {
+        card.looks_like = newest.shoots(shell).await.unwrap_or_default().pop();
     }
+    Some(card)
+}
+
+/// A card by its listing, and the newest photo or film of each of its folders; the newest of all last.
+fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
+    let of_cameras = Some(of_cameras(folder)).filter(|made| !made.is_empty())?;
     reporter.progress(Progress { phase: format!("looking at {}", folder.display()), ..Progress::default() });
-    let (mut files, mut bytes, mut newest) = (0, 0, None);
+    let (mut files, mut bytes, mut newest) = (0, 0, BTreeMap::<_, Option<(SystemTime, PathBuf)>>::new());
     for entry in walk(&[folder.to_owned()]).take_while(|_| !reporter.is_cancelled()) {
         let Kind::File { len } = entry.kind else { continue };
         files += 1;
         bytes += len;
         // Computers write on cards, too, and with today's date.
-        if of_cameras.iter().any(|made| entry.path.starts_with(made)) {
-            newest = newest.max(fs::metadata(&entry.path).and_then(|meta| meta.modified()).ok());
+        let is_frame = len > 0 && FileKind::of(entry.name.as_os_str().as_encoded_bytes()).is_frame();
+        if is_frame && of_cameras.iter().any(|made| entry.path.starts_with(made)) {
+            let slot = newest.entry(entry.path.parent().map(Path::to_owned)).or_default();
+            let time = entry.path.metadata().and_then(|meta| meta.modified());
+            *slot = slot.take().max(time.ok().map(|time| (time, entry.path)));
         }
     }
-    let of_photos = fs::read_dir(folder.join(PHOTOS)).into_iter().flatten().flatten();
-    let mut folders: Vec<String> = of_photos
-        .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()))
-        .map(|entry| entry.file_name().to_string_lossy().into_owned())
-        .collect();
-    folders.sort();
-    Some(CardDoc {
+    let newest: BTreeSet<_> = newest.into_values().flatten().collect();
+    let day =
+        newest.last().map(|(time, _)| Local.timestamp_nanos(nanoseconds(*time)).date_naive().to_string());
+    let card = CardDoc {
         path: folder.to_owned().into(),
         files,
         bytes,
-        newest: newest.and_then(|time: SystemTime| time.duration_since(UNIX_EPOCH).ok()).map(|since| {
-            let millis = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
-            rfc3339(millis)
-        }),
-        folders,
-    })
+        day,
+        cameras: BTreeSet::new(),
+        looks_like: None,
+    };
+    Some((card, newest.into_iter().map(|(_, path)| path).collect()))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::fs;
+    use std::time::{Duration, UNIX_EPOCH};
 
     use super::*;
 
@@ -122,10 +163,10 @@ mod tests {
         put("DCIM/101CANON/IMG_0002.CR3", 20_000);
         put("DCIM/100CANON/IMG_0001.CR3", 10_000);
         put(".Spotlight-V100/store.db", 21_000);
-        let found = card(dir.path(), &reporter).expect("a card");
-        assert_eq!((found.files, found.bytes), (4, 20));
-        assert_eq!(found.newest.as_deref(), Some("2024-10-04T00:00:00Z"));
-        assert_eq!(found.folders, ["100CANON", "101CANON"]);
+        let (found, samples) = card(dir.path(), &reporter).expect("a card");
+        assert_eq!((found.files, found.bytes), (3, 15));
+        assert!(found.day.is_some_and(|day| day.starts_with("2024-10-0")));
+        assert!(samples.len() == 2 && samples[1].ends_with("IMG_0002.CR3"));
     }
 
     #[test]
@@ -133,6 +174,6 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir_all(dir.path().join("PRIVATE/M4ROOT/CLIP")).unwrap();
         let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
-        assert_eq!(card(dir.path(), &reporter).map(|card| (card.files, card.newest)), Some((0, None)));
+        assert_eq!(card(dir.path(), &reporter).map(|(card, _)| (card.files, card.day)), Some((0, None)));
     }
 }

@@ -1,29 +1,41 @@
 //! `files`: the files of a shoot, as its catalogs list them.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_proto::catalog::Catalog;
+use safelight_proto::catalog::{Catalog, Entry, Position};
 use safelight_proto::id::RollId;
 use safelight_proto::record::Roll;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::blobs::blocking;
+use crate::browse::date::{Date, written};
+use crate::browse::kind::Kind;
+use crate::browse::spelling::has;
 use crate::catalogs::CatalogError;
+use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure, NodeError};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
-use crate::commands::restore::listing::{Listing, Place, shown};
+use crate::commands::restore::error::RestoringError;
+use crate::commands::restore::listing::{Listed, Listing, Place, shown};
 use crate::commands::rights::RightsError;
-use crate::commands::{Action, shoots};
+use crate::commands::shoots::{ShootView, guess_shoot, shoots_now};
+use crate::naming::groups::groups;
 use crate::shell::Shell;
+use crate::units::rfc3339;
 
 /// Lists the files of a shoot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Files {
     /// The shoot.
     pub shoot: String,
+    /// Only the versions of the files with this in their path, the latest first.
+    #[serde(default)]
+    pub versions_of: Option<String>,
 }
 
 impl Action for Files {
@@ -31,7 +43,7 @@ impl Action for Files {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<FilesDoc>, Failure> {
-        files(shell, self.shoot, reporter).await
+        files(shell, self, reporter).await
     }
 }
 
@@ -43,7 +55,7 @@ pub struct FilesDoc {
 }
 
 /// One file of a shoot.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FileDoc {
     /// Its path, relative to what was ingested.
     pub path: String,
@@ -54,6 +66,69 @@ pub struct FileDoc {
     /// Name of the node that took it in; null where that is not known.
     #[serde(default)]
     pub taken_in_by: Option<String>,
+    /// When: RFC 3339, UTC.
+    pub taken_in: Option<String>,
+    /// The path of its latest version, if this is an earlier one.
+    pub version_of: Option<String>,
+    /// The path of the photo that it belongs to; its own where it is that photo.
+    pub group: Option<String>,
+    /// What it tells of itself.
+    #[serde(flatten)]
+    pub details: DetailsDoc,
+}
+
+/// What a file tells of itself; null where it does not, or where version 0.1.0 took it in.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct DetailsDoc {
+    /// What it is.
+    pub kind: Kind,
+    /// What the camera's clock showed, corrected by `--clock`.
+    pub taken: String,
+    /// The time zone of that clock: `+02:00`.
+    pub zone: Option<String>,
+    /// It tells no date, so that is when it was last changed.
+    pub guessed: bool,
+    /// Make and model.
+    pub camera: Option<String>,
+    /// Of the camera.
+    pub serial: Option<String>,
+    /// The lens.
+    pub lens: Option<String>,
+    /// Width and height, as stored.
+    pub pixels: Option<(u32, u32)>,
+    /// As in EXIF, 1 to 8.
+    pub orientation: Option<u8>,
+    /// Latitude and longitude, in degrees.
+    pub position: Option<[f64; 2]>,
+    /// `previews` has a picture of it.
+    pub thumbnail: bool,
+    /// In hex.
+    pub crc32: Option<String>,
+    /// In hex.
+    pub xxh64: Option<String>,
+}
+
+impl DetailsDoc {
+    fn of(file: &Entry) -> Self {
+        let (date, details) = (Date::of(file), &file.details);
+        let known = |text: &String| (!text.is_empty()).then(|| text.clone());
+        Self {
+            kind: Kind::of(file.path_bytes()),
+            taken: written(date.clock),
+            zone: date.zone.map(|zone| zone.to_string()),
+            guessed: date.is_guessed,
+            camera: known(&details.camera),
+            serial: known(&details.serial),
+            lens: known(&details.lens),
+            pixels: details.pixels,
+            orientation: details.orientation,
+            position: details.position.map(Position::degrees),
+            thumbnail: details.thumbnail.is_some(),
+            crc32: details.sums.map(|sums| format!("{:08x}", sums.crc32)),
+            xxh64: details.sums.map(|sums| format!("{:016x}", sums.xxh64)),
+        }
+    }
 }
 
 /// Between two looks for a catalog that is on its way.
@@ -62,28 +137,70 @@ const CATALOG_PAUSE: Duration = Duration::from_secs(1);
 /// The command `files`.
 pub(super) async fn files(
     shell: &Arc<Shell>,
-    shoot: String,
+    request: Files,
     reporter: &Reporter,
 ) -> Result<Outcome<FilesDoc>, Failure> {
-    if shell.reading_key.is_none() {
-        return Err(RightsError::VaultCannotRead.into());
-    }
-    let shoot = shoots::shoot_of(shell, shoot).await?;
-    let listing = Listing::of(shell, &shoot, catalogs(shell, &shoot.rolls, reporter).await?).await?;
+    let (shoot, listing) = listing_of(shell, &request.shoot, reporter).await?;
     let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
     let takers = shell.core.ask(move |node| {
         let taker = |roll| Some((roll, node.name_of(&node.manifest().taken_in_by(&roll)?)));
         rolls.into_iter().filter_map(taker).collect::<BTreeMap<RollId, String>>()
     });
     let takers = takers.await?;
-    let files = listing.files(shown(&shoot)).filter_map(|file| {
-        let Place { roll, entry, .. } = *file.places.first()?;
-        let (hash, taken_in_by) = (entry.hash.to_string(), takers.get(&roll).cloned());
-        Some(FileDoc { path: file.name, bytes: entry.bytes, hash, taken_in_by })
+    let files = blocking(move || {
+        let listed: Vec<Listed<'_>> = listing.files(shown(&shoot)).collect();
+        let with_photo =
+            |group: Vec<usize>| group.iter().map(|at| (&listed[*at], &listed[group[0]])).collect::<Vec<_>>();
+        let mut files: Vec<_> = groups(&listed).into_iter().flat_map(with_photo).collect();
+        files.sort_by_key(|(file, _)| &file.name);
+        if let Some(part) = request.versions_of {
+            files.retain(|(file, _)| has(&String::from_utf8_lossy(&file.latest_path()), &part));
+            files.sort_by_cached_key(|(file, _)| {
+                (file.latest_path(), file.is_earlier, Reverse(file.places[0].ingested_ms))
+            });
+            if files.is_empty() {
+                return Err(RestoringError::NoSuchFile { files: format!("'{part}'"), whole: request.shoot });
+            }
+        }
+        Ok(files.into_iter().map(|(file, photo)| document(file, photo, &takers)).collect())
     });
-    let mut files: Vec<FileDoc> = files.collect();
-    files.sort_by(|a, b| a.path.cmp(&b.path));
-    Ok(Outcome::done(FilesDoc { files }))
+    Ok(Outcome::done(FilesDoc { files: files.await? }))
+}
+
+fn document(file: &Listed<'_>, photo: &Listed<'_>, takers: &BTreeMap<RollId, String>) -> FileDoc {
+    let Place { roll, entry, ingested_ms, .. } = file.places[0];
+    FileDoc {
+        path: file.name.clone(),
+        bytes: entry.bytes,
+        hash: entry.hash.to_string(),
+        taken_in_by: takers.get(&roll).cloned(),
+        taken_in: Some(rfc3339(ingested_ms)),
+        version_of: file.is_earlier.then(|| String::from_utf8_lossy(&file.latest_path()).into_owned()),
+        group: Some(photo.name.clone()),
+        details: DetailsDoc::of(entry),
+    }
+}
+
+/// The shoot that somebody wants to look at, and its files.
+pub async fn listing_of(
+    shell: &Arc<Shell>,
+    text: &str,
+    reporter: &Reporter,
+) -> Result<(ShootView, Listing), Failure> {
+    if shell.reading_key.is_none() {
+        return Err(RightsError::VaultCannotRead.into());
+    }
+    let shoot = guess_shoot(&shoots_now(shell).await?, text)?;
+    tell_guess(&shoot, text, reporter);
+    let listing = Listing::of(shell, &shoot, catalogs(shell, &shoot.rolls, reporter).await?).await?;
+    Ok((shoot, listing))
+}
+
+/// Says which shoot was taken for a name that is not quite its own.
+pub fn tell_guess(shoot: &ShootView, typed: &str, reporter: &Reporter) {
+    if let Some(name) = shoot.name.as_ref().filter(|name| *name != typed) {
+        reporter.notice(format!("The shoot is \"{name}\"."));
+    }
 }
 
 /// The catalogs of `rolls`; those that are on their way are waited for as long as the caller has patience.

@@ -11,6 +11,7 @@ pub mod doctor;
 pub mod drill;
 pub mod failure;
 pub mod files;
+pub mod find;
 pub mod inbox;
 pub mod ingest;
 pub mod init;
@@ -20,6 +21,7 @@ pub mod kit;
 pub mod local;
 pub mod lost;
 pub mod moved;
+pub mod naming;
 pub mod new_node;
 pub mod nodes;
 pub mod notify;
@@ -27,6 +29,7 @@ pub mod outcome;
 pub mod phrase;
 pub mod phrase_check;
 pub mod plan;
+pub mod previews;
 pub mod recover;
 pub mod rekey;
 pub mod remove;
@@ -40,6 +43,7 @@ pub mod run;
 pub mod salvage;
 pub mod service;
 pub mod setup;
+pub mod shoot;
 pub mod shoots;
 pub mod status;
 pub mod support_bundle;
@@ -51,6 +55,7 @@ pub mod volume;
 pub mod volumes;
 pub mod watch;
 pub mod who;
+pub mod working;
 
 #[cfg(test)]
 mod tests;
@@ -126,11 +131,18 @@ macro_rules! commands {
 
 commands! {
     Ingest(ingest::Ingest),
+    IngestPreview(ingest::preview::IngestPreview),
     Cards(cards::Cards),
     Archive(archive::Archive),
     Status(status::Status),
     Shoots(shoots::Shoots),
     Files(files::Files),
+    Find(find::Find),
+    Previews(previews::Previews),
+    ShootMove(shoot::ShootMove),
+    Working(working::Working),
+    NamingShow(naming::NamingShow),
+    NamingSet(naming::NamingSet),
     Nodes(nodes::Nodes),
     NodeAddress(nodes::address::NodeAddress),
     NodeCall(nodes::call::NodeCall),
@@ -166,6 +178,7 @@ commands! {
     NotifyTest(notify::NotifyTest),
     SupportBundle(support_bundle::SupportBundle),
     WatchAdd(watch::WatchAdd),
+    WatchCards(watch::WatchCards),
     WatchList(watch::WatchList),
     WatchRemove(watch::WatchRemove),
     PhraseQuestion(phrase_check::PhraseQuestion),

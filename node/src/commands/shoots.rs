@@ -13,6 +13,9 @@ use safelight_proto::vocabulary::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::browse::date::{clock, written};
+use crate::browse::index::{Summary, summaries};
+use crate::browse::spelling::{has, is_same};
 use crate::commands::failure::Failure;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
@@ -22,6 +25,9 @@ use crate::commands::who::NameError;
 use crate::commands::{Action, risk, status};
 use crate::names::{Names, normal_name};
 use crate::shell::Shell;
+
+/// Shoots that are offered to somebody who typed a part of a name.
+const MAX_CANDIDATES: usize = 10;
 
 /// Lists the shoots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -33,15 +39,43 @@ impl Action for Shoots {
 
     async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<ShootsDoc>, Failure> {
         let status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
-        Ok(Outcome::done(ShootsDoc { shoots: status.shoots }))
+        let summaries = summaries(shell, shoots_now(shell).await?).await?;
+        let mut summaries: BTreeMap<_, _> =
+            summaries.into_iter().map(|(shoot, summary)| (shoot.name, summary)).collect();
+        let dated = |shoot: ShootDoc| {
+            let Summary { taken_ms, cover, mut cameras, .. } =
+                summaries.remove(&shoot.name).unwrap_or_default();
+            let (first_taken, last_taken) =
+                taken_ms.map(|(first, last)| (written(clock(first)), written(clock(last)))).unzip();
+            cameras.retain(|camera| !camera.is_empty());
+            DatedShootDoc { shoot, first_taken, last_taken, cover, cameras }
+        };
+        Ok(Outcome::done(ShootsDoc { shoots: status.shoots.into_iter().map(dated).collect() }))
     }
 }
 
 /// `shoots`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShootsDoc {
-    /// The shoots, newest first.
-    pub shoots: Vec<ShootDoc>,
+    /// The shoots.
+    pub shoots: Vec<DatedShootDoc>,
+}
+
+/// One shoot with what its photos tell; on a vault they tell nothing.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct DatedShootDoc {
+    /// As in `status`.
+    #[serde(flatten)]
+    pub shoot: ShootDoc,
+    /// What the camera's clock showed at its first photo.
+    pub first_taken: Option<String>,
+    /// The same at its last.
+    pub last_taken: Option<String>,
+    /// The path of a photo whose thumbnail stands for it.
+    pub cover: Option<String>,
+    /// The cameras that took it.
+    #[serde(default)]
+    pub cameras: Vec<String>,
 }
 
 /// One shoot, in `status` and `shoots`.
@@ -223,9 +257,36 @@ pub fn find_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure
     };
     match by_prefix.as_slice() {
         [one] => Ok((*one).clone()),
-        [] => Err(NameError::NoShoot { shoot: text.to_owned() }.into()),
+        [] => {
+            let (shoot, alike) = (text.to_owned(), alike(shoots, text));
+            let candidates: Vec<String> =
+                alike.iter().filter_map(|shoot| shoot.name.clone()).take(MAX_CANDIDATES).collect();
+            Err(if alike.is_empty() {
+                NameError::NoShoot { shoot }
+            } else {
+                NameError::WhichShoot { shoot, candidates }
+            }
+            .into())
+        }
         _ => Err(NameError::SeveralShoots { shoot: text.to_owned() }.into()),
     }
+}
+
+/// The same for commands that change nothing: a part of the name will do, in any spelling, if it fits one shoot alone.
+pub fn guess_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure> {
+    find_shoot(shoots, text).or_else(|failure| match alike(shoots, text)[..] {
+        [one] => Ok(one.clone()),
+        _ => Err(failure),
+    })
+}
+
+/// The shoots that are called so but for the spelling; else those with all its words in their names.
+fn alike<'a>(shoots: &'a [ShootView], text: &str) -> Vec<&'a ShootView> {
+    let named = |fits: &dyn Fn(&str) -> bool| -> Vec<_> {
+        shoots.iter().filter(|shoot| shoot.name.as_deref().is_some_and(fits)).collect()
+    };
+    let same = named(&|name| is_same(name, text.trim()));
+    if same.is_empty() { named(&|name| text.split_whitespace().all(|word| has(name, word))) } else { same }
 }
 
 impl ShootView {
@@ -290,9 +351,22 @@ impl ShootView {
 
 /// The shoot that `text` names.
 pub async fn shoot_of(shell: &Arc<Shell>, text: String) -> Result<ShootView, Failure> {
-    let worker = Arc::clone(shell);
-    shell
-        .core
-        .ask(move |node| find_shoot(&all_shoots(node, &worker.names, worker.reading_key.as_ref()), &text))
-        .await?
+    find_shoot(&shoots_now(shell).await?, &text)
+}
+
+/// See [`all_shoots`].
+pub async fn shoots_now(shell: &Arc<Shell>) -> Result<Vec<ShootView>, Failure> {
+    let asked = Arc::clone(shell);
+    Ok(shell.core.ask(move |node| all_shoots(node, &asked.names, asked.reading_key.as_ref())).await?)
+}
+
+/// The shoot of this very name. Costs far less than all of them.
+pub async fn shoot_called(shell: &Arc<Shell>, name: &str) -> Result<Option<ShootView>, Failure> {
+    let (asked, name) = (Arc::clone(shell), name.to_owned());
+    let found = shell.core.ask(move |node| {
+        let ids = ids_named(node, &asked, &name);
+        let is_its = |roll: &Roll| ids.contains(&roll.shoot) && node.manifest().is_shown(roll);
+        shoot_named(&shoots_of(node, &asked.names, asked.reading_key.as_ref(), is_its), &name).cloned()
+    });
+    Ok(found.await?)
 }

@@ -51,7 +51,10 @@ impl Action for SupportBundle {
         let ways = ways.ways.iter().map(|way| {
             json!({"kind": way.kind, "arrived": way.arrived, "failing_since": way.failing_since, "waiting": way.waiting})
         });
-        let status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
+        let mut naming_files = shell.watches.warnings();
+        let mut status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
+        naming_files.extend(shell.watches.warnings());
+        status.warnings.retain(|warning| !naming_files.contains(warning));
         let names: Vec<String> = status.shoots.iter().filter_map(|shoot| shoot.name.clone()).collect();
         let broke = |error| Failure::from(NodeError::broke_off("making the bundle", error));
         let mut bundle = BundleDoc {

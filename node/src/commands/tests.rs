@@ -325,13 +325,16 @@ fn drill() {
 
 #[test]
 fn lists() {
-    same(ShootsDoc { shoots: vec![shoot()] }, json!({"shoots": [shoot_json()]}));
+    let released: ShootsDoc =
+        serde_json::from_value(json!({"shoots": [shoot_json()]})).expect("as released nodes answer");
+    assert_eq!(released.shoots[0].shoot, shoot());
     same(NodesDoc { nodes: vec![node()] }, json!({"nodes": [node_json()]}));
     same(VolumesDoc { volumes: vec![volume()] }, json!({"volumes": [volume_json()]}));
     let taken_in_by = Some("tom".into());
-    let file = FileDoc { path: "a/b.CR3".into(), bytes: 1, hash: "ff".into(), taken_in_by };
+    let file =
+        FileDoc { path: "a/b.CR3".into(), bytes: 1, hash: "ff".into(), taken_in_by, ..FileDoc::default() };
     let line = json!({"path": "a/b.CR3", "bytes": 1, "hash": "ff", "taken_in_by": "tom"});
-    same(FilesDoc { files: vec![file] }, json!({"files": [line]}));
+    assert_eq!(serde_json::from_value(json!({"files": [line]})).ok(), Some(FilesDoc { files: vec![file] }));
 }
 
 #[test]
@@ -346,7 +349,9 @@ fn ingest() {
         stored: true,
         verdict: Verdict::Safe,
         safe_to_format: false,
-        sources: vec![IngestSourceDoc { path: "/c".into(), files: 3, problem: None }],
+        sources: vec![IngestSourceDoc { path: "/c".into(), files: 3, copied: true, ..Default::default() }],
+        left_out: vec![],
+        working_copy: None,
     };
     same(
         document,
@@ -354,7 +359,8 @@ fn ingest() {
             "shoot": "Smith wedding", "files_new": 1, "files_known": 2,
             "files_failed": [{"path": "p", "error": "e"}], "bytes": 3,
             "rolls": [{"id": "77", "k": 2, "n": 4}], "stored": true, "verdict": "safe", "safe_to_format": false,
-            "sources": [{"path": "/c", "files": 3, "problem": null}],
+            "sources": [{"path": "/c", "files": 3, "problem": null, "copied": true, "safe_to_format": false, "only_here": null}],
+            "left_out": [], "working_copy": null,
         }),
     );
 }

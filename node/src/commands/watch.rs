@@ -12,16 +12,17 @@ use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::rights::studio_only;
 use crate::commands::typed::RawPath;
+use crate::commands::working::WorkingError;
+use crate::settings::working_folder;
 use crate::shell::Shell;
-use crate::workers::watch::{MAX_WATCHED, Watched, watch, watched};
+use crate::workers::watch::{CardWatch, MAX_WATCHED, Subject, Watched, Watching};
 
 /// Watches a folder, or has its files go to another shoot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchAdd {
-    /// A folder on the node's machine, absolute.
-    pub path: RawPath,
-    /// The shoot that its files go to.
-    pub shoot: String,
+    /// The folder, and what becomes of its files.
+    #[serde(flatten)]
+    pub folder: Watched,
 }
 
 impl Action for WatchAdd {
@@ -29,17 +30,44 @@ impl Action for WatchAdd {
 
     async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
         studio_only(shell, "watch folders: it cannot see what it has taken in")?;
-        let folder = self.path.as_path().to_owned();
+        let folder = self.folder.path.as_path().to_owned();
+        let path = folder.display().to_string();
         if !blocking(move || folder.is_dir()).await {
-            return Err(WatchError::NoFolder { path: self.path.as_path().display().to_string() }.into());
+            return Err(WatchError::NoFolder { path }.into());
         }
-        let mut folders = watched(&shell.store);
-        folders.retain(|folder| folder.path != self.path);
-        if folders.len() >= MAX_WATCHED {
-            return Err(WatchError::TooMany { most: MAX_WATCHED }.into());
+        if self.folder.name_template.is_some() && working_folder(&shell.store).is_none() {
+            return Err(WorkingError::NoWorkingFolder.into());
         }
-        folders.push(Watched { path: self.path, shoot: self.shoot });
-        change(shell, folders).await
+        change(shell, |Watching { folders, .. }| {
+            folders.retain(|folder| folder.path != self.folder.path);
+            folders.push(self.folder);
+            if folders.len() > MAX_WATCHED {
+                Err(WatchError::TooMany { most: MAX_WATCHED }.into())
+            } else {
+                Ok(())
+            }
+        })
+        .await
+    }
+}
+
+/// Has memory cards taken in when they are plugged in, or not any more.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchCards {
+    /// Null ends it.
+    pub cards: Option<CardWatch>,
+}
+
+impl Action for WatchCards {
+    type Document = WatchDoc;
+
+    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        studio_only(shell, "watch for cards: it cannot see what it has taken in")?;
+        change(shell, |watching| {
+            watching.cards = self.cards;
+            Ok(())
+        })
+        .await
     }
 }
 
@@ -68,30 +96,32 @@ impl Action for WatchRemove {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        let mut folders = watched(&shell.store);
-        let before = folders.len();
-        folders.retain(|folder| folder.path != self.path);
-        if folders.len() == before {
-            return Err(WatchError::NotWatched { path: self.path.as_path().display().to_string() }.into());
-        }
-        change(shell, folders).await
+        change(shell, |Watching { folders, .. }| {
+            let at = folders.iter().position(|folder| folder.path == self.path);
+            folders.remove(
+                at.ok_or(WatchError::NotWatched { path: self.path.as_path().display().to_string() })?,
+            );
+            Ok(())
+        })
+        .await
     }
 }
 
-async fn change(shell: &Arc<Shell>, folders: Vec<Watched>) -> Result<Outcome<WatchDoc>, Failure> {
-    let store = Arc::clone(&shell.store);
-    let kept = blocking(move || watch(&store, &folders)).await;
-    kept.map_err(|error| WatchError::NotKept { reason: error.to_string() })?;
-    shell.watches.bell.notify_one();
+async fn change(
+    shell: &Shell,
+    change: impl FnOnce(&mut Watching) -> Result<(), Failure>,
+) -> Result<Outcome<WatchDoc>, Failure> {
+    Watching::change(shell, change).await?;
     Ok(Outcome::done(list(shell)))
 }
 
 fn list(shell: &Shell) -> WatchDoc {
     let document = |folder: Watched| {
-        let course = shell.watches.course(folder.path.as_path());
-        WatchedDoc { path: folder.path, shoot: folder.shoot, files: course.taken, problem: course.problem }
+        let course = shell.watches.course(&Subject::Folder(folder.path.as_path().to_owned()));
+        WatchedDoc { folder, files: course.taken, problem: course.problem }
     };
-    WatchDoc { folders: watched(&shell.store).into_iter().map(document).collect() }
+    let Watching { folders, cards } = Watching::of(&shell.store);
+    WatchDoc { folders: folders.into_iter().map(document).collect(), cards }
 }
 
 /// `watch`: all watched folders, as they are now.
@@ -99,15 +129,16 @@ fn list(shell: &Shell) -> WatchDoc {
 pub struct WatchDoc {
     /// The folders.
     pub folders: Vec<WatchedDoc>,
+    /// Null unless memory cards are taken in when they are plugged in.
+    pub cards: Option<CardWatch>,
 }
 
 /// One watched folder.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchedDoc {
-    /// Where it is.
-    pub path: RawPath,
-    /// The shoot that its files go to.
-    pub shoot: String,
+    /// The folder, and what becomes of its files.
+    #[serde(flatten)]
+    pub folder: Watched,
     /// Files taken in since this node started.
     pub files: u64,
     /// What keeps files from being taken in; null when nothing does.
@@ -124,8 +155,6 @@ pub enum WatchError {
     NotWatched { path: String },
     #[error("one computer watches at most {most} folders")]
     TooMany { most: usize },
-    #[error("it cannot be written down: {reason}")]
-    NotKept { reason: String },
 }
 
 impl Explain for WatchError {
@@ -134,7 +163,6 @@ impl Explain for WatchError {
             Self::NoFolder { .. } => "make it first, or mount its drive".into(),
             Self::NotWatched { .. } => "`safelight watch list` lists the folders".into(),
             Self::TooMany { .. } => "watch a folder that the others lie in".into(),
-            Self::NotKept { .. } => return None,
         })
     }
 }

@@ -89,6 +89,8 @@ pub fn unknown_place(place: &str, places: &BTreeSet<Site>) -> NameError {
 pub enum NameError {
     #[error("there is no shoot '{shoot}'")]
     NoShoot { shoot: String },
+    #[error("there is no shoot '{shoot}'. Do you mean '{}'?", .candidates.join("' or '"))]
+    WhichShoot { shoot: String, candidates: Vec<String> },
     #[error("'{shoot}' fits several shoots; give more digits of the id")]
     SeveralShoots { shoot: String },
     #[error("there is no computer '{node}'")]
@@ -114,7 +116,7 @@ pub enum NameError {
 impl Explain for NameError {
     fn next(&self) -> Option<String> {
         Some(match self {
-            Self::NoShoot { .. } => "safelight shoots".into(),
+            Self::NoShoot { .. } | Self::WhichShoot { .. } => "safelight shoots".into(),
             Self::SeveralShoots { .. } => "safelight shoots".into(),
             Self::NoNode { .. } => "safelight nodes".into(),
             Self::SeveralNodes { .. } => "safelight nodes".into(),

@@ -35,3 +35,24 @@ const NAMES: [&str; 20] = [
 pub fn is_clutter(name: &OsStr) -> bool {
     name.to_str().is_some_and(|name| NAMES.iter().any(|known| known.eq_ignore_ascii_case(name)))
 }
+
+/// Of these, what never holds anybody's work. Bins and snapshots may.
+const LITTER: [&str; 9] = [
+    ".DS_Store",
+    "._.DS_Store",
+    ".Spotlight-V100",
+    ".fseventsd",
+    "System Volume Information",
+    "Thumbs.db",
+    "desktop.ini",
+    "@eaDir",
+    INCOMING,
+];
+
+/// Our own: where copies for the working folder lie until they are checked.
+pub const INCOMING: &str = ".safelight-incoming";
+
+/// What an ingest leaves out, by its usual spelling.
+pub fn litter(name: &OsStr) -> Option<&'static str> {
+    LITTER.into_iter().find(|known| name.eq_ignore_ascii_case(known))
+}

@@ -280,8 +280,8 @@ impl Drop for Temporary {
     }
 }
 
-/// Renames within a folder, never over anything.
-fn rename_new(folder: &OwnedFd, from: &OsStr, to: &OsStr) -> Result<(), Errno> {
+/// Renames below a folder, never over anything.
+pub fn rename_new(folder: &OwnedFd, from: &OsStr, to: &OsStr) -> Result<(), Errno> {
     match rustix::fs::renameat_with(folder, from, folder, to, RenameFlags::NOREPLACE) {
         // Some network and FUSE file systems lack the flag, and say so with the words of a bad name.
         Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => {}
@@ -313,7 +313,7 @@ fn equal(contents: &Contents, folder: &OwnedFd, name: &OsStr, wanted: &Wanted) -
     Some(same_size && contents.hash(&mut file).is_ok_and(|hash| hash == wanted.hash))
 }
 
-fn random_name() -> String {
+pub fn random_name() -> String {
     let mut bytes = [0; 8];
     // Uniqueness is enforced by `O_EXCL`; without randomness a collision is an error, not a loss.
     if getrandom::fill(&mut bytes).is_err() {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use walkdir::{DirEntry, WalkDir};
 
 use super::access::why_unread;
+use super::clutter::litter;
 use crate::home::Home;
 use crate::keys;
 
@@ -57,6 +58,9 @@ pub enum Skip {
     /// Database, keys and lists of a Safelight node. Other files in the same folder are not left out.
     #[error("Safelight's own data, which are no photos")]
     Home,
+    /// What systems put on every card, by its name.
+    #[error("{0} belongs to the system")]
+    Litter(&'static str),
 }
 
 /// Walks `paths` in the given order, each sorted by name, folders in place.
@@ -116,8 +120,12 @@ impl Iterator for Walk {
             let is_dir = entry.file_type().is_dir() || (entry.depth() == 0 && path.is_dir());
             let in_home = self.homes.iter().any(|home| is_of_home(home, path));
             let is_volume = is_dir && is_volume(path);
-            if is_dir && (in_home || is_volume) {
+            let litter = litter(entry.file_name()).filter(|_| entry.depth() > 0);
+            if is_dir && (in_home || is_volume || litter.is_some()) {
                 tree.skip_current_dir();
+            }
+            if let Some(name) = litter {
+                return Some(self.found(path, Kind::Skipped(Skip::Litter(name))));
             }
             match is_dir {
                 _ if in_home => {}
@@ -185,6 +193,7 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
     let database = home.database();
     home.has_written(path)
         || path == home.catalogs()
+        || path == home.cache()
         || path == home.dir().join(keys::FOLDER)
         || path.as_os_str().as_bytes().starts_with(database.as_os_str().as_bytes())
 }

@@ -26,10 +26,12 @@ pub(super) enum Kind {
     Endpoints,
     /// [`ON`] or [`OFF`].
     Switch,
+    /// A folder on this computer, or [`NONE`].
+    Folder,
 }
 
 /// What stands for "no limit".
-pub(super) const NONE: &str = "none";
+pub const NONE: &str = "none";
 /// The two ways of a switch.
 pub(super) const ON: &str = "on";
 pub(super) const OFF: &str = "off";
@@ -54,6 +56,10 @@ pub(super) const VOLUME_AGE_DEFAULT: &str = "1460d";
 pub(super) const PHRASE_PERIOD: &str = "phrase.period";
 /// Twice a year.
 pub(super) const PHRASE_PERIOD_DEFAULT: &str = "182d";
+
+/// The settings of the working folder.
+pub const WORKING_FOLDER: &str = "working.folder";
+pub(super) const KEEP_LOCAL: &str = "keep.local";
 
 /// All of them, as `config` lists them.
 pub(super) const SETTINGS: &[Setting] = &[
@@ -94,6 +100,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: "14d",
         about: "the same, for a place where no computer answers",
+    },
+    Setting {
+        key: KEEP_LOCAL,
+        kind: Kind::Span,
+        default: "0s",
+        about: "shoots taken within this time, such as 90d, are fetched into the working folder; 0s fetches none",
     },
     Setting {
         key: "limit.down",
@@ -169,5 +181,11 @@ pub(super) const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: VOLUME_AGE_DEFAULT,
         about: "when `volumes` and `status` tell you to replace a drive",
+    },
+    Setting {
+        key: WORKING_FOLDER,
+        kind: Kind::Folder,
+        default: NONE,
+        about: "where an ingest also puts plain files for Lightroom; what you add or edit there is taken in by itself",
     },
 ];

@@ -82,6 +82,18 @@ impl Store {
         })
     }
 
+    /// Takes out the files of rolls that are gone, each named with its catalog.
+    pub fn forget_files(&self, gone: &BTreeMap<RollId, Hash>) -> Result<()> {
+        self.db.write(|write| {
+            let is_gone =
+                |key: &[u8; 92]| KnownFile::from_key(key).is_ok_and(|file| gone.contains_key(&file.roll));
+            write.open_table(FILES)?.retain(|key, ()| !is_gone(key))?;
+            let mut indexed = write.open_table(INDEXED)?;
+            gone.values().try_for_each(|catalog| indexed.remove(&catalog.0).map(drop))?;
+            Ok(())
+        })
+    }
+
     /// The catalogs whose files are in the index.
     pub fn indexed_catalogs(&self) -> Result<BTreeSet<Hash>> {
         self.db.read(|read| read.open_table(INDEXED)?.iter()?.map(|row| Ok(Hash(*row?.0.value()))).collect())

@@ -17,6 +17,7 @@ mod identity;
 mod rows;
 pub mod scrubs;
 mod trash;
+pub mod working;
 
 use database::Database;
 pub use identity::Identity;
@@ -290,6 +291,16 @@ impl Store {
         let mut settings = self.settings.write().unwrap_or_else(PoisonError::into_inner);
         settings.insert(key.to_owned(), value.to_owned());
         Ok(())
+    }
+
+    /// A setting that has parts; the default where it was never made.
+    pub fn document<T: serde::de::DeserializeOwned + Default>(&self, key: &str) -> T {
+        self.setting(key).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+    }
+
+    /// Changes such a setting, durably.
+    pub fn keep_document(&self, key: &str, value: &impl serde::Serialize) -> Result<()> {
+        self.set(key, &serde_json::to_string(value).expect("settings are plain JSON"))
     }
 
     /// Makes the writes of steps durable, in their order, in one transaction; gives the key to the effects of each. After a

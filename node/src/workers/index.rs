@@ -1,6 +1,7 @@
 //! Fills the index of known files from catalogs as they come in, on a node that can read them. People are told from it how
 //! large a shoot is: records say that rounded up.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +9,7 @@ use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::record::Roll;
 
+use crate::blobs::blocking;
 use crate::shell::Shell;
 use crate::store::files::KnownFile;
 
@@ -34,10 +36,25 @@ pub async fn keep(shell: Arc<Shell>) {
                 let is_known =
                     |roll: &Roll| known.contains(&roll.catalog_hash) && worker.names.is_exact(roll);
                 let fresh = |roll: &&Roll| !is_known(roll) && !manifest.is_trashed(roll);
-                rolls.filter(fresh).cloned().collect::<Vec<Roll>>()
+                let fresh: Vec<Roll> = rolls.filter(fresh).cloned().collect();
+                let gone = manifest.rolls().map(|(roll, _)| (roll.roll, roll.catalog_hash));
+                let gone =
+                    gone.filter(|(roll, catalog)| node.time_left(roll) == Some(0) && known.contains(catalog));
+                (fresh, gone.collect::<BTreeMap<RollId, Hash>>())
             })
             .await;
-        let Ok(fresh) = fresh else { return };
+        let Ok((fresh, gone)) = fresh else { return };
+        if !gone.is_empty() && !shell.home.is_full() {
+            for catalog in gone.values() {
+                done.remove(catalog);
+            }
+            let store = Arc::clone(&shell.store);
+            if let Err(error) =
+                blocking(move || store.forget_files(&gone).and_then(|()| store.shrink())).await
+            {
+                tracing::warn!("erased files stay in the index of known files until the next start: {error}");
+            }
+        }
         // It can wait until there is room for it.
         for roll in fresh.into_iter().filter(|_| !shell.home.is_full()) {
             let worker = Arc::clone(&shell);

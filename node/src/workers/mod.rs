@@ -1,5 +1,7 @@
 //! Background work. Each worker does one thing that the core asks for or that is due by the clock, and reports back.
 
+/// What a studio keeps at hand for looking through the library.
+pub mod browse;
 /// Shards between nodes: bringing them here, and sending them there.
 pub mod carry;
 /// Drives that come and go.
@@ -20,5 +22,5 @@ pub mod pack;
 pub mod remake;
 /// Every shard read and verified, again and again.
 pub mod scrub;
-/// Folders whose new files are taken in.
+/// Folders and cards whose new files are taken in.
 pub mod watch;

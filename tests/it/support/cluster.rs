@@ -54,6 +54,14 @@ impl Cluster {
         Self { running: BTreeMap::new(), folder }
     }
 
+    /// One node, and a rule that its one drive meets: an ingest that got everything may say "safe to format".
+    pub fn easily_safe() -> Self {
+        let mut cluster = Self::new();
+        cluster.found("studio", &["hdd"]);
+        cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+        cluster
+    }
+
     /// The studio with an SSD and a hard disk, a friend's NAS and a cloud, all of them running.
     pub fn three_sites() -> Self {
         let mut cluster = Self::new();

@@ -1,5 +1,7 @@
 //! What the tests share: processes of the real program, clusters of them, photographs, and a look at the disks.
 
+pub mod camera;
+
 pub mod cluster;
 
 pub mod disk;
@@ -46,4 +48,13 @@ impl Seeded {
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         (z ^ (z >> 31)) % end
     }
+}
+
+/// The texts that each item of a list has under a key.
+pub fn column(list: &Value, key: &str) -> Vec<String> {
+    list.as_array()
+        .expect("a list")
+        .iter()
+        .map(|item| item[key].as_str().unwrap_or("null").to_owned())
+        .collect()
 }

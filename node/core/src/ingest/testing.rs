@@ -81,6 +81,7 @@ pub(crate) fn make(files: Vec<Vec<u8>>, k: u8, n: u8, unit: u32) -> Made {
             bytes: file.len() as u64,
             hash: Hash::of(file),
             head: Entry::head_of(file),
+            details: Default::default(),
             modified_ns: None,
             rights: None,
             extents: if file.is_empty() { vec![] } else { vec![extent] },

@@ -7,7 +7,8 @@
 //!   `IMG_1.CR3.xmp`. Such a *set* shares one stem, whatever becomes of its name.
 //! - **Another camera's** is what comes with a RAW other than the set's, for nobody rewrites a RAW. It is a set of its own
 //!   from then on: `IMG_1 (2).CR3` and `IMG_1 (2).xmp`. Without any RAW, another picture tells a camera apart as soon as
-//!   the set has further files, which would otherwise stand beside the wrong picture.
+//!   the set has further files, which would otherwise stand beside the wrong picture. Where both pictures tell when they were
+//!   taken, that decides: another moment is another photo, the same moment an edit.
 //! - **A new version** is everything else. It has the name, and the one before it is called `IMG_1 (earlier 1).xmp`.
 //! - What comes with a photo that a set has belongs to that set, even where the photo is only told of: what the shoot has is
 //!   not listed again. An edit that comes alone goes to the set that had this very version, else to the
@@ -17,29 +18,16 @@
 //! All of it follows from the lists of files and from when their records were said. Deleted files take part as long as
 //! their lists are kept, so that deleting one changes no other's name.
 
+mod endings;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
-use safelight_proto::catalog::Catalog;
+pub use endings::{is_among, is_film, is_photo, is_raw, split, with_mark};
+use safelight_proto::catalog::{Catalog, Taken};
 use safelight_proto::id::{Hash, RollId, ShootId};
 use safelight_proto::record::Hlc;
-
-/// Longest name of a file, in bytes.
-const NAME_MAX: usize = 255;
-/// Longest ending, its dot included; what is longer belongs to the name.
-const ENDING_MAX: usize = 16;
-
-/// Photos as cameras write them and as no program changes them. DNG is missing: editors write into it.
-const RAWS: &[&str] = &[
-    "3fr", "arw", "ari", "cr2", "cr3", "crw", "dcr", "erf", "fff", "gpr", "iiq", "kdc", "mef", "mos", "mrw",
-    "nef", "nrw", "orf", "ori", "pef", "ptx", "raf", "raw", "rw2", "rwl", "sr2", "srf", "srw", "x3f", "braw",
-];
-/// Pictures and films that cameras write, and editors too.
-const PICTURES: &[&str] = &[
-    "jpg", "jpeg", "jpe", "heic", "heif", "hif", "avif", "jxl", "dng", "insp", "mp4", "mov", "m4v", "avi",
-    "mts", "m2ts", "mpg", "mxf", "insv", "3gp",
-];
 
 /// The list of files of one roll, with what its record tells.
 #[derive(Debug, Clone, Copy)]
@@ -82,39 +70,6 @@ pub fn name_files(lists: &[FileList<'_>]) -> Vec<NamedFile> {
         named.extend(set.files.into_iter().map(name));
     }
     named
-}
-
-/// A path in two: what it shares with the files that belong to it, folders included, and its ending.
-pub fn split(path: &[u8]) -> (&[u8], &[u8]) {
-    let start = path.iter().rposition(|byte| *byte == b'/').map_or(0, |at| at + 1);
-    let name = &path[start..];
-    let last = ending(name);
-    let before = ending(&name[..last]);
-    // What describes a photo may be called after all of its name: IMG_1.CR3.xmp.
-    let cut = if last < name.len() && is_photo(&name[before..last]) { before } else { last };
-    path.split_at(start + cut)
-}
-
-/// Whether a file of this ending is a photo or a film.
-pub fn is_photo(ending: &[u8]) -> bool {
-    is_raw(ending) || is_among(PICTURES, ending)
-}
-
-/// Whether a file of this ending is a photo that nobody but a camera writes.
-pub fn is_raw(ending: &[u8]) -> bool {
-    is_among(RAWS, ending)
-}
-
-fn is_among(endings: &[&str], ending: &[u8]) -> bool {
-    let ending = ending.strip_prefix(b".").unwrap_or_default();
-    endings.iter().any(|known| known.as_bytes().eq_ignore_ascii_case(ending))
-}
-
-/// Where the last ending of a name begins. A leading dot begins none, and neither does the number of `scan.0001`.
-fn ending(name: &[u8]) -> usize {
-    let dot =
-        name.iter().rposition(|byte| *byte == b'.').filter(|at| *at > 0 && name.len() - at <= ENDING_MAX);
-    dot.filter(|at| name[*at..].iter().any(u8::is_ascii_alphabetic)).unwrap_or(name.len())
 }
 
 /// The lists by ingest, in the order in which they were recorded. One ingest may have made several rolls.
@@ -242,6 +197,12 @@ impl<'a> SetsByStem<'a> {
             let mut all = [stem.into()].into_iter().chain(set.cameras.iter().cloned());
             all.find(|stem: &Stem<'a>| self.sets.get(stem).is_some_and(fits))
         };
+        if let Some(edited) =
+            find(&|set| self.is_same_moment(set, card) == Some(true) && !self.was_deleted(set, now))
+                .filter(|_| !card.iter().any(|new| is_raw(new.ending) || set.contents.contains(&new.hash)))
+        {
+            return edited;
+        }
         let is_known = card.iter().any(|new| set.contents.contains(&new.hash));
         if let Some(known) = is_known.then(|| find(&|set| set.knows(card))).flatten() {
             return known;
@@ -256,7 +217,7 @@ impl<'a> SetsByStem<'a> {
             return edited;
         }
         let gone = self.was_deleted(set, now);
-        if !gone && !set.is_of_another_camera(card) {
+        if !gone && !set.is_of_another_camera(card) && self.is_same_moment(set, card) != Some(false) {
             return stem.into();
         }
         let another = self.free(stem, coming, set.cameras.len(), |number| format!(" ({})", number + 1));
@@ -304,6 +265,19 @@ impl<'a> SetsByStem<'a> {
             replaced.sort_by_key(|file| file.ending);
             self.sets.insert(name, Set { files: replaced, ..Set::default() });
         }
+    }
+
+    /// Whether a picture that would take the name of one in the set was taken at the same moment; nothing where they do not tell.
+    fn is_same_moment(&self, set: &Set<'a>, card: &[Incoming<'a>]) -> Option<bool> {
+        let taken = |(list, at): Place| -> Option<Taken> {
+            self.lists[list].catalog.entries[at as usize].details.taken
+        };
+        card.iter().filter(|new| is_photo(new.ending)).find_map(|new| {
+            let new_time = taken(new.place?)?;
+            let old = &set.files[set.at(new.ending).ok()?];
+            // Editors may drop parts of a second.
+            Some(taken(*old.places.first()?)?.clock_ms.div_euclid(1000) == new_time.clock_ms.div_euclid(1000))
+        })
     }
 
     /// Whether a file is an earlier version of one of the set.
@@ -378,15 +352,6 @@ fn cards(files: Vec<Incoming<'_>>) -> Vec<Vec<Incoming<'_>>> {
         }
     }
     cards
-}
-
-/// A stem with a mark behind it, shortened so that any ending still fits, never inside a UTF-8 character.
-fn with_mark(stem: &[u8], mark: &str) -> Vec<u8> {
-    let start = stem.iter().rposition(|byte| *byte == b'/').map_or(0, |at| at + 1);
-    let room = start + NAME_MAX - 2 * ENDING_MAX - mark.len();
-    let inside = |at: usize| stem.get(at).is_some_and(|byte| byte & 0xc0 == 0x80);
-    let end = (room.saturating_sub(3)..=room).rev().find(|at| !inside(*at)).unwrap_or(room);
-    [&stem[..end.min(stem.len())], mark.as_bytes()].concat()
 }
 
 #[cfg(test)]

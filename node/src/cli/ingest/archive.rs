@@ -11,7 +11,7 @@ use super::super::progress::Display;
 use crate::commands::archive::{Archive, ArchiveDoc, ArchiveTakenDoc, FolderDoc, NeedDoc};
 use crate::commands::failure::Failure;
 use crate::commands::ingest::document::IngestDoc;
-use crate::commands::ingest::{Ingest, Wait};
+use crate::commands::ingest::{Ingest, Options, Wait};
 use crate::commands::outcome::{Exit, Outcome};
 use crate::commands::reporter::Report;
 use crate::units::{about, bytes, counted, plain};
@@ -25,7 +25,7 @@ const MAX_TOLD: usize = 20;
 pub fn ingest(
     paths: &[PathBuf],
     wait: Wait,
-    verify_source: bool,
+    options: &Options,
     global: &GlobalArgs,
 ) -> Result<Shown, Failure> {
     let paths = paths.iter().map(|path| absolute(path)).collect::<Result<_, _>>()?;
@@ -44,7 +44,7 @@ pub fn ingest(
         let which = format!("{} of {}: {}", at + 1, new.len(), told(folder));
         display.show(Report::Notice(which));
         let (paths, shoot) = (vec![folder.path.clone()], folder.shoot.clone());
-        let request = Ingest { paths, shoot, wait, by_listing: true, verify_source };
+        let request = Ingest { paths, shoot, wait, by_listing: true, options: options.clone() };
         let outcome = client
             .perform(request.into(), |report| display.show(report))
             .map_err(|failure| broke_off(failure, taken.document.len()))?;

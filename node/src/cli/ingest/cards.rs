@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use chrono::{DateTime, Local};
 use safelight_core::shown::plain as quoted;
 
 use super::super::args::GlobalArgs;
@@ -16,18 +15,18 @@ use crate::commands::failure::Failure;
 use crate::commands::shoots::{Shoots, ShootsDoc};
 use crate::commands::typed::RawPath;
 use crate::names::normal_name;
+use crate::screen::tell;
 use crate::units::{bytes, counted};
 
-/// The cards that are plugged in, or what a person names instead; and the day of the newest photo on them.
-pub fn find(client: &Client, global: &GlobalArgs) -> Result<(Vec<RawPath>, Option<String>), Failure> {
+/// The cards that are plugged in, or what a person names instead; and what is known of them.
+pub fn find(client: &Client, global: &GlobalArgs) -> Result<(Vec<RawPath>, Vec<CardDoc>), Failure> {
     let mut display = Display::new();
     let found = client.perform(Cards {}.into(), |report| display.show(report));
     drop(display);
     let cards = read::<CardsDoc>(found?)?.cards;
-    cards.iter().try_for_each(|card| say(&told(card)))?;
+    cards.iter().for_each(|card| tell(&told(card)));
     if !cards.is_empty() {
-        let newest = cards.iter().filter_map(|card| card.newest.as_deref()).max();
-        return Ok((cards.iter().map(|card| card.path.clone()).collect(), newest.and_then(day)));
+        return Ok((cards.iter().map(|card| card.path.clone()).collect(), cards));
     }
     if !global.asks() {
         return Err(Failure::usage("no memory card is plugged into this computer; nothing was stored")
@@ -38,34 +37,36 @@ pub fn find(client: &Client, global: &GlobalArgs) -> Result<(Vec<RawPath>, Optio
         path if path.exists() => Ok(path),
         _ => Err(format!("'{typed}' is not there. Is the card mounted?")),
     };
-    Ok((vec![absolute(&ask_for("Which card or folder?", None, there)?)?], None))
+    Ok((vec![absolute(&ask_for("Which card or folder?", None, there)?)?], cards))
 }
 
 fn told(card: &CardDoc) -> String {
-    let folders = match card.folders.is_empty() {
-        true => String::new(),
-        false => format!(" in {}", card.folders.join(", ")),
-    };
-    format!(
-        "Memory card {}: {}, {}{folders}",
-        card.path.as_path().display(),
-        counted(card.files, "file", "files"),
-        bytes(card.bytes)
-    )
+    let files = counted(card.files, "file", "files");
+    let mut text = format!("Memory card {}: {files}, {}", card.path.as_path().display(), bytes(card.bytes));
+    text.extend(card.cameras.iter().map(|camera| format!(", {camera}")));
+    text.extend(card.looks_like.as_ref().map(|shoot| format!(". Looks like the card of \"{shoot}\"")));
+    quoted(&text)
 }
 
-/// The day of a moment, as people here begin the names of folders with it.
-fn day(rfc3339: &str) -> Option<String> {
-    let time = DateTime::parse_from_rfc3339(rfc3339).ok()?;
-    Some(time.with_timezone(&Local).format("%Y-%m-%d").to_string())
+/// The shoot that has the newest photo of the cards; else its day, and the job of the `last` shoot.
+fn proposal(cards: &[CardDoc], last: Option<&str>) -> Option<String> {
+    let newest = cards.iter().max_by_key(|card| (&card.day, &card.looks_like))?;
+    let job = last
+        .unwrap_or_default()
+        .trim_start_matches(|letter: char| letter.is_ascii_digit() || "-_ ".contains(letter));
+    newest
+        .looks_like
+        .clone()
+        .or_else(|| Some(format!("{} {job}", newest.day.as_ref()?).trim_end().to_owned()))
 }
 
 /// Asks what the shoot is called. A name that differs from a known one by a slip of the hand is asked about: a shoot in two
 /// halves is hard to find.
-pub fn ask_name(client: &Client, proposed: Option<&str>) -> Result<String, Failure> {
-    let name = ask_for("What is the shoot called?", proposed, values::shoot)?;
+pub fn ask_name(client: &Client, cards: &[CardDoc]) -> Result<String, Failure> {
     let known = read::<ShootsDoc>(client.perform(Shoots {}.into(), |_| {})?)?.shoots;
-    let known: Vec<String> = known.into_iter().filter_map(|shoot| shoot.name).collect();
+    let last = known.iter().max_by_key(|known| &known.last_taken).and_then(|last| last.shoot.name.as_deref());
+    let name = ask_for("What is the shoot called?", proposal(cards, last).as_deref(), values::shoot)?;
+    let known: Vec<String> = known.into_iter().filter_map(|known| known.shoot.name).collect();
     match meant(&name, &known) {
         Some(known) => {
             let situation = format!("There is a shoot called \"{}\".", quoted(known));
@@ -109,14 +110,18 @@ mod tests {
     }
 
     #[test]
-    fn a_card_is_told_in_one_line() {
+    fn a_card_is_told_in_one_line_and_proposes_its_shoot() {
         let card = CardDoc {
             path: PathBuf::from("/media/anna/EOS").into(),
             files: 1204,
             bytes: 61_200_000_000,
-            newest: None,
-            folders: vec!["100CANON".into(), "101CANON".into()],
+            day: Some("2026-11-22".into()),
+            cameras: ["Canon EOS R6".into()].into(),
+            looks_like: None,
         };
-        assert_eq!(told(&card), "Memory card /media/anna/EOS: 1,204 files, 61 GB in 100CANON, 101CANON");
+        assert_eq!(told(&card), "Memory card /media/anna/EOS: 1,204 files, 61 GB, Canon EOS R6");
+        let known = CardDoc { looks_like: Some("Jones".into()), ..card.clone() };
+        assert_eq!(proposal(&[card], Some("2026-11-21 Smith")).as_deref(), Some("2026-11-22 Smith"));
+        assert_eq!(proposal(&[known], Some("Smith")).as_deref(), Some("Jones"));
     }
 }

@@ -2,24 +2,28 @@
 
 mod archive;
 mod cards;
+mod report;
+pub mod text;
 
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
+use super::client::read;
+use super::eject::{Ejected, unmount};
 use super::home::absolute;
 use super::output::Shown;
-use super::restore::failed;
 use super::{complete, values};
 use crate::commands::failure::Failure;
-use crate::commands::ingest::document::{IngestDoc, IngestSourceDoc};
-use crate::commands::ingest::{Ingest, Wait};
-use crate::commands::verdict::Verdict;
-use crate::units::{bytes, counted, number, plain};
-
-/// Cards that are told one by one; all of them are in the JSON.
-const MAX_TOLD: usize = 50;
+use crate::commands::ingest::document::IngestDoc;
+use crate::commands::ingest::preview::IngestPreview;
+use crate::commands::ingest::{Ingest, Options, Wait};
+use crate::commands::outcome::{Exit, Outcome};
+use crate::naming::template::Template;
+use crate::screen::tell;
+use crate::units::plain;
 
 /// `ingest`
 #[derive(Debug, Args)]
@@ -37,7 +41,7 @@ pub struct IngestArgs {
     shoot: Option<String>,
     /// For the archive of past years: each folder in PATH becomes a shoot, the newest first. Folders that are only years or
     /// months are looked into. Goes on where it stopped
-    #[arg(long, requires = "paths", conflicts_with = "shoot")]
+    #[arg(long, requires = "paths", conflicts_with_all = ["shoot", "name_template", "dry_run", "report", "eject"])]
     shoot_per_folder: bool,
     /// Read the cards twice, and compare: for a card, reader or cable that you do not trust. Takes twice the time
     #[arg(long)]
@@ -45,13 +49,71 @@ pub struct IngestArgs {
     /// When to end: stored on this computer, or safe in several places
     #[arg(long, value_enum, default_value_t = Wait::Stored)]
     wait: Wait,
+    /// Unmount the cards once all of them is copied and verified
+    #[arg(long)]
+    eject: bool,
+    /// Write a report into this folder: text, JSON and ASC MHL
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    report: Option<PathBuf>,
+    /// Correct the clock of a camera, named by a part of its name or its serial number: R6=+1h. Files are not changed
+    #[arg(long, value_name = "BODY=+TIME", value_parser = clock)]
+    clock: Vec<(String, i64)>,
+    /// For {client} in names
+    #[arg(long, value_name = "NAME", value_parser = values::name)]
+    client: Option<String>,
+    /// For {photographer} in names [default: who the camera says]
+    #[arg(long, value_name = "NAME", value_parser = values::name)]
+    photographer: Option<String>,
+    /// Name the working copy by this; see `safelight naming --help`
+    #[arg(long, value_name = "TEMPLATE")]
+    name_template: Option<Template>,
+    /// Put nothing into the working folder
+    #[arg(long, conflicts_with = "name_template")]
+    no_working_copy: bool,
+    /// Show what the files would be called in the working folder, and store nothing
+    #[arg(long, conflicts_with_all = ["report", "eject"])]
+    dry_run: bool,
+}
+
+/// A camera, and the seconds to add to its dates.
+fn clock(text: &str) -> Result<(String, i64), String> {
+    let shift =
+        text.rsplit_once('=').filter(|(body, _)| !body.trim().is_empty()).and_then(|(body, shift)| {
+            let (sign, span) = shift
+                .strip_prefix('+')
+                .map(|span| (1, span))
+                .or(shift.strip_prefix('-').map(|span| (-1, span)))?;
+            let seconds = u32::try_from(values::duration(span).ok()?.as_secs()).ok()?;
+            Some((body.trim().to_owned(), sign * i64::from(seconds)))
+        });
+    shift.ok_or_else(|| "write the camera and what to add to its clock, such as R6=+1h or Z8=-2m30s".into())
+}
+
+/// What the node has done, and this command after it.
+#[derive(Serialize, Deserialize)]
+struct Done {
+    #[serde(flatten)]
+    ingest: IngestDoc,
+    /// The folder of the report.
+    report: Option<String>,
+    ejected: Vec<Ejected>,
 }
 
 /// `ingest`.
 pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let IngestArgs { paths, shoot, shoot_per_folder, verify_source, wait } = args;
+    let IngestArgs { paths, shoot, shoot_per_folder, wait, report, .. } = args;
+    let options = Options {
+        verify_source: args.verify_source,
+        clocks: args.clock.into_iter().collect(),
+        client: args.client,
+        photographer: args.photographer,
+        name_template: args.name_template,
+        // An archive is plain folders already.
+        no_working_copy: args.no_working_copy || shoot_per_folder,
+        list_files: report.is_some(),
+    };
     if shoot_per_folder {
-        return archive::ingest(&paths, wait, verify_source, global);
+        return archive::ingest(&paths, wait, &options, global);
     }
     if shoot.is_none() && !global.asks() {
         return Err(Failure::usage(
@@ -59,66 +121,49 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         )
         .next("safelight ingest CARD --shoot NAME"));
     }
-    let (paths, proposed) = match paths.is_empty() {
+    let (paths, cards) = match paths.is_empty() {
         true => cards::find(&global.client()?, global)?,
-        false => (paths.iter().map(|path| absolute(path)).collect::<Result<_, _>>()?, None),
+        false => (paths.iter().map(|path| absolute(path)).collect::<Result<_, _>>()?, Vec::new()),
     };
     let shoot = match shoot {
         Some(shoot) => shoot,
-        None => cards::ask_name(&global.client()?, proposed.as_deref())?,
+        None => cards::ask_name(&global.client()?, &cards)?,
     };
-    global.ask(Ingest { paths, shoot, wait, by_listing: false, verify_source }, page)
+    let request = Ingest { paths, shoot, wait, by_listing: false, options };
+    match args.dry_run {
+        true => global.ask(IngestPreview { ingest: request }, text::preview),
+        false => take_in(request, report, args.eject, global),
+    }
 }
 
-pub(super) fn page(document: &IngestDoc) -> String {
-    let mut text = format!(
-        "{} stored in {} ({})",
-        counted(document.files_new, "new file", "new files"),
-        plain(&document.shoot),
-        bytes(document.bytes)
-    );
-    if document.files_known > 0 {
-        text.push_str(&format!("; {} were in the library already", number(document.files_known)));
+fn take_in(
+    request: Ingest,
+    reports: Option<PathBuf>,
+    eject: bool,
+    global: &GlobalArgs,
+) -> Result<Shown, Failure> {
+    if let Some(Err(error)) = reports.as_ref().map(std::fs::create_dir_all) {
+        return Err(Failure::usage(format!(
+            "the folder for the report cannot be made: {error}; nothing was stored"
+        )));
     }
-    text.push_str(".\n");
-    // Whole folders may be among them.
-    text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
-    text.push_str(match (document.stored, document.verdict) {
-        (false, _) => "NOT STORED. Keep the cards.\n",
-        (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
-        (true, Verdict::Safe) if document.sources.iter().any(|source| source.problem.is_some()) => {
-            "Stored, and the shoot is safe. But do NOT format these:\n"
-        }
-        (true, Verdict::Safe) => {
-            "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
-             Next: safelight status\n"
-        }
-        (true, Verdict::CatchingUp) => {
-            "Stored on this computer. Do NOT format yet: it is still being copied to other places.\n"
-        }
-        (true, Verdict::AtRisk) => {
-            "Stored on this computer. Do NOT format: it cannot be protected well enough yet.\nNext: safelight status\n"
-        }
-        (true, Verdict::Lost) => "Do NOT format: parts of this shoot are lost.\nNext: safelight status\n",
-    });
-    text + &sources(&document.sources)
+    let outcome = global.perform(request.clone().into())?;
+    let (exit, mut ingest): (Exit, IngestDoc) = (outcome.exit, read(outcome)?);
+    // A node of version 0.1.0 has one light for all cards.
+    ingest.sources.iter_mut().for_each(|card| card.safe_to_format |= ingest.safe_to_format);
+    let report = reports.map(|folder| report::write(&folder, &ingest)).transpose();
+    let report =
+        report.inspect_err(|error| tell(&format!("safelight: the report cannot be written: {error}")));
+    let cards = request.paths.iter().zip(&ingest.sources).filter(|(_, card)| eject && card.problem.is_none());
+    let ejected: Vec<Ejected> = cards.map(|(path, _)| unmount(path.as_path())).collect();
+    let is_well = exit == Exit::Done && report.is_ok() && ejected.iter().all(|card| card.problem.is_none());
+    let report = report.ok().flatten().map(|folder| folder.display().to_string());
+    Ok(Shown::new(Outcome::judged(is_well, Done { ingest, report, ejected }).encode(), page))
 }
 
-/// Which cards have to be kept whatever the verdict, and of which nothing is missing; nothing where that is all of them.
-fn sources(sources: &[IngestSourceDoc]) -> String {
-    if sources.iter().all(|source| source.problem.is_none()) {
-        return String::new();
-    }
-    let line = |source: &IngestSourceDoc| match &source.problem {
-        Some(problem) => format!("  KEEP {}: {}\n", plain(&source.path), plain(problem)),
-        None => {
-            format!("  {}: {}, all taken in\n", plain(&source.path), counted(source.files, "file", "files"))
-        }
-    };
-    let (keep, whole): (Vec<_>, Vec<_>) = sources.iter().partition(|source| source.problem.is_some());
-    let mut text: String = keep.into_iter().chain(whole).take(MAX_TOLD).map(line).collect();
-    if sources.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", sources.len() - MAX_TOLD));
-    }
+fn page(done: &Done) -> String {
+    let mut text = text::page(&done.ingest);
+    text.extend(done.report.as_ref().map(|folder| format!("The report is in {}\n", plain(folder))));
+    text.extend(done.ejected.iter().map(Ejected::told));
     text
 }

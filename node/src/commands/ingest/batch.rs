@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use safelight_proto::catalog::{Catalog, Entry, Extent, Repeat};
+use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Repeat};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::{EXTENTS_MAX, REFERENCES};
 
 use crate::commands::ingest::Shoot;
 use crate::commands::ingest::beside::NamedTogether;
-use crate::commands::ingest::document::{IngestSourceDoc, RollDoc};
+use crate::commands::ingest::document::{IngestSourceDoc, RollDoc, TakenDoc};
 use crate::commands::ingest::known::{Known, Listed, NamedContent};
 use crate::commands::ingest::stream::{Stream, Written};
 use crate::commands::ingest::survey::Source;
+use crate::commands::ingest::thumbnails::Thumbnails;
 use crate::commands::restore::document::FailedFileDoc;
 
 /// Most bytes of a catalog in the making.
@@ -40,8 +41,24 @@ pub struct Tally {
     pub over_a_volume: bool,
     /// What each named path came to, once all is done.
     pub sources: Vec<IngestSourceDoc>,
+    /// Names of system litter that was left out.
+    pub left_out: BTreeSet<&'static str>,
+    /// The files that the library has now.
+    pub files: Vec<TakenFile>,
     /// Files taken in and not taken in, by the place of the named path that they belong to.
     by_root: BTreeMap<usize, (u64, u64)>,
+}
+
+/// A file that the library has now.
+#[derive(Debug)]
+pub struct TakenFile {
+    /// The place of the named path that it belongs to.
+    pub root: usize,
+    pub hash: Hash,
+    /// It is a picture or a film.
+    pub is_frame: bool,
+    /// Its line in a report, where one was asked for.
+    pub line: Option<Box<TakenDoc>>,
 }
 
 impl Tally {
@@ -54,6 +71,7 @@ impl Tally {
         self.rolls.extend(other.rolls);
         self.over_a_volume |= other.over_a_volume;
         self.sources.extend(other.sources);
+        self.files.extend(other.files);
         for (root, (taken, failed)) in other.by_root {
             let all = self.by_root.entry(root).or_default();
             *all = (all.0 + taken, all.1 + failed);
@@ -95,6 +113,7 @@ pub struct Batch {
     pub full: Vec<Written>,
     /// Entries of the catalog in the making.
     pub entries: Vec<Entry>,
+    pub thumbnails: Thumbnails,
     /// Files that need no entry, and are told of for the names of others.
     repeats: Vec<Repeat>,
     /// What the files come to once this is recorded.
@@ -122,7 +141,7 @@ impl Batch {
 
     /// Whether one more file of that name, known or new, keeps all bounds.
     pub fn takes(&self, source: &Source, roll_files: usize) -> bool {
-        let longest = source.entry_bytes() + EXTENT * EXTENTS_MAX as u64;
+        let longest = source.entry_bytes() + Details::MOST_BYTES as u64 + EXTENT * EXTENTS_MAX as u64;
         let most = self.stream.as_ref().map_or(CATALOG_MOST, Stream::catalog_room);
         self.entries.len() + self.repeats.len() < roll_files
             && self.sources.len() < roll_files.saturating_mul(SOURCES)
@@ -139,13 +158,14 @@ impl Batch {
     pub fn catalog_bytes(&self, files: u64, roll_files: usize) -> u64 {
         let more = files.min(roll_files.saturating_sub(self.entries.len()) as u64);
         // A longest entry, the catalog's own fields, and a common length for each other.
-        self.entry_bytes + 2 * EXTENT * EXTENTS_MAX as u64 + 16 * 1024 + more * 512
+        self.entry_bytes + 2 * EXTENT * EXTENTS_MAX as u64 + 16 * 1024 + more * 768
     }
 
     /// Adds a file.
     pub fn push(&mut self, entry: Entry, source: &Source) {
         self.references.extend(entry.extents.iter().filter_map(|extent| extent.roll));
-        self.entry_bytes += source.entry_bytes() + EXTENT * entry.extents.len() as u64;
+        self.entry_bytes +=
+            source.entry_bytes() + EXTENT * entry.extents.len() as u64 + entry.details.catalog_bytes() as u64;
         let at = self.entries.len();
         self.heads.insert((entry.bytes, entry.head));
         self.by_hash.entry(entry.hash).or_insert(at);
@@ -169,11 +189,16 @@ impl Batch {
     pub fn find(&self, hash: Hash, source: &Source) -> Option<Known> {
         let here = self.by_name.get(&NamedContent::new(hash, source)).map(|at| (at, Listed::Here));
         let (at, listed) = here.or_else(|| Some((self.by_hash.get(&hash)?, Listed::Elsewhere)))?;
-        Some(Known { extents: self.entries.get(*at)?.extents.clone(), listed })
+        Some(Known {
+            extents: self.entries.get(*at)?.extents.clone(),
+            thumbnail: self.entries.get(*at)?.details.thumbnail,
+            listed,
+        })
     }
 
     /// The catalog of what is here.
     pub fn catalog(&mut self, shoot: &Shoot, ingested_ms: u64) -> Catalog {
+        self.thumbnails.note_in(&mut self.entries);
         Catalog {
             shoot: shoot.id,
             shoot_name: shoot.name.clone(),

@@ -54,7 +54,7 @@ impl NamedTogether {
 
     /// Forgets the files before, if `source` does not belong to them. Gives its ending.
     fn turn_to(&mut self, source: &Source) -> Vec<u8> {
-        let (stem, ending) = split(source.raw_name.as_deref().unwrap_or(source.name.as_bytes()));
+        let (stem, ending) = split(source.name_bytes());
         if self.stem != stem {
             *self = Self { stem: stem.to_vec(), ..Self::default() };
         }

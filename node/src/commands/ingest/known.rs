@@ -12,7 +12,7 @@ use tokio::runtime::Handle;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
 use crate::commands::restore::listing::{Listing, Place};
-use crate::commands::shoots::{all_shoots, shoot_named};
+use crate::commands::shoots::shoot_called;
 use crate::names::normal_name;
 use crate::shell::Shell;
 use crate::store::StoreError;
@@ -57,6 +57,7 @@ type Own = HashMap<NamedContent, Vec<(RollId, u32, Listed)>>;
 pub struct Known {
     /// Where its bytes lie; every extent names its roll.
     pub extents: Vec<Extent>,
+    pub thumbnail: Option<Extent>,
     pub listed: Listed,
 }
 
@@ -122,8 +123,8 @@ impl Library {
         for listed in [Listed::Here, Listed::Earlier] {
             for (roll, place, _) in own.iter().filter(|(_, _, own)| *own == listed) {
                 let file = KnownFile { bytes, head, hash, roll: *roll, place: *place };
-                if let Some(extents) = self.extents(&file)? {
-                    return Ok(Some(Known { extents, listed }));
+                if let Some(known) = self.known(&file, listed)? {
+                    return Ok(Some(known));
                 }
             }
         }
@@ -135,8 +136,8 @@ impl Library {
             for file in equal {
                 if !self.is_deleted(&file)? {
                     looked_at += 1;
-                    if let Some(extents) = self.extents(&file)? {
-                        return Ok(Some(Known { extents, listed: Listed::Elsewhere }));
+                    if let Some(known) = self.known(&file, Listed::Elsewhere)? {
+                        return Ok(Some(known));
                     }
                 }
             }
@@ -154,19 +155,15 @@ impl Library {
     }
 
     /// Where the bytes of a known file lie; nothing when it is deleted, or they cannot be had.
-    fn extents(&mut self, file: &KnownFile) -> Result<Option<Vec<Extent>>, Failure> {
+    fn known(&mut self, file: &KnownFile, listed: Listed) -> Result<Option<Known>, Failure> {
         if self.is_deleted(file)? {
             return Ok(None);
         }
         let Some(catalog) = self.catalog(file.roll)? else { return Ok(None) };
         let is_it = |entry: &&Entry| entry.hash == file.hash && entry.bytes == file.bytes;
         let Some(entry) = catalog.entries.get(file.place as usize).filter(is_it) else { return Ok(None) };
-        let extents: Vec<Extent> = entry
-            .extents
-            .iter()
-            .map(|extent| Extent { roll: Some(extent.roll.unwrap_or(file.roll)), ..*extent })
-            .collect();
-        Ok(self.are_readable(&extents)?.then_some(extents))
+        let Entry { extents, details, .. } = entry.referred_to(file.roll);
+        Ok(self.are_readable(&extents)?.then_some(Known { extents, thumbnail: details.thumbnail, listed }))
     }
 
     /// What was readable may not be so much later.
@@ -252,15 +249,11 @@ impl Library {
 
 /// The files of a shoot, none if there is no such shoot yet.
 async fn files_of(shell: &Arc<Shell>, shoot: &str) -> Result<Own, Failure> {
-    let (asked, name) = (Arc::clone(shell), shoot.to_owned());
-    let found = shell.core.ask(move |node| {
-        shoot_named(&all_shoots(node, &asked.names, asked.reading_key.as_ref()), &name).cloned()
-    });
     let mut own = Own::new();
-    if let Some(shoot) = found.await.map_err(Failure::from)? {
+    if let Some(shoot) = shoot_called(shell, shoot).await? {
         let listing = Listing::of(shell, &shoot, Vec::new()).await?;
         let earlier = listing.earlier();
-        for Place { roll, number, entry } in listing.lines() {
+        for Place { roll, number, entry, .. } in listing.lines() {
             let listed = if earlier.contains(&(roll, number)) { Listed::Earlier } else { Listed::Here };
             own.entry(NamedContent::of(entry)).or_default().push((roll, number, listed));
         }
@@ -276,9 +269,12 @@ fn unless_unreadable<T: Default>(read: Result<T, StoreError>) -> T {
     })
 }
 
-/// Whether the roll is recorded and not deleted, and can be rebuilt from what answers now. A drive in a drawer may never
+/// Whether the roll is kept for some shoot, and can be rebuilt from what answers now. A drive in a drawer may never
 /// come back, and the card that is at hand now will be formatted.
 fn is_readable(node: &Node, roll: &RollId) -> bool {
     let manifest = node.manifest();
-    manifest.roll(roll).is_some_and(|(record, _)| !manifest.is_trashed(record)) && node.is_readable_now(roll)
+    // The files of a shoot that was renamed lie in rolls that are only referred to.
+    let is_referred_to = || manifest.referring_to(roll).any(|other| !manifest.is_trashed(other));
+    manifest.roll(roll).is_some_and(|(record, _)| !manifest.is_trashed(record) || is_referred_to())
+        && node.is_readable_now(roll)
 }

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::commands::failure::Failure;
-use crate::commands::files::catalogs;
 use crate::commands::ingest::survey::Source;
-use crate::commands::reporter::Reporter;
 use crate::commands::shoots::rolls_named;
+use crate::commands::trash::readable;
 use crate::shell::Shell;
 
 /// A file by the look of it.
@@ -32,10 +31,14 @@ impl Looks {
         Self { name: name.as_bytes().to_vec(), bytes, modified_ns: modified.map(nanoseconds) }
     }
 
+    /// The same where its date is known.
+    pub fn dated(source: &Source, modified_ns: i64) -> Self {
+        Self { name: source.name_bytes().to_vec(), bytes: source.len, modified_ns: Some(modified_ns) }
+    }
+
     /// How a file looks that is to be taken in.
     pub fn of(source: &Source) -> Self {
-        let name = source.raw_name.as_deref().unwrap_or(source.name.as_bytes());
-        Self::new(OsStr::from_bytes(name), source.len, &source.path)
+        Self::new(OsStr::from_bytes(source.name_bytes()), source.len, &source.path)
     }
 }
 
@@ -43,15 +46,15 @@ impl Looks {
 pub struct Listed(HashSet<Looks>);
 
 impl Listed {
-    /// Also what was deleted since: it was taken in, and does not come back by itself. A shoot whose lists are not there has none.
-    pub async fn of(shell: &Arc<Shell>, shoot: &str, reporter: &Reporter) -> Result<Self, Failure> {
+    /// Also what was deleted since: it was taken in, and does not come back by itself. Lists that are not here name none.
+    pub async fn of(shell: &Arc<Shell>, shoot: &str) -> Result<Self, Failure> {
         let (asked, name) = (Arc::clone(shell), shoot.to_owned());
         let rolls = shell.core.ask(move |node| rolls_named(node, &asked, &name).cloned().collect::<Vec<_>>());
         let rolls = rolls.await?;
         if rolls.is_empty() || shell.reading_key.is_none() {
             return Ok(Self(HashSet::new()));
         }
-        let catalogs = catalogs(shell, &rolls, reporter).await.unwrap_or_default();
+        let catalogs = readable(shell, &rolls).await?;
         let entries = catalogs.into_iter().flat_map(|(_, catalog)| catalog.entries);
         Ok(Self(
             entries

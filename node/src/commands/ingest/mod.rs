@@ -1,7 +1,7 @@
 //! Taking files in: read once, sealed, coded, written, fsynced and read back; only then "stored".
 //!
 //! ```text
-//! survey ─▶ worker ─▶ reading ─▶ known? ─▶ stream (seal, code) ─▶ drafts on this node's volumes ─▶ settle
+//! survey ─▶ worker ─▶ file ────▶ known? ─▶ stream (seal, code) ─▶ drafts on this node's volumes ─▶ settle
 //!              │                    └─▶ an entry that refers to another roll's bytes
 //!              └─ place: which code, which volume for each shard, where it is staged
 //! ```
@@ -16,7 +16,7 @@
 //! need none, and go on.
 //!
 //! What is left out: symbolic links inside a folder are listed as failed, because somebody may take what they point to
-//! for saved; pipes, sockets and Safelight's own data (volumes, and what nodes keep in their homes) hold no photographs
+//! for saved; system litter, pipes, sockets and Safelight's own data (volumes, and what nodes keep in their homes) hold no photographs
 //! and are only told of. Over a card or drive with such data on it "safe to format" is never said.
 //!
 //! A named path that gives nothing, such as a card that is not mounted, counts as failed. When none gives anything, so
@@ -26,20 +26,24 @@
 
 mod batch;
 mod beside;
+pub mod describe;
 pub mod document;
 pub mod error;
+mod file;
 mod known;
 pub mod listed;
 mod named;
 pub mod place;
-mod protect;
+pub mod preview;
+pub mod protect;
 mod reading;
 mod rolls;
 mod shuffle;
 pub mod stream;
-mod survey;
+pub mod survey;
 #[cfg(test)]
 mod tests;
+mod thumbnails;
 mod worker;
 pub mod writer;
 
@@ -53,8 +57,8 @@ pub use crate::commands::ingest::stream::remove;
 pub use crate::commands::ingest::writer::Draft;
 pub use crate::commands::ingest::writer::Drafts;
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
@@ -65,14 +69,12 @@ use safelight_proto::limit::{ROLL_BYTES, ROLL_FILES, SHOOT_NAME_MAX};
 use safelight_proto::vocabulary::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::runtime::Handle;
 
-use crate::commands::Action;
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::ingest::batch::Tally;
 use crate::commands::ingest::document::IngestDoc;
 use crate::commands::ingest::error::IngestError;
-use crate::commands::ingest::listed::{Listed, Looks};
+use crate::commands::ingest::listed::Listed;
 use crate::commands::ingest::survey::Source;
 use crate::commands::ingest::worker::Worker;
 use crate::commands::outcome::Outcome;
@@ -80,13 +82,20 @@ use crate::commands::reporter::Reporter;
 use crate::commands::shoots::{ids_named, strictest};
 use crate::commands::typed::RawPath;
 use crate::commands::verdict::Verdict;
+use crate::commands::working::WorkingError;
+use crate::commands::{Action, DEFAULT_TIMEOUT};
 use crate::driver::wall_millis;
 use crate::names::{SHOOT_NAME, normal_name};
+use crate::naming::Rules;
+use crate::naming::template::Template;
 use crate::notify::cards::Card;
+use crate::settings::working_folder;
 use crate::shell::Shell;
+use crate::working::fill::{CopiedDoc, WorkingCopy};
+use crate::working::plan::Wish;
 
 /// Takes files in.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Ingest {
     /// Files and folders on the node's machine, absolute.
     pub paths: Vec<RawPath>,
@@ -97,9 +106,35 @@ pub struct Ingest {
     /// Files that the shoot has by name, size and date are passed over unread. Then no card may be formatted for it.
     #[serde(default)]
     pub by_listing: bool,
+    /// What else is wished.
+    #[serde(flatten)]
+    pub options: Options,
+}
+
+/// What people may add to an ingest.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Options {
     /// Every new file is read twice, and has to come the same each time.
-    #[serde(default)]
     pub verify_source: bool,
+    /// Seconds to add to the dates of a camera, by a part of its name or by its serial number.
+    pub clocks: BTreeMap<String, i64>,
+    /// For whom the photos were taken.
+    pub client: Option<String>,
+    /// Who took them, if not who the camera says.
+    pub photographer: Option<String>,
+    /// Names the working copy, in place of this computer's rules.
+    pub name_template: Option<Template>,
+    /// Nothing is put into the working folder.
+    pub no_working_copy: bool,
+    /// The answer lists every file with its checksums.
+    pub list_files: bool,
+}
+
+impl Ingest {
+    fn paths(&self) -> Vec<PathBuf> {
+        self.paths.iter().map(|path| path.as_path().to_owned()).collect()
+    }
 }
 
 impl Action for Ingest {
@@ -121,16 +156,13 @@ pub enum Wait {
     Safe,
 }
 
-/// Says of a file whether it is to be taken in.
-pub type Choose = Arc<dyn Fn(&Source) -> bool + Send + Sync>;
-
 /// Which files are taken in, and where rolls are cut; tests lower that.
 #[derive(Clone)]
 pub struct Settings {
-    /// All, unless something chooses.
-    pub choose: Option<Choose>,
-    /// Files are read twice, and compared.
-    reads_twice: bool,
+    /// These alone, rather than all that is found.
+    files: Option<Vec<Source>>,
+    /// Files that look like these are passed over.
+    listed: Option<Arc<Listed>>,
     /// Most bytes of files in a roll.
     roll_bytes: u64,
     /// Most files in a roll.
@@ -144,8 +176,8 @@ pub struct Settings {
 impl Default for Settings {
     fn default() -> Self {
         Self {
-            choose: None,
-            reads_twice: false,
+            files: None,
+            listed: None,
             roll_bytes: ROLL_BYTES,
             roll_files: ROLL_FILES,
             least_bytes: 64 * 1024 * 1024,
@@ -173,25 +205,31 @@ pub async fn ingest(
     request: Ingest,
     reporter: &Reporter,
 ) -> Result<Outcome<IngestDoc>, Failure> {
-    let choose: Option<Choose> = match request.by_listing {
-        true => {
-            let listed = Listed::of(shell, &request.shoot, reporter).await?;
-            Some(Arc::new(move |source| !listed.has(&Looks::of(source))))
-        }
+    if request.options.name_template.is_some() && working_folder(&shell.store).is_none() {
+        return Err(WorkingError::NoWorkingFolder.into());
+    }
+    let listed = match request.by_listing {
+        true => Some(Arc::new(Listed::of(shell, &request.shoot).await?)),
         false => None,
     };
-    let settings = Settings { choose, reads_twice: request.verify_source, ..Settings::default() };
-    ingest_with(shell, request, reporter, settings).await
+    ingest_with(shell, request, reporter, Settings { listed, ..Settings::default() }).await
 }
 
-/// Takes in only the files that are chosen.
-pub async fn ingest_chosen(
+/// Takes in some files of a folder, for the node's own sake: nobody is shown how far it is.
+pub async fn ingest_files(
     shell: &Arc<Shell>,
-    request: Ingest,
-    choose: Choose,
-    reporter: &Reporter,
-) -> Result<Outcome<IngestDoc>, Failure> {
-    ingest_with(shell, request, reporter, Settings { choose: Some(choose), ..Settings::default() }).await
+    folder: &Path,
+    shoot: &str,
+    files: Vec<Source>,
+    options: Options,
+) -> Result<IngestDoc, Failure> {
+    // Dropped with this future when the node stops, which ends the reading.
+    let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+    let (paths, shoot) = (vec![folder.to_owned().into()], shoot.to_owned());
+    let request = Ingest { paths, shoot, wait: Wait::Stored, by_listing: true, options };
+    Ok(ingest_with(shell, request, &reporter, Settings { files: Some(files), ..Settings::default() })
+        .await?
+        .document)
 }
 
 async fn ingest_with(
@@ -205,21 +243,34 @@ async fn ingest_with(
     let mut random = random()?;
     let shoot = find_or_name(shell, &request.shoot, &mut random).await?;
     let mut worker =
-        Worker::new(Arc::clone(shell), shoot.clone(), settings, reporter.clone(), Handle::current(), random);
-    let paths: Vec<PathBuf> = request.paths.iter().map(|path| path.as_path().to_owned()).collect();
-    let writing = shell.volumes.begin("an ingest");
-    let taken = tokio::task::spawn_blocking(move || worker.run(&paths))
+        Worker::new(Arc::clone(shell), shoot.clone(), &request, settings, reporter.clone(), random);
+    let paths = request.paths();
+    let copy = if request.options.no_working_copy { None } else { WorkingCopy::begin(shell, &paths).await };
+    let (staging, writing) = (copy.as_ref().and_then(WorkingCopy::staging), shell.volumes.begin("an ingest"));
+    let taken = tokio::task::spawn_blocking(move || worker.run(&paths, staging))
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
-    let verdict = protect::verdict(shell, &ids, stored, request.wait, reporter).await?;
-    let may_format = !request.by_listing && may_format(shell, ids.clone()).await?;
-    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
-        expect_card(shell, ids, taken.new + taken.known);
+    let working_copy = match copy {
+        Some(copy) => {
+            let rules = Rules::of(&shell.store, request.options.name_template.as_ref());
+            let only = Some(taken.files.iter().map(|file| file.hash).collect());
+            Some(copy.finish(shell, &shoot.name, Wish { rules, only, again: false }, reporter).await)
+        }
+        None => None,
+    };
+    if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
+        reporter
+            .notice("Copied and verified here. Keep the cards until the photos are at other places, too.");
     }
-    Ok(outcome(&shoot, taken, verdict, may_format, request.wait))
+    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
+        expect_card(shell, ids.clone(), taken.new + taken.known);
+    }
+    let verdict = protect::verdict(shell, &ids, stored, request.wait, reporter).await?;
+    let may_format = !request.by_listing && may_format(shell, ids).await?;
+    Ok(outcome(&shoot, taken, working_copy, verdict, may_format, request.wait))
 }
 
 /// People are told when the card may be formatted, should they not look here any more.
@@ -230,16 +281,23 @@ fn expect_card(shell: &Shell, shoot: BTreeSet<ShootId>, files: u64) {
     }
 }
 
-pub fn outcome(
+fn outcome(
     shoot: &Shoot,
-    taken: Tally,
+    mut taken: Tally,
+    working_copy: Option<CopiedDoc>,
     verdict: Verdict,
     may_format: bool,
     wait: Wait,
 ) -> Outcome<IngestDoc> {
     let whole = taken.failed.is_empty();
     let found = taken.new + taken.known > 0;
+    for source in &mut taken.sources {
+        source.safe_to_format = source.problem.is_none() && verdict == Verdict::Safe && may_format;
+    }
+    let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
     let document = IngestDoc {
+        left_out: taken.left_out.into_iter().map(str::to_owned).collect(),
+        working_copy,
         shoot: shoot.name.clone(),
         files_new: taken.new,
         files_known: taken.known,
@@ -252,12 +310,16 @@ pub fn outcome(
         files_failed: taken.failed,
     };
     let reached = wait == Wait::Stored || verdict == Verdict::Safe;
-    Outcome::judged(whole && reached, document)
+    Outcome::judged(whole && reached && is_copied, document)
 }
 
 /// The shoot of that name, under an id of its own: vaults need not know which ingests belong together. Only where the shoot is
 /// cared for as a whole it keeps the id that it has, as far as this node can read names.
-async fn find_or_name(shell: &Arc<Shell>, name: &str, random: &mut ChaCha20Rng) -> Result<Shoot, Failure> {
+pub async fn find_or_name(
+    shell: &Arc<Shell>,
+    name: &str,
+    random: &mut ChaCha20Rng,
+) -> Result<Shoot, Failure> {
     let name = normal_name(name);
     if name.is_empty() {
         return Err(IngestError::NoShootName.into());

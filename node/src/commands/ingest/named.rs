@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use safelight_proto::id::Hash;
+
 use crate::commands::failure::Failure;
 use crate::commands::ingest::batch::Tally;
 use crate::commands::ingest::document::IngestSourceDoc;
@@ -39,7 +41,7 @@ impl Named {
             Found::Failed(..) => (self.gave, self.failed) = (true, self.failed + 1),
             Found::Nothing(why) => self.trouble = Some(why.clone()),
             Found::Own(_) => self.has_own = true,
-            Found::Told(_) => {}
+            Found::Told(_) | Found::Litter(_) => {}
         }
     }
 
@@ -70,9 +72,36 @@ pub fn conclude(named: &[Named], mut tally: Tally) -> Result<Tally, Failure> {
         let lacks =
             (failed > 0).then(|| format!("{} not taken in", counted(failed, "file was", "files were")));
         let own = path.has_own.then(|| "Safelight's own data lies there".to_owned());
-        tally.sources.push(IngestSourceDoc { path: shown, files: taken, problem: missing.or(lacks).or(own) });
+        let (copied, problem) = (missing.is_none() && lacks.is_none(), missing.or(lacks).or(own));
+        tally.sources.push(IngestSourceDoc {
+            path: shown,
+            files: taken,
+            problem,
+            copied,
+            ..Default::default()
+        });
+    }
+    for file in &mut tally.files {
+        tally.sources[file.root].taken.extend(file.line.take().map(|line| *line));
+    }
+    if named.len() > 1 {
+        compare_slots(&mut tally);
     }
     Ok(tally)
+}
+
+/// A camera with two slots writes each frame to both cards. Of cards that have frames in common, counts those that only one has.
+fn compare_slots(tally: &mut Tally) {
+    let frames = tally.files.iter().filter(|file| file.is_frame && file.hash != Hash::of(&[]));
+    let mut frames: Vec<(Hash, usize)> = frames.map(|file| (file.hash, file.root)).collect();
+    frames.sort_unstable();
+    frames.dedup();
+    let (alone, shared): (Vec<_>, Vec<_>) =
+        frames.chunk_by(|a, b| a.0 == b.0).partition(|cards| cards.len() == 1);
+    shared.into_iter().flatten().for_each(|(_, root)| tally.sources[*root].only_here = Some(0));
+    for (_, root) in alone.into_iter().flatten() {
+        tally.sources[*root].only_here.iter_mut().for_each(|frames| *frames += 1);
+    }
 }
 
 fn nothing(named: &[Named]) -> Failure {

@@ -5,6 +5,7 @@
 //! before its told length has lost something, or its folder has: it is never taken for whole.
 
 use std::fs::{File, Metadata, OpenOptions};
+use std::hash::Hasher;
 use std::io;
 use std::io::{Read, Seek, SeekFrom};
 use std::num::NonZeroU64;
@@ -13,9 +14,11 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::fs::{Advice, fadvise};
+use safelight_proto::catalog::{Details, Entry, Sums};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
 
+use crate::commands::ingest::survey::Source;
 use crate::disk::access::why_unread;
 use crate::disk::rights;
 
@@ -60,13 +63,34 @@ pub struct Head {
     /// By which the file may be known; as [`Entry::head_of`](safelight_proto::catalog::Entry::head_of).
     pub id: [u8; 16],
     /// Has taken that MiB. A small file needs no further hashing, and of a large one nothing is hashed twice.
-    pub hasher: blake3::Hasher,
+    pub hasher: Hashers,
+}
+
+/// All checksums of a file, taken while its bytes are in the processor's cache.
+#[derive(Clone, Default)]
+pub struct Hashers {
+    blake3: blake3::Hasher,
+    crc32: crc32fast::Hasher,
+    xxh64: twox_hash::XxHash64,
+}
+
+impl Hashers {
+    pub fn update(&mut self, bytes: &[u8]) {
+        self.blake3.update(bytes);
+        self.crc32.update(bytes);
+        self.xxh64.write(bytes);
+    }
+
+    pub fn finish(self) -> (Hash, Sums) {
+        (self.blake3.finalize().into(), Sums { crc32: self.crc32.finalize(), xxh64: self.xxh64.finish() })
+    }
 }
 
 impl Head {
     fn of(first: &[u8]) -> Self {
-        let mut hasher = blake3::Hasher::new();
-        let hash = hasher.update(first).finalize();
+        let mut hasher = Hashers::default();
+        hasher.update(first);
+        let hash = hasher.blake3.finalize();
         Self { id: std::array::from_fn(|at| hash.as_bytes()[at]), hasher }
     }
 }
@@ -146,7 +170,7 @@ impl Reading {
     }
 
     /// When it was last changed, in nanoseconds since 1970, where known.
-    pub fn modified_ns(&self) -> Option<i64> {
+    fn modified_ns(&self) -> Option<i64> {
         let time = self.modified?;
         match time.duration_since(UNIX_EPOCH) {
             Ok(after) => i64::try_from(after.as_nanos()).ok(),
@@ -154,9 +178,25 @@ impl Reading {
         }
     }
 
-    /// Who may read and write it, where that was chosen.
-    pub fn rights(&self) -> Option<u32> {
-        rights::of(&self.file)
+    /// Its entry in a catalog, but for where its bytes lie.
+    pub fn entry(
+        &self,
+        source: &Source,
+        head: [u8; 16],
+        (hash, sums): (Hash, Sums),
+        details: Details,
+    ) -> Entry {
+        Entry {
+            path: source.name.clone(),
+            raw_path: source.raw_name.clone(),
+            bytes: self.len,
+            hash,
+            head,
+            modified_ns: self.modified_ns(),
+            rights: rights::of(&self.file),
+            extents: Vec::new(),
+            details: Details { sums: Some(sums), ..details },
+        }
     }
 
     /// Reads up to the first MiB into `first`, and hashes it.
@@ -172,7 +212,7 @@ impl Reading {
     }
 
     /// Hashes the whole file, whose first bytes were read already, then goes back to behind those.
-    pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<Hash, ReadError> {
+    pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<(Hash, Sums), ReadError> {
         let first = self.at;
         let hash = self.hash_rest(head.hasher.clone(), ended)?;
         if self.at > first {
@@ -188,14 +228,18 @@ impl Reading {
         let _ = fadvise(&self.file, 0, None, Advice::DontNeed);
         self.at = 0;
         self.file.seek(SeekFrom::Start(0))?;
-        match self.hash_rest(blake3::Hasher::new(), ended)? == before {
+        match self.hash_rest(Hashers::default(), ended)?.0 == before {
             true => Ok(()),
             false => Err(ReadError::Differs),
         }
     }
 
     /// Hashes what comes from here on to the end.
-    fn hash_rest(&mut self, mut hasher: blake3::Hasher, ended: impl Fn() -> bool) -> Result<Hash, ReadError> {
+    fn hash_rest(
+        &mut self,
+        mut hasher: Hashers,
+        ended: impl Fn() -> bool,
+    ) -> Result<(Hash, Sums), ReadError> {
         let mut buffer = vec![0; if self.at < self.len { SEGMENT } else { 0 }];
         while self.at < self.len {
             if ended() {
@@ -205,7 +249,7 @@ impl Reading {
             hasher.update(&buffer[..read]);
         }
         self.unchanged()?;
-        Ok(hasher.finalize().into())
+        Ok(hasher.finish())
     }
 
     /// Reads the next bytes; never beyond the length that the file had when it was opened.

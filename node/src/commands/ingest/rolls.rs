@@ -3,7 +3,7 @@
 use rand_chacha::rand_core::Rng;
 use safelight_proto::catalog::{Catalog, Extent};
 use safelight_proto::id::VolumeId;
-use safelight_proto::limit::EXTENTS_MAX;
+use safelight_proto::limit::{EXTENTS_MAX, THUMBNAIL_BYTES};
 
 use crate::commands::failure::Failure;
 use crate::commands::ingest::batch::Batch;
@@ -45,7 +45,12 @@ impl From<Failure> for StopReason {
 impl Worker {
     /// A stream that takes a file of `len` bytes whole if any roll does; else one that begins with it.
     pub(super) fn make_room(&mut self, len: u64) -> Result<(), StopReason> {
-        if self.batch.stream.as_ref().is_some_and(|stream| stream.room() >= len) {
+        if self
+            .batch
+            .stream
+            .as_ref()
+            .is_some_and(|stream| stream.room() >= len + self.batch.thumbnails.waiting_bytes)
+        {
             return Ok(());
         }
         let spans = len > self.settings.roll_bytes && !self.batch.entries.is_empty();
@@ -93,6 +98,8 @@ impl Worker {
     fn start(&mut self, len: u64) -> Result<(), StopReason> {
         let left = self.expected.bytes.saturating_sub(self.done.bytes);
         let files = self.expected.files.saturating_sub(self.done.files);
+        let thumbnails = self.expected.thumbnail_bytes.min(files * THUMBNAIL_BYTES) + THUMBNAIL_BYTES;
+        let left = if self.has_met_photos { left + thumbnails } else { left };
         let size = Size {
             data: left.max(len).min(self.settings.roll_bytes),
             catalog: self.batch.catalog_bytes(files, self.settings.roll_files),
@@ -135,7 +142,8 @@ impl Worker {
             let placement = self.place(size)?;
             self.batch.stream = Some(Stream::start(&self.shell, &self.shoot, placement, &mut self.random)?);
         }
-        let Some(stream) = self.batch.stream.take() else { return Ok(()) };
+        let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
+        self.batch.thumbnails.write(&mut stream)?;
         let catalog = self.catalog();
         let last = stream.finish(&self.shoot, &catalog, &self.runtime)?;
         let (roll, hash) = (last.roll.roll, last.roll.catalog_hash);

@@ -34,6 +34,15 @@ pub enum Fault {
     Stop(Failure),
 }
 
+impl From<Fault> for Failure {
+    fn from(fault: Fault) -> Self {
+        match fault {
+            Fault::Volume(fault) => Self::new(format!("a drive failed: {}", fault.error)),
+            Fault::Stop(failure) => failure,
+        }
+    }
+}
+
 /// See the module's documentation. Dropped, it leaves nothing behind.
 pub struct Stream {
     plan: CodingPlan,
@@ -113,6 +122,21 @@ impl Stream {
             Ok(()) => Ok(()),
             Err(Ended) => Err(why_ended(self.writer.take())),
         }
+    }
+
+    /// Adds bytes that it has room for.
+    pub fn write(&mut self, mut bytes: &[u8]) -> Result<(), Fault> {
+        while !bytes.is_empty() {
+            let buffer = self.buffer();
+            let filled = bytes.len().min(buffer.len());
+            if filled == 0 {
+                return Err(Fault::Stop(broke_off("it is longer than was foreseen")));
+            }
+            buffer[..filled].copy_from_slice(&bytes[..filled]);
+            self.advance(filled)?;
+            bytes = &bytes[filled..];
+        }
+        Ok(())
     }
 
     /// Seals the catalog, and makes every shard durable.

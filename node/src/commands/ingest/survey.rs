@@ -5,7 +5,7 @@
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-use safelight_proto::limit::PATH_MAX;
+use safelight_proto::limit::{PATH_MAX, THUMBNAIL_BYTES};
 
 use crate::disk::walk::{Entry, Kind, Skip, walk};
 
@@ -14,6 +14,17 @@ use crate::disk::walk::{Entry, Kind, Skip, walk};
 pub struct Totals {
     pub files: u64,
     pub bytes: u64,
+    /// Room that their thumbnails are expected to take at most.
+    pub thumbnail_bytes: u64,
+}
+
+impl Totals {
+    /// Counts one more file.
+    pub fn add(&mut self, len: u64) {
+        self.files += 1;
+        self.bytes += len;
+        self.thumbnail_bytes += len.min(THUMBNAIL_BYTES);
+    }
 }
 
 /// The totals of `paths`; ends early when `ended` says so.
@@ -21,8 +32,7 @@ pub fn totals(paths: &[PathBuf], ended: impl Fn() -> bool) -> Totals {
     let mut totals = Totals::default();
     for entry in walk(paths).take_while(|_| !ended()) {
         if let Kind::File { len } = entry.kind {
-            totals.files += 1;
-            totals.bytes += len;
+            totals.add(len);
         }
     }
     totals
@@ -52,6 +62,8 @@ pub enum Found {
     Failed(String, String),
     /// Left out, to be told.
     Told(String),
+    /// Left out without loss, by its name.
+    Litter(&'static str),
     /// Data of Safelight itself: left out, and the drive is not to be formatted.
     Own(String),
     /// One of the named paths gives nothing at all, and why.
@@ -73,6 +85,7 @@ fn found(entry: Entry) -> Found {
         Kind::Skipped(skip @ Skip::Special) => Found::Told(format!("{shown} is left out: {skip}")),
         Kind::Skipped(skip @ Skip::Volume) => Found::Own(format!("{shown} is left out: {skip}")),
         Kind::Skipped(skip @ Skip::Home) => Found::Own(format!("In {shown} is left out: {skip}")),
+        Kind::Skipped(Skip::Litter(name)) => Found::Litter(name),
         Kind::File { len } => match named(&entry.name) {
             Some((name, raw_name)) => {
                 Found::File(Source { root: entry.root, path: entry.path, name, raw_name, len })
@@ -91,6 +104,19 @@ fn named(name: &Path) -> Option<(String, Option<Vec<u8>>)> {
 }
 
 impl Source {
+    /// Its name in the shoot, as the file system has it.
+    pub fn name_bytes(&self) -> &[u8] {
+        self.raw_name.as_deref().unwrap_or(self.name.as_bytes())
+    }
+
+    /// The same file under another name, where a catalog takes that.
+    pub fn called(self, name: &Path) -> Self {
+        match named(name) {
+            Some((name, raw_name)) => Self { name, raw_name, ..self },
+            None => self,
+        }
+    }
+
     /// Most bytes that its entry takes in a catalog, extents left aside.
     pub fn entry_bytes(&self) -> u64 {
         (self.name.len() + self.raw_name.as_ref().map_or(0, Vec::len) + 160) as u64

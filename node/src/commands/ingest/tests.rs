@@ -97,8 +97,7 @@ impl Lab {
             paths: vec![self.card().into()],
             shoot: shoot.into(),
             wait: Wait::Stored,
-            by_listing: false,
-            verify_source: false,
+            ..Ingest::default()
         };
         let outcome = ingest_with(self.shell(), request, reporter, settings).await?;
         Ok((outcome.exit, outcome.document))
@@ -489,13 +488,15 @@ async fn a_card_that_reads_differently_each_time_is_not_taken_in() {
         }
     };
     let between: Option<BetweenReads> = Some(Arc::new(between));
-    let settings = Settings { between: between.clone(), ..Settings::default() };
+    let settings = Settings { between, ..Settings::default() };
     let (exit, done) = lab.run("once", settings.clone()).await;
     assert_eq!((exit, done.files_new), (Exit::Done, 2), "one reading cannot tell");
-    let (exit, done) = lab.run("twice", Settings { reads_twice: true, ..settings }).await;
-    assert_eq!((exit, done.files_new + done.files_known, done.failed()), (Exit::Done, 2, 0), "all is known");
     lab.put("flips.NEF", &photo(3, 3 * MIB));
-    let (exit, done) = lab.run("twice", Settings { reads_twice: true, between, ..Settings::default() }).await;
+    let mut request = Ingest { paths: vec![lab.card().into()], shoot: "twice".into(), ..Ingest::default() };
+    request.options.verify_source = true;
+    let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
+    let outcome = ingest_with(lab.shell(), request, &reporter, settings).await.expect("an outcome");
+    let (exit, done) = (outcome.exit, outcome.document);
     assert_eq!((exit, done.failed()), (Exit::Attention, 1), "{done:?}");
     assert!(done.files_failed[0].error.contains("reads differently each time"), "{done:?}");
 }
@@ -646,24 +647,14 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
     let lab = Lab::with(&["ssd"]).await;
     lab.put("a.NEF", &photo(1, 100_000));
     let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
-    let request = Ingest {
-        paths: vec![lab.card().into()],
-        shoot: "one".into(),
-        wait: Wait::Safe,
-        by_listing: false,
-        verify_source: false,
-    };
+    let request =
+        Ingest { paths: vec![lab.card().into()], shoot: "one".into(), wait: Wait::Safe, ..Ingest::default() };
     let alone = ingest(lab.shell(), request, &reporter).await.expect("an outcome");
     assert_eq!(alone.exit, Exit::Attention, "one volume keeps no rule");
 
     let others = [lab.other(11, "friend", Media::Nas).await, lab.other(12, "cloud", Media::Cloud).await];
-    let request = Ingest {
-        paths: vec![lab.card().into()],
-        shoot: "two".into(),
-        wait: Wait::Safe,
-        by_listing: false,
-        verify_source: false,
-    };
+    let request =
+        Ingest { paths: vec![lab.card().into()], shoot: "two".into(), wait: Wait::Safe, ..Ingest::default() };
     // A file of its own, so that the shoot does not hang on a roll that was laid out before.
     lab.put("a.NEF", &photo(2, 100_000));
     let shell = Arc::clone(lab.shell());

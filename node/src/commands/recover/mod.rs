@@ -30,6 +30,7 @@ use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::restore;
 use crate::commands::restore::document::RestoreDoc;
 use crate::commands::restore::{Restore, Selection};
+use crate::naming::template::Template;
 use crate::shell::Shell;
 use crate::startup::Running;
 use crate::units::counted;
@@ -74,6 +75,8 @@ pub struct Recovery {
     pub peers: Vec<String>,
     /// Where the files go, if they are to come back now.
     pub to: Option<PathBuf>,
+    /// How they are named there, if not as on their cards.
+    pub name_template: Option<Template>,
 }
 
 /// What came of it.
@@ -91,7 +94,7 @@ pub async fn recover(
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let Recovery { home, plan, peers, to } = recovery;
+    let Recovery { home, plan, peers, to, name_template } = recovery;
     // An attempt that broke off made the home first, then its volumes.
     check(&home, &plan, &Reusable::Joined(phrase.library()))?;
     to.as_deref().map_or(Ok(()), check_target)?;
@@ -111,7 +114,8 @@ pub async fn recover(
     let running = Running::start(&made, listen, None)
         .await
         .map_err(|error| NodeError::System { reason: error.to_string() })?;
-    let outcome = gather_and_restore(&running.shell, peer, phrase, to.as_deref(), reporter).await;
+    let outcome =
+        gather_and_restore(&running.shell, peer, phrase, to.as_deref(), name_template, reporter).await;
     running.stop().await;
     let (restored, complete, silent, as_of) = outcome?;
     let (library, node) = (phrase.library().to_string(), me.to_string());
@@ -125,6 +129,7 @@ async fn gather_and_restore(
     peer: NodeId,
     phrase: &RecoveryPhrase,
     to: Option<&Path>,
+    name_template: Option<Template>,
     reporter: &Reporter,
 ) -> Result<Gathered, Failure> {
     hear(shell, peer, reporter).await?;
@@ -136,7 +141,7 @@ async fn gather_and_restore(
     let as_of = as_of(shell).await?;
     let (restored, complete) = match to {
         Some(to) => {
-            let restored = restore_all(shell, to, reporter).await?;
+            let restored = restore_all(shell, to, name_template, reporter).await?;
             let deleted = shell.core.ask(deleted).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
@@ -236,7 +241,12 @@ async fn as_of(shell: &Arc<Shell>) -> Result<Option<String>, Failure> {
     Ok(said.await?.map(text))
 }
 
-async fn restore_all(shell: &Arc<Shell>, to: &Path, reporter: &Reporter) -> Result<RestoreDoc, Failure> {
+async fn restore_all(
+    shell: &Arc<Shell>,
+    to: &Path,
+    name_template: Option<Template>,
+    reporter: &Reporter,
+) -> Result<RestoreDoc, Failure> {
     let request = Restore {
         what: Selection::All,
         to: std::path::absolute(to)
@@ -250,6 +260,7 @@ async fn restore_all(shell: &Arc<Shell>, to: &Path, reporter: &Reporter) -> Resu
         include: Vec::new(),
         exclude: Vec::new(),
         without: Vec::new(),
+        name_template,
     };
     restore::restore_files(shell, request, reporter).await
 }

@@ -12,6 +12,8 @@ use crate::commands::restore::listing::Listed;
 use crate::disk::names::tame_name;
 use crate::disk::restore::Wanted;
 use crate::names::normal_name;
+use crate::naming::Rules;
+use crate::naming::template::Template;
 
 /// A run of a file's bytes in the data part of a roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,10 +61,22 @@ pub fn wanted_files<'a>(
     wanted
 }
 
+/// The same for all `files` of a shoot, named by a template where one was asked for. The filter goes by the library's names.
+pub fn named_files<'a>(
+    files: impl Iterator<Item = Listed<'a>>,
+    (shoot, template): (&str, Option<&Template>),
+    folder: Option<&str>,
+    filter: &mut Filter,
+) -> Vec<WantedFile> {
+    let Some(template) = template else { return wanted_files(files, folder, filter) };
+    let files: Vec<Listed<'a>> = files.collect();
+    let paths = Rules::only(template.clone()).paths(shoot, &files);
+    wanted_files(files.into_iter().zip(&paths).map(|(file, path)| Listed { path, ..file }), None, filter)
+}
+
 /// A file that is rebuilt for its own sake: from where its catalog says, and from nowhere else.
 pub fn whole_file(roll: RollId, entry: &Entry, folder: &str) -> WantedFile {
-    let path = entry.raw_path.as_deref().unwrap_or(entry.path.as_bytes());
-    wanted_file(roll, entry, (&entry.path, path), Some(folder))
+    wanted_file(roll, entry, (&entry.path, entry.path_bytes()), Some(folder))
 }
 
 fn wanted_file(roll: RollId, entry: &Entry, (name, path): (&str, &[u8]), folder: Option<&str>) -> WantedFile {
@@ -88,7 +102,7 @@ fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
     entry.extents.iter().map(part).collect()
 }
 
-fn system_time(nanos: i64) -> Option<SystemTime> {
+pub fn system_time(nanos: i64) -> Option<SystemTime> {
     let distance = Duration::from_nanos(nanos.unsigned_abs());
     match nanos < 0 {
         true => SystemTime::UNIX_EPOCH.checked_sub(distance),
@@ -134,6 +148,7 @@ mod tests {
             modified_ns: Some(-1),
             rights: None,
             head: [0; 16],
+            details: Default::default(),
             extents: vec![Extent { roll: None, offset: number as u64 * 10, len: 10 }],
         };
         let entries = files.iter().enumerate().map(entry).collect();

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
-use safelight_core::restore::names::{FileList, NamedFile, name_files};
+use safelight_core::restore::names::{FileList, NamedFile, name_files, split};
 use safelight_core::seal::ReadingKey;
 use safelight_proto::catalog::{Catalog, Entry};
-use safelight_proto::id::{RollId, ShootId};
+use safelight_proto::id::RollId;
 use safelight_proto::record::{Hlc, Roll};
 
 use crate::commands::failure::Failure;
@@ -41,6 +42,22 @@ pub struct Listed<'a> {
     pub path: &'a [u8],
     /// Where it is listed, the latest first, at least once.
     pub places: Vec<Place<'a>>,
+    /// A later version has the name that it came in under.
+    pub is_earlier: bool,
+}
+
+impl<'a> Listed<'a> {
+    /// Its latest line.
+    pub fn entry(&self) -> &'a Entry {
+        self.places[0].entry
+    }
+
+    /// The path of its latest version.
+    pub fn latest_path(&self) -> Vec<u8> {
+        let (stem, ending) = split(self.path);
+        let mark = memchr::memmem::rfind(stem, b" (earlier ").filter(|_| self.is_earlier);
+        [&stem[..mark.unwrap_or(stem.len())], ending].concat()
+    }
 }
 
 /// One line of a list of files.
@@ -51,6 +68,8 @@ pub struct Place<'a> {
     pub number: u32,
     /// The line.
     pub entry: &'a Entry,
+    /// When its ingest began, since 1970.
+    pub ingested_ms: u64,
 }
 
 impl Listing {
@@ -113,20 +132,35 @@ impl Listing {
     ) -> impl Iterator<Item = Listed<'a>> + 'a {
         let place = |(list, number): &(usize, u32)| {
             let (roll, catalog) = self.lists.get(*list)?;
-            Some(Place { roll: *roll, number: *number, entry: catalog.entries.get(*number as usize)? })
+            Some(Place {
+                roll: *roll,
+                number: *number,
+                entry: catalog.entries.get(*number as usize)?,
+                ingested_ms: catalog.ingested_ms,
+            })
         };
         self.files.iter().filter_map(move |file| {
             let places = file.places.iter().filter_map(place);
             let places: Vec<Place<'_>> = places.filter(|place| wanted(&place.roll, place.number)).collect();
             let name = || String::from_utf8_lossy(&file.path).into_owned();
-            (!places.is_empty()).then(|| Listed { name: name(), path: &file.path, places })
+            (!places.is_empty()).then(|| Listed {
+                name: name(),
+                path: &file.path,
+                places,
+                is_earlier: file.is_earlier,
+            })
         })
     }
 
     /// All lines of all lists.
     pub fn lines(&self) -> impl Iterator<Item = Place<'_>> {
         self.lists.iter().flat_map(|(roll, list)| {
-            (0..).zip(&list.entries).map(|(number, entry)| Place { roll: *roll, number, entry })
+            (0..).zip(&list.entries).map(|(number, entry)| Place {
+                roll: *roll,
+                number,
+                entry,
+                ingested_ms: list.ingested_ms,
+            })
         })
     }
 
@@ -162,21 +196,23 @@ pub fn shown(shoot: &ShootView) -> impl Fn(&RollId, u32) -> bool + use<> {
 fn recorded(node: &Node, names: &Names, key: Option<&ReadingKey>, shoot: &ShootView) -> Vec<Recorded> {
     let manifest = node.manifest();
     let name = shoot.name.as_deref().map(normal_name);
-    let same_name = |roll: &Roll| {
-        name.is_some() && names.of(manifest.library(), roll, key).as_deref().map(normal_name) == name
+    let belongs = |roll: &&Roll| {
+        shoot.ids.contains(&roll.shoot)
+            || name.as_ref().is_some_and(|name| names.is_named(manifest.library(), roll, key, name))
     };
-    // Opening a name takes a while, and one tells of all rolls with that id.
-    let mut ids: BTreeMap<ShootId, bool> = shoot.ids.iter().map(|id| (*id, true)).collect();
-    let mut belongs = |roll: &Roll| *ids.entry(roll.shoot).or_insert_with(|| same_name(roll));
-    let said = |roll: &RollId| manifest.roll_said(roll);
     let of = |roll: &Roll| {
-        let root = manifest.relative(&roll.roll).and_then(|relative| said(&relative.root));
         let deleted = manifest.deletion(&roll.roll).filter(|_| manifest.is_trashed(roll));
         Recorded {
             roll: roll.clone(),
-            taken_in: root.or_else(|| said(&roll.roll)).unwrap_or_default(),
+            taken_in: taken_in(manifest, &roll.roll),
             deleted: deleted.map(|deletion| deletion.at),
         }
     };
-    manifest.rolls().map(|(roll, _)| roll).filter(|roll| belongs(roll)).map(of).collect()
+    manifest.rolls().map(|(roll, _)| roll).filter(belongs).map(of).collect()
+}
+
+/// See [`FileList::taken_in`].
+pub fn taken_in(manifest: &Manifest, roll: &RollId) -> Hlc {
+    let root = manifest.relative(roll).and_then(|relative| manifest.roll_said(&relative.root));
+    root.or_else(|| manifest.roll_said(roll)).unwrap_or_default()
 }

@@ -47,12 +47,12 @@ pub use crate::commands::restore::sources::roll_sources;
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_core::node::Node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::commands::Action;
 use crate::commands::failure::Failure;
+use crate::commands::files::tell_guess;
 use crate::commands::outcome::{Exit, Outcome};
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::document::RestoreDoc;
@@ -62,9 +62,10 @@ use crate::commands::restore::filter::Filter;
 use crate::commands::restore::target::Target;
 use crate::commands::restore::work::Work;
 use crate::commands::rights::RightsError;
-use crate::commands::shoots::{ShootView, all_shoots, find_shoot};
+use crate::commands::shoots::{ShootView, guess_shoot, shoots_now};
 use crate::commands::typed::RawPath;
 use crate::commands::who::{self, unknown_place};
+use crate::naming::template::Template;
 use crate::shell::Shell;
 
 /// Brings files back.
@@ -83,6 +84,9 @@ pub struct Restore {
     /// Sites whose shards are not touched.
     #[serde(default)]
     pub without: Vec<String>,
+    /// Names files and their folders by this; else they have the paths that they had on the card.
+    #[serde(default)]
+    pub name_template: Option<Template>,
 }
 
 impl Action for Restore {
@@ -113,7 +117,7 @@ pub async fn restore_files(
         let unknown = Failure::from(unknown_place(unknown.name(), &sites));
         return Err(Failure { exit: Exit::Usage, ..unknown });
     }
-    let chosen = chosen(shell, &request.what).await?;
+    let chosen = chosen(shell, &request.what, reporter).await?;
     let _reading = shell.volumes.begin("a restore");
     let folder = to.clone();
     let (is_new, target) = work::blocking(move || (!folder.exists(), Target::folder(&folder))).await?;
@@ -131,7 +135,7 @@ pub async fn restore_files(
             Selection::All => Some(folders.name(&title(shoot))),
             Selection::Shoot(_) => None,
         };
-        work.shoot(shoot, folder.as_deref(), &mut filter).await?;
+        work.shoot(shoot, folder.as_deref(), request.name_template.as_ref(), &mut filter).await?;
     }
     if filter.found_nothing() && work.doc.files_failed.is_empty() {
         if is_new {
@@ -155,13 +159,17 @@ fn no_such_file<'a>(what: &Selection, asked: impl Iterator<Item = &'a str>) -> F
     Failure::from(RestoringError::NoSuchFile { files: asked.join(" or "), whole: whole.to_owned() })
 }
 
-async fn chosen(shell: &Arc<Shell>, what: &Selection) -> Result<Vec<ShootView>, Failure> {
-    let shared = Arc::clone(shell);
-    let known = move |node: &Node| all_shoots(node, &shared.names, shared.reading_key.as_ref());
-    let known = shell.core.ask(known).await?;
+async fn chosen(
+    shell: &Arc<Shell>,
+    what: &Selection,
+    reporter: &Reporter,
+) -> Result<Vec<ShootView>, Failure> {
+    let known = shoots_now(shell).await?;
     match what {
         Selection::All => Ok(known),
-        Selection::Shoot(text) => Ok(vec![find_shoot(&known, text)?]),
+        Selection::Shoot(text) => {
+            Ok(vec![guess_shoot(&known, text).inspect(|shoot| tell_guess(shoot, text, reporter))?])
+        }
     }
 }
 

@@ -1,5 +1,7 @@
 //! One attempt to read a roll: sources chosen, feeds opened, stretches decoded, and what failed on the way.
 
+use std::ops::Range;
+
 use futures::future::join_all;
 use safelight_core::restore::{ReadPlan, RollReader};
 use safelight_core::seal::{Opener, WrappedKey};
@@ -98,6 +100,26 @@ impl Work<'_> {
             self.inspect((roll, coding), reading, &mishap).await?;
         }
         Ok(Attempt::Moved)
+    }
+
+    /// A short stretch of a roll's data. Waits for it as long as the caller has patience.
+    pub async fn bytes(&mut self, roll: RollId, wanted: Range<u64>) -> Result<Vec<u8>, Failure> {
+        loop {
+            self.check_cancelled()?;
+            let (into, came) = std::sync::mpsc::channel();
+            let sink: Sink = Box::new(move |_, bytes| into.send(bytes.to_vec()).is_ok());
+            let reason =
+                match self.read(roll, |reader| (vec![reader.plan_data(wanted.clone())], sink)).await? {
+                    Attempt::Read => match came.try_iter().collect::<Vec<_>>().concat() {
+                        bytes if bytes.len() as u64 == wanted.end - wanted.start => return Ok(bytes),
+                        _ => "the list of files does not fit what is stored".to_owned(),
+                    },
+                    Attempt::Moved => continue,
+                    Attempt::Not(obstacle) if obstacle.hope && self.pause().await? => continue,
+                    Attempt::Not(obstacle) => obstacle.why,
+                };
+            return Err(Failure::new(reason));
+        }
     }
 
     /// A feed for each of the readings, in their order; and which of them failed.

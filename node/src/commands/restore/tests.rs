@@ -70,6 +70,7 @@ pub fn entry(path: &str, content: &[u8], extents: Vec<Extent>) -> Entry {
         modified_ns: Some(1_400_000_000_000_000_000),
         rights: Some(0o640),
         head: [0; 16],
+        details: Default::default(),
         extents,
     }
 }
@@ -220,6 +221,7 @@ impl Studio {
             include: vec![],
             exclude: vec![],
             without: vec![],
+            name_template: None,
         })
         .await
         .unwrap()
@@ -279,6 +281,7 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
         include: vec!["*/1.nef".into(), "*/3.*".into()],
         exclude: vec!["card/3*".into()],
         without: vec![],
+        name_template: None,
     };
     let doc = studio.restore_with(all).await.unwrap();
     assert_eq!(doc.files, 2);
@@ -291,6 +294,7 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
     assert_eq!(
         studio
             .restore_with(Restore {
+                name_template: None,
                 what: one("Nobody"),
                 to: studio.to().into(),
                 include: vec![],
@@ -351,6 +355,7 @@ async fn what_cannot_be_rebuilt_is_listed_and_the_rest_comes_back() {
         include: vec![],
         exclude: vec![],
         without: vec![],
+        name_template: None,
     };
     let outcome = request.perform(studio.shell(), &reporter).await.unwrap();
     assert_eq!(outcome.exit, Exit::Attention);
@@ -371,6 +376,7 @@ async fn sites_left_out_are_not_touched() {
         include: vec![],
         exclude: vec![],
         without: vec![without.into()],
+        name_template: None,
     };
     let doc = studio.restore_with(request("STUDIO")).await.unwrap();
     assert_eq!((doc.files, doc.files_failed.len(), doc.sources.len()), (0, 4, 0));

@@ -12,7 +12,7 @@ use crate::commands::failure::{Failure, NodeError};
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::document::{RestoreDoc, SourceDoc};
 use crate::commands::restore::error::RestoringError;
-use crate::commands::restore::files::{WantedFile, wanted_files};
+use crate::commands::restore::files::{WantedFile, named_files};
 use crate::commands::restore::filter::Filter;
 use crate::commands::restore::listing::{Listing, shown};
 use crate::commands::restore::passes::{Job, next_roll, ready, runs};
@@ -25,6 +25,7 @@ use crate::commands::restore::together::find_places;
 use crate::commands::restore::trouble::{Obstacle, Troubles};
 use crate::commands::restore::writer::{Results, Writer};
 use crate::commands::shoots::ShootView;
+use crate::naming::template::Template;
 use crate::shell::Shell;
 
 /// How often what is waited for is looked for.
@@ -111,11 +112,13 @@ impl<'a> Work<'a> {
         &mut self,
         shoot: &ShootView,
         folder: Option<&str>,
+        template: Option<&Template>,
         filter: &mut Filter,
     ) -> Result<(), Failure> {
         let lists = self.lists(shoot, folder).await?;
         let listing = Listing::of(self.shell, shoot, lists).await?;
-        let files = wanted_files(listing.files(shown(shoot)), folder, filter);
+        let files =
+            named_files(listing.files(shown(shoot)), (&super::title(shoot), template), folder, filter);
         drop(listing);
         self.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
         self.files(files).await.map(drop)

@@ -13,7 +13,7 @@ use std::time::Instant;
 use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_proto::catalog::{Catalog, Entry, Extent};
-use safelight_proto::id::{CodingId, LibraryId, RollId};
+use safelight_proto::id::{CodingId, Hash, LibraryId, RollId};
 use schemars::JsonSchema;
 use serde::Serialize;
 use walkdir::WalkDir;
@@ -23,14 +23,15 @@ use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::count;
 use crate::commands::restore::document::{FailedFileDoc, RestoreDoc};
-use crate::commands::restore::files::{Folders, WantedFile, wanted_files};
+use crate::commands::restore::files::{Folders, WantedFile, named_files};
 use crate::commands::restore::filter::Filter;
-use crate::commands::restore::listing::Listing;
+use crate::commands::restore::listing::{Listing, Place};
 use crate::commands::restore::tally::Tally;
 use crate::commands::restore::together::find_places;
 use crate::commands::salvage::files::{Reads, ShardFile};
 use crate::disk::restore::{RestoreError, RestoreTarget, Restored};
 use crate::names::normal_name;
+use crate::naming::template::Template;
 
 /// Rebuilds every file that the shard files below `dirs` and the phrase can give, each shoot in a folder of its own
 /// below `to`. Blocks.
@@ -38,6 +39,7 @@ pub fn salvage(
     dirs: &[PathBuf],
     phrase: &RecoveryPhrase,
     to: &Path,
+    template: Option<&Template>,
     reporter: &Reporter,
 ) -> Result<Outcome<RestoreDoc>, Failure> {
     let began = Instant::now();
@@ -59,7 +61,13 @@ pub fn salvage(
             }
         }
         let listing = Listing::bare(catalogs);
-        let mut files = wanted_files(listing.files(|_, _| true), Some(&folder), &mut Filter::default());
+        let moved: BTreeSet<(RollId, u32)> = listing
+            .lines()
+            .filter(|line| found.was_moved(line))
+            .map(|line| (line.roll, line.number))
+            .collect();
+        let files = listing.files(|roll, place| !moved.contains(&(*roll, place)));
+        let mut files = named_files(files, (&name, template), Some(&folder), &mut Filter::default());
         drop(listing);
         tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
         let mut there = BTreeSet::new();
@@ -101,6 +109,8 @@ struct Found {
     /// By roll and coding: shards needed, and the indexes that are there.
     counts: BTreeMap<RollId, BTreeMap<CodingId, (u8, BTreeSet<u8>)>>,
     reads: Arc<Reads>,
+    /// Entries that those of another shoot stand in for, with what these say of the file.
+    moved: BTreeMap<(RollId, u32), (Hash, Vec<Extent>)>,
 }
 
 /// Looks at every file below the folders.
@@ -108,7 +118,7 @@ fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Resul
     let library = phrase.library();
     let reads = Arc::new(Reads::new(dirs));
     let salvage = Salvage::new(library, phrase.reading_key());
-    let mut found = Found { salvage, counts: BTreeMap::new(), reads };
+    let mut found = Found { salvage, counts: BTreeMap::new(), reads, moved: BTreeMap::new() };
     let mut foreign: BTreeMap<LibraryId, usize> = BTreeMap::new();
     let (mut shards, mut unreadable) = (0_usize, 0_usize);
     for (dir, path) in dirs.iter().enumerate() {
@@ -174,11 +184,22 @@ impl Found {
         for roll in rolls {
             cancelled(reporter)?;
             match self.salvage.catalog(roll) {
-                Ok(catalog) => shoots.entry(name_of(&catalog)).or_default().push(roll),
+                Ok(catalog) => {
+                    shoots.entry(name_of(&catalog)).or_default().push(roll);
+                    let moved = |entry: Entry| Some((entry.details.moved_from?, (entry.hash, entry.extents)));
+                    self.moved.extend(catalog.entries.into_iter().filter_map(moved));
+                }
                 Err(error) => self.lose_roll(roll, &error, doc),
             }
         }
         Ok(shoots)
+    }
+
+    /// Whether the very same bytes come back with another shoot, to which the file was moved.
+    fn was_moved(&self, line: &Place<'_>) -> bool {
+        let moved =
+            self.moved.get(&(line.roll, line.number)).filter(|_| line.entry.details.moved_from.is_none());
+        moved.is_some_and(|moved| *moved == (line.entry.hash, line.entry.referred_to(line.roll).extents))
     }
 
     fn lose_roll(&self, roll: RollId, error: &SalvageError, doc: &mut RestoreDoc) {
@@ -227,6 +248,7 @@ impl Found {
                 modified_ns: None,
                 rights: None,
                 head: [0; 16],
+                details: Default::default(),
                 extents: extents.collect(),
             };
             let mut out = target.create(&file.path, file.beside, file.wanted).map_err(Lost::Target)?;
@@ -341,7 +363,7 @@ mod tests {
 
     fn run(dirs: &[PathBuf], phrase: &RecoveryPhrase, to: &Path) -> Result<(Exit, RestoreDoc), Failure> {
         let (reporter, _reports) = Reporter::new(Duration::ZERO);
-        let outcome = salvage(dirs, phrase, to, &reporter)?;
+        let outcome = salvage(dirs, phrase, to, None, &reporter)?;
         Ok((outcome.exit, outcome.document))
     }
 

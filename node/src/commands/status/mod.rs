@@ -21,7 +21,7 @@ use crate::commands::local::local;
 use crate::commands::outcome::Outcome;
 use crate::commands::phrase_check::PhraseDoc;
 use crate::commands::reporter::Reporter;
-use crate::commands::shoots::{ShootView, find_shoot};
+use crate::commands::shoots::{ShootView, guess_shoot};
 use crate::commands::status::document::StatusDoc;
 use crate::commands::verdict::Verdict;
 use crate::commands::{Action, files, phrase_check};
@@ -38,9 +38,12 @@ impl Action for Status {
     type Document = StatusDoc;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<StatusDoc>, Failure> {
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<StatusDoc>, Failure> {
+        let reporter = reporter.clone();
         let document = look(shell, move |shoots| match &self.shoot {
-            Some(text) => Ok(vec![find_shoot(shoots, text)?]),
+            Some(text) => Ok(vec![
+                guess_shoot(shoots, text).inspect(|shoot| files::tell_guess(shoot, text, &reporter))?,
+            ]),
             None => Ok(shoots.to_vec()),
         })
         .await?;

@@ -65,6 +65,7 @@ fn commands_there_and_back() {
         include: vec!["*.CR3".into()],
         exclude: vec![],
         without: vec!["studio".into()],
+name_template: None,
     }));
 }
 
@@ -75,8 +76,7 @@ fn the_bytes_of_a_path_survive() {
         paths: vec![odd.into(), PathBuf::from("/card/żółć.CR2").into()],
         shoot: "a".into(),
         wait: Wait::Safe,
-        by_listing: false,
-        verify_source: false,
+        ..Ingest::default()
     });
     assert!(there_and_back(command).contains(r#"{"hex":"2f636172642ffffe2e4a5047"}"#));
 }

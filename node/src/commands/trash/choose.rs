@@ -25,7 +25,7 @@ pub struct Chosen {
 }
 
 impl Chosen {
-    fn add(&mut self, roll: RollId, place: u32, bytes: u64) {
+    pub fn add(&mut self, roll: RollId, place: u32, bytes: u64) {
         self.places.entry(roll).or_default().insert(place, bytes);
         self.files += 1;
         self.bytes += bytes;
@@ -150,6 +150,7 @@ mod tests {
             modified_ns: None,
             rights: None,
             head: [0; 16],
+            details: Default::default(),
             extents: vec![],
         };
         let entries = paths.iter().map(entry).collect();

@@ -1,10 +1,11 @@
 //! What is in the trash, as people see it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_core::node::{Node, Sparse};
 use safelight_core::seal::ReadingKey;
 use safelight_proto::catalog::Catalog;
+use safelight_proto::id::RollId;
 use safelight_proto::record::{Hlc, Roll};
 
 use crate::commands::plan::links::reason;
@@ -31,18 +32,28 @@ pub struct PartlyDeleted {
     pub like: DeletedDoc,
 }
 
-/// What is in the trash and still takes room anywhere.
-pub fn contents(node: &Node, names: &Names, key: Option<&ReadingKey>) -> TrashContents {
+/// What is in the trash and still takes room anywhere, without the files that were only `moved`.
+pub fn contents(
+    node: &Node,
+    names: &Names,
+    key: Option<&ReadingKey>,
+    moved: &BTreeMap<RollId, BTreeSet<u32>>,
+) -> TrashContents {
     let manifest = node.manifest();
     let packed = |roll: &Roll| manifest.relative(&roll.roll).is_some_and(|r| !r.elsewhere.is_empty());
     let gone = |roll: &Roll| manifest.is_trashed(roll) && node.stored_bytes(&roll.roll) > 0;
+    let was_moved =
+        |roll: &Roll| moved.get(&roll.roll).is_some_and(|places| !places.is_empty() || roll.files == 0);
+    let places = |roll: &Roll| &manifest.deleted(roll) - moved.get(&roll.roll).unwrap_or(&BTreeSet::new());
     let whole = |dead: bool| {
-        let wanted = move |roll: &Roll| gone(roll) && !packed(roll) && node.is_dead(&roll.roll) == dead;
+        let wanted = move |roll: &Roll| {
+            gone(roll) && !packed(roll) && !was_moved(roll) && node.is_dead(&roll.roll) == dead
+        };
         shoots_of(node, names, key, wanted).into_iter().map(|shoot| deleted(node, &shoot))
     };
     let hidden = manifest.partly_hidden();
     let partly = |roll: &Roll| {
-        let some = hidden.contains_key(&roll.roll) && !manifest.deleted(roll).is_empty();
+        let some = (hidden.contains_key(&roll.roll) || was_moved(roll)) && !places(roll).is_empty();
         some || (packed(roll) && gone(roll))
     };
     let (sparse, referred) = (node.sparse(), manifest.referred());
@@ -50,14 +61,14 @@ pub fn contents(node: &Node, names: &Names, key: Option<&ReadingKey>) -> TrashCo
         let of = |roll: &Roll| {
             let alone = ShootView { rolls: vec![roll.clone()], ..shoot.clone() };
             let mut like = deleted(node, &alone);
-            if manifest.is_shown(roll) {
+            if manifest.is_shown(roll) || was_moved(roll) {
                 like.stored_bytes = 0;
                 like.stays = Some(match referred.contains(&roll.roll) {
                     true => "other photos share its space".into(),
                     false => stays(sparse.iter().find(|sparse| sparse.roll == roll.roll)),
                 });
             }
-            PartlyDeleted { roll: roll.clone(), deleted: manifest.deleted(roll), like }
+            PartlyDeleted { roll: roll.clone(), deleted: places(roll), like }
         };
         shoot.rolls.iter().map(of).collect::<Vec<_>>()
     });

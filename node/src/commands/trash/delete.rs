@@ -16,7 +16,7 @@ use crate::commands::reporter::Reporter;
 use crate::commands::restore::listing::{Listing, shown};
 use crate::commands::shoots::ShootView;
 use crate::commands::trash::ONE;
-use crate::commands::trash::choose::{choose, pieces_of_deleted};
+use crate::commands::trash::choose::{Chosen, choose, pieces_of_deleted};
 use crate::commands::trash::document::DeletionDoc;
 use crate::commands::{Action, files, rights, shoots};
 use crate::shell::Shell;
@@ -59,11 +59,7 @@ pub(super) async fn delete(
             let listing = Listing::of(shell, &found, catalogs(shell, &found.rolls, reporter).await?).await?;
             let (chosen, missing) = choose(&found, &listing, &paths, shown(&found))?;
             missing.iter().for_each(|missing| reporter.notice(missing));
-            let (pieces, places) = (pieces_of_deleted(&found, &chosen), chosen.only_places());
-            let said = shell.core.ask(move |node| node.manifest().deleting(&places)).await?;
-            let words = said.into_iter().map(Body::Trash);
-            let bodies = words.chain(pieces.into_iter().map(whole)).collect();
-            (bodies, chosen.files, chosen.bytes, missing.is_empty())
+            (deleting(shell, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())
         }
     };
     let document = discard(shell, found, bodies, (files, bytes)).await?;
@@ -79,6 +75,20 @@ pub async fn delete_all_of(
     let _one = ONE.lock().await;
     let bodies = found.rolls.iter().map(|roll| whole(roll.roll)).collect();
     discard(shell, found, bodies, size).await
+}
+
+/// Deletes some files of a shoot.
+pub async fn delete_chosen(shell: &Shell, found: ShootView, chosen: &Chosen) -> Result<DeletionDoc, Failure> {
+    let _one = ONE.lock().await;
+    let bodies = deleting(shell, &found, chosen).await?;
+    discard(shell, found, bodies, (chosen.files, chosen.bytes)).await
+}
+
+/// The words that delete some files of a shoot.
+async fn deleting(shell: &Shell, found: &ShootView, chosen: &Chosen) -> Result<Vec<Body>, Failure> {
+    let (pieces, places) = (pieces_of_deleted(found, chosen), chosen.only_places());
+    let said = shell.core.ask(move |node| node.manifest().deleting(&places)).await?;
+    Ok(said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(whole)).collect())
 }
 
 /// The word that deletes a roll with all its files.

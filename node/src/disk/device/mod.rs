@@ -164,6 +164,22 @@ pub fn mounted() -> Vec<PathBuf> {
     mounts.of_people().into_iter().map(Path::to_owned).collect()
 }
 
+/// Where memory cards may be, each with a mark that changes when another is put into its reader.
+pub fn removable() -> Vec<(PathBuf, String)> {
+    let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
+    let mounts = Mounts::parse(&String::from_utf8_lossy(&table));
+    let marked = mounts.removable().map(|mount| {
+        // The kernel numbers each medium of a disk; the ids of mounts are used again.
+        let number =
+            |of: &str| fs::read_to_string(format!("/sys/dev/block/{}/{of}/diskseq", mount.number)).ok();
+        (
+            mount.point.clone(),
+            format!("{} {}", mount.id, number(".").or_else(|| number("..")).unwrap_or_default()),
+        )
+    });
+    marked.collect()
+}
+
 /// Whether a process of this id, with this root folder, runs in a container.
 fn is_container(root: &Path, process: u32) -> bool {
     process == 1 || CONTAINER.iter().any(|mark| root.join(mark).exists())

@@ -12,7 +12,7 @@ const SYSTEM: [&str; 7] = ["/boot", "/efi", "/etc", "/snap", "/proc", "/sys", "/
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Mount {
-    id: String,
+    pub id: String,
     parent: String,
     /// Device number of the file system, such as `8:1`. Those with a made-up one begin with `0:`.
     pub number: String,
@@ -89,6 +89,18 @@ impl Mounts {
         mounts.sort_by_key(|mount| (&mount.number, mount.point.components().count()));
         mounts.dedup_by_key(|mount| &mount.number);
         mounts.into_iter().map(|mount| mount.point.as_path()).collect()
+    }
+
+    /// Those that a memory card may be: on a device of this computer, and not the system's own.
+    pub fn removable(&self) -> impl Iterator<Item = &Mount> {
+        let is_local = |mount: &&Mount| mount.source.starts_with("/dev/") || mount.kind.ends_with("fat");
+        let is_system =
+            |point: &Path| point.parent().is_none() || SYSTEM.iter().any(|folder| point.starts_with(folder));
+        let mut met = std::collections::BTreeSet::new();
+        self.0
+            .iter()
+            .filter(is_local)
+            .filter(move |mount| !is_system(&mount.point) && met.insert(&mount.number))
     }
 
     /// One mount of each file system that lies on block devices.

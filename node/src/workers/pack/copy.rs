@@ -116,18 +116,7 @@ impl State {
     fn add(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Fault> {
         self.hash(offset, bytes)?;
         let stream = self.stream.as_mut().ok_or_else(|| stop("it went on after it had failed"))?;
-        let mut rest = bytes;
-        while !rest.is_empty() {
-            let buffer = stream.buffer();
-            let filled = rest.len().min(buffer.len());
-            if filled == 0 {
-                return Err(stop("it is longer than was foreseen"));
-            }
-            buffer[..filled].copy_from_slice(&rest[..filled]);
-            stream.advance(filled)?;
-            rest = &rest[filled..];
-        }
-        Ok(())
+        stream.write(bytes)
     }
 
     /// Gives the bytes to the files that they are of.

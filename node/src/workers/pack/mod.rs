@@ -30,7 +30,7 @@ use self::outline::Outline;
 use super::index;
 use crate::commands::DEFAULT_TIMEOUT;
 use crate::commands::failure::Failure;
-use crate::commands::ingest::{Fault, Ground, Shoot, Size, Stream, Written, random};
+use crate::commands::ingest::{Ground, Shoot, Size, Stream, Written, random};
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::target::Target;
 use crate::commands::restore::work::{Attempt, Work};
@@ -115,7 +115,7 @@ async fn pack(shell: &Arc<Shell>, old: Roll, left_out: BTreeSet<u32>) -> Result<
     let worker = Arc::clone(shell);
     let (catalog, runtime) = (outline.catalog, Handle::current());
     let finish = move || stream.finish(&shoot, &catalog, &runtime).map(|written| (written, catalog));
-    let (mut written, catalog) = blocking(finish).await?.map_err(failure)?;
+    let (mut written, catalog) = blocking(finish).await??;
     written.roll.replaces = Some(Replaced { roll: old.roll, left_out });
     if !shell.core.ask(move |node| node.may_replace(&old.roll)).await? {
         undo(written).await?;
@@ -152,7 +152,7 @@ async fn start(shell: &Arc<Shell>, old: &Roll, outline: &Outline) -> Result<(Sho
     let (worker, of) = (Arc::clone(shell), shoot.clone());
     let mut random = random()?;
     let stream = blocking(move || Stream::start(&worker, &of, placement, &mut random)).await?;
-    Ok((shoot, stream.map_err(failure)?))
+    Ok((shoot, stream?))
 }
 
 /// Reads what is kept of the old roll into the new one, piece by piece.
@@ -165,7 +165,7 @@ async fn read(shell: &Arc<Shell>, old: &Roll, outline: &Outline, stream: Stream)
     loop {
         let pieces = copy.next(CHUNK);
         if pieces.is_empty() {
-            return copy.finish().map_err(failure);
+            return Ok(copy.finish()?);
         }
         work.give_way().await?;
         while !shell.core.ask(|node| node.settings().within_hours).await? {
@@ -181,14 +181,7 @@ async fn read(shell: &Arc<Shell>, old: &Roll, outline: &Outline, stream: Stream)
         {
             return Err(Failure::new(obstacle.why));
         }
-        copy.check().map_err(failure)?;
-    }
-}
-
-fn failure(fault: Fault) -> Failure {
-    match fault {
-        Fault::Volume(fault) => Failure::new(format!("a volume failed: {}", fault.error)),
-        Fault::Stop(failure) => failure,
+        copy.check()?;
     }
 }
 

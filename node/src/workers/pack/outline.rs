@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use safelight_proto::catalog::{Catalog, Entry, Extent, Repeat};
+use safelight_proto::catalog::{Catalog, Extent};
 use safelight_proto::id::Hash;
 use safelight_proto::shard::padded;
 
@@ -37,22 +37,20 @@ impl Outline {
             let (start, new) = starts.range(..=extent.offset).next_back()?;
             Some(Extent { roll: None, offset: new + (extent.offset - start), len: extent.len })
         };
-        let (mut checks, mut entries) = (BTreeMap::new(), Vec::new());
-        for (_, entry) in (0u32..).zip(catalog.entries).filter(|(place, _)| !left_out.contains(place)) {
-            let parts: Vec<Range<u64>> = entry.extents.iter().map(range).collect();
+        let (mut checks, mut catalog) = (BTreeMap::new(), catalog.without(left_out));
+        for entry in &mut catalog.entries {
+            let parts: Vec<Range<u64>> = entry.extents.iter().map(Extent::range).collect();
             let in_order = parts.windows(2).all(|pair| pair[0].end <= pair[1].start);
             if in_order && !parts.is_empty() && entry.extents.iter().all(own) {
                 let key: Vec<(u64, u64)> = parts.iter().map(|part| (part.start, part.end)).collect();
                 checks.insert(key, (parts, entry.hash));
             }
-            let place = |extent: &Extent| if own(extent) { moved(extent) } else { Some(*extent) };
-            let extents = entry.extents.iter().map(place);
-            entries.push(Entry { extents: extents.collect::<Option<Vec<Extent>>>()?, ..entry });
+            for extent in
+                entry.extents.iter_mut().chain(&mut entry.details.thumbnail).filter(|extent| own(extent))
+            {
+                *extent = moved(extent)?;
+            }
         }
-        let kept_before = |place: u32| place - left_out.range(..place).count() as u32;
-        let repeats = catalog.repeats.into_iter();
-        let repeats = repeats.map(|repeat| Repeat { after: kept_before(repeat.after), ..repeat }).collect();
-        let catalog = Catalog { entries, repeats, ..catalog };
         let catalog_bytes = catalog.to_plain(padded(bytes)).ok()?.len() as u64;
         let checks = checks.into_values().collect();
         Some(Self { catalog, catalog_bytes, stretches, bytes, checks })
@@ -64,11 +62,12 @@ pub fn bytes(catalog: &Catalog, places: impl Fn(u32) -> bool) -> u64 {
     stretches(catalog, places).into_iter().map(|stretch| stretch.end - stretch.start).sum()
 }
 
-/// Where the files at these places lie in the roll's own data, what touches or overlaps taken together.
+/// Where the files at these places, and their thumbnails, lie in the roll's own data, what touches or overlaps taken together.
 fn stretches(catalog: &Catalog, places: impl Fn(u32) -> bool) -> Vec<Range<u64>> {
     let entries = (0u32..).zip(&catalog.entries).filter(|(place, _)| places(*place));
-    let own = entries.flat_map(|(_, entry)| entry.extents.iter().filter(|extent| extent.roll.is_none()));
-    let mut all: Vec<Range<u64>> = own.map(range).collect();
+    let own = entries.flat_map(|(_, entry)| entry.extents.iter().chain(&entry.details.thumbnail));
+    let own = own.filter(|extent| extent.roll.is_none());
+    let mut all: Vec<Range<u64>> = own.map(Extent::range).collect();
     all.sort_by_key(|range| (range.start, range.end));
     let mut stretches: Vec<Range<u64>> = Vec::new();
     for range in all {
@@ -80,13 +79,10 @@ fn stretches(catalog: &Catalog, places: impl Fn(u32) -> bool) -> Vec<Range<u64>>
     stretches
 }
 
-fn range(extent: &Extent) -> Range<u64> {
-    extent.offset..extent.offset + extent.len
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use safelight_proto::catalog::Entry;
     use safelight_proto::id::{RollId, ShootId};
 
     use super::*;
@@ -106,6 +102,7 @@ mod tests {
             bytes: extents.iter().map(|extent| extent.len).sum(),
             hash: Hash([1; 32]),
             head: [2; 16],
+            details: Default::default(),
             modified_ns: Some(3),
             rights: Some(0o640),
             extents,
@@ -130,7 +127,7 @@ mod tests {
     fn content(entry: &Entry, own: impl Fn(u64) -> u64) -> Vec<u64> {
         let bytes = |extent: &Extent| {
             let at = |at| if extent.roll.is_none() { own(at) } else { byte(false, at) };
-            range(extent).map(at).collect::<Vec<u64>>()
+            extent.range().map(at).collect::<Vec<u64>>()
         };
         entry.extents.iter().flat_map(bytes).collect()
     }
@@ -153,10 +150,20 @@ mod tests {
                 prop_assert_eq!(&Entry { extents: old.extents.clone(), ..new.clone() }, old);
             }
             let wanted: BTreeSet<u64> = (0u32..).zip(&old.entries).filter(|(p, _)| !left_out.contains(p))
-                .flat_map(|(_, e)| e.extents.iter().filter(|x| x.roll.is_none()).flat_map(range)).collect();
+                .flat_map(|(_, e)| e.extents.iter().filter(|x| x.roll.is_none()).flat_map(Extent::range)).collect();
             prop_assert_eq!(wanted.len() as u64, outline.bytes);
             prop_assert!(outline.stretches.windows(2).all(|pair| pair[0].end < pair[1].start));
         }
+    }
+
+    #[test]
+    fn thumbnails_move_with_their_photos() {
+        let at = |offset| Some(Extent { roll: None, offset, len: 3 });
+        let mut files = vec![entry(&[(true, 0, 10)]), entry(&[(true, 10, 10)])];
+        (files[0].details.thumbnail, files[1].details.thumbnail) = (at(20), at(23));
+        let outline = Outline::new(catalog(files), &[0].into()).expect("in bounds");
+        assert_eq!(outline.stretches, [10..20, 23..26]);
+        assert_eq!(outline.catalog.entries[0].details.thumbnail, at(10));
     }
 
     #[test]

@@ -13,6 +13,7 @@ fn catalog(ingested_ms: u64, files: &[(&str, char)]) -> Catalog {
         modified_ns: Some(i64::from(u32::from(*content))),
         rights: None,
         head: [0; 16],
+        details: Default::default(),
         extents: vec![],
     };
     let entries = files.iter().map(entry).collect();
@@ -196,7 +197,7 @@ fn long_names_stay_names() {
     let long = format!("DCIM/{}.CR3", "é".repeat(125));
     let names = after(&[&[(&long, 'a')], &[(&long, 'b')]]);
     let marked = names.iter().find(|name| name.contains(" (2).CR3=b")).expect("the second camera's");
-    assert!(marked.len() <= "DCIM/=b".len() + NAME_MAX, "{marked}");
+    assert!(marked.len() <= "DCIM/=b".len() + endings::NAME_MAX, "{marked}");
 }
 
 proptest! {

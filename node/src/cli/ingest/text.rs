@@ -1,0 +1,98 @@
+//! What people read after an ingest.
+
+use super::super::restore::failed;
+use super::super::table::{Align, table};
+use super::super::working::copied;
+use crate::commands::ingest::document::{IngestDoc, IngestSourceDoc};
+use crate::commands::ingest::preview::IngestPreviewDoc;
+use crate::commands::verdict::Verdict;
+use crate::units::{bytes, counted, number, plain};
+
+/// Cards and names that are told one by one; all of them are in the JSON.
+const MAX_TOLD: usize = 50;
+
+pub fn page(document: &IngestDoc) -> String {
+    let mut text = format!(
+        "{} stored in {} ({})",
+        counted(document.files_new, "new file", "new files"),
+        plain(&document.shoot),
+        bytes(document.bytes)
+    );
+    if document.files_known > 0 {
+        text.push_str(&format!("; {} were in the library already", number(document.files_known)));
+    }
+    text.push_str(".\n");
+    if !document.left_out.is_empty() {
+        text.push_str(&format!("System files left out: {}\n", plain(&document.left_out.join(", "))));
+    }
+    text.extend(document.working_copy.as_ref().map(copied));
+    // Whole folders may be among them.
+    text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
+    text.push_str(match (document.stored, document.verdict) {
+        (false, _) => "NOT STORED. Keep the cards.\n",
+        (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
+        (true, Verdict::Safe) if document.sources.iter().any(|source| source.problem.is_some()) => {
+            "Stored, and the shoot is safe. But do NOT format what is marked KEEP:\n"
+        }
+        (true, Verdict::Safe) => {
+            "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
+             Next: safelight status\n"
+        }
+        (true, Verdict::CatchingUp) => {
+            "Stored on this computer. Do NOT format yet: it is still being copied to other places.\n"
+        }
+        (true, Verdict::AtRisk) => {
+            "Stored on this computer. Do NOT format: it cannot be protected well enough yet.\nNext: safelight status\n"
+        }
+        (true, Verdict::Lost) => "Do NOT format: parts of this shoot are lost.\nNext: safelight status\n",
+    });
+    text + &sources(&document.sources)
+}
+
+/// The two lights of each card; those that have to be kept whatever the verdict come first.
+fn sources(sources: &[IngestSourceDoc]) -> String {
+    let line = |source: &IngestSourceDoc| {
+        let path = plain(&source.path);
+        let mut line = match &source.problem {
+            Some(problem) => format!("  KEEP {path}: {}\n", plain(problem)),
+            None => {
+                let second = if source.safe_to_format { "[x] safe to format" } else { "[ ] not safe yet" };
+                format!(
+                    "  {path}: {}  [x] copied and verified here  {second}\n",
+                    counted(source.files, "file", "files")
+                )
+            }
+        };
+        let alone = source.only_here.filter(|frames| *frames > 0);
+        line.extend(
+            alone.map(|frames| format!("    {} only on {path}\n", counted(frames, "frame", "frames"))),
+        );
+        line
+    };
+    let (keep, whole): (Vec<_>, Vec<_>) = sources.iter().partition(|source| source.problem.is_some());
+    let mut text: String = keep.into_iter().chain(whole).take(MAX_TOLD).map(line).collect();
+    if sources.len() > MAX_TOLD {
+        text.push_str(&format!("  and {} more; --json lists them all\n", sources.len() - MAX_TOLD));
+    }
+    text
+}
+
+/// `ingest --dry-run`.
+pub fn preview(document: &IngestPreviewDoc) -> String {
+    // From all over the card, so that every camera shows.
+    let some = document.files.iter().step_by(document.files.len().div_ceil(MAX_TOLD).max(1));
+    let note = |guessed| if guessed { "tells no date" } else { "" }.to_owned();
+    let rows: Vec<_> =
+        some.map(|file| vec![file.path.clone(), file.name.clone(), note(file.guessed)]).collect();
+    let table = table(&[("on the card", Align::Left), ("would be", Align::Left), ("", Align::Left)], &rows);
+    let files = counted(document.files.len() as u64, "file", "files");
+    let more = if rows.len() < document.files.len() { " --json lists them all." } else { "" };
+    match document.folder.as_deref().map(plain) {
+        Some(folder) => {
+            format!("{table}Nothing was stored. {files} would be taken in, and copied to {folder}.{more}\n")
+        }
+        None => format!(
+            "{table}Nothing was stored. {files} would be taken in.{more}\nFor copies with these names: safelight config working.folder FOLDER\n"
+        ),
+    }
+}

@@ -1,0 +1,64 @@
+//! `naming`: how files are named in the working folder.
+
+use clap::{Args, Subcommand};
+
+use super::args::GlobalArgs;
+use super::output::Shown;
+use super::table::{Align, table};
+use super::values;
+use crate::commands::failure::Failure;
+use crate::commands::naming::{NamingSet, NamingShow};
+use crate::naming::Rules;
+use crate::naming::template::Template;
+
+const HELP: &str = "\
+A template is text and these, and ends with {ext}:
+  {date} {date:%Y%m%d_%H%M%S}   when the photo was taken, in a format of strftime
+  {sub} {sub:3}                 parts of that second
+  {seq} {seq:5}                 its number in the shoot
+  {shoot} {client} {photographer} {camera} {serial} {card}
+  {stem} {ext}                  its name on the card: IMG_0001 and .CR3
+Texts take :lower and :upper. See the names beforehand with `safelight ingest --dry-run`.
+
+Example: safelight naming set '{date:%Y}/{shoot}/{date:%Y%m%d}_{seq}{ext:lower}'";
+
+/// `naming`
+#[derive(Debug, Args)]
+#[command(after_help = HELP)]
+pub struct NamingArgs {
+    #[command(subcommand)]
+    verb: Option<NamingVerb>,
+    /// For this camera alone: a part of its name, or its serial number
+    #[arg(long, global = true, value_parser = values::name)]
+    camera: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum NamingVerb {
+    /// Name files by this template from now on
+    #[command(after_help = HELP)]
+    Set {
+        /// Folders and name
+        template: Template,
+    },
+    /// Go back to the usual template
+    Reset,
+}
+
+/// `naming`.
+pub fn naming(NamingArgs { verb, camera }: NamingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    match verb {
+        None => global.ask(NamingShow {}, page),
+        Some(NamingVerb::Set { template }) => {
+            global.ask(NamingSet { template: Some(template), camera }, page)
+        }
+        Some(NamingVerb::Reset) => global.ask(NamingSet { template: None, camera }, page),
+    }
+}
+
+fn page(rules: &Rules) -> String {
+    let rest = if rules.cameras.is_empty() { "all" } else { "all others" }.to_owned();
+    let all = rules.cameras.iter().chain([(&rest, &rules.template)]);
+    let rows: Vec<_> = all.map(|(camera, template)| vec![camera.clone(), template.to_string()]).collect();
+    table(&[("camera", Align::Left), ("names in the working folder", Align::Left)], &rows)
+}

@@ -1,0 +1,41 @@
+//! `previews`: a shoot as small JPEGs.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+
+use super::args::GlobalArgs;
+use super::home::absolute;
+use super::output::Shown;
+use super::{complete, values};
+use crate::commands::failure::Failure;
+use crate::commands::previews::{Previews, PreviewsDoc};
+use crate::units::{bytes, counted};
+
+/// `previews`
+#[derive(Debug, Args)]
+#[command(after_help = "Example: safelight previews Smith --to ~/look")]
+pub struct PreviewsArgs {
+    /// The shoot, by name or id
+    #[arg(value_parser = values::shoot, add = complete::shoots())]
+    shoot: String,
+    /// The folder to fill; nothing in it is ever overwritten
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    to: PathBuf,
+    /// Of RAW files the camera's own large preview; it may have to come from other places
+    #[arg(long)]
+    large: bool,
+}
+
+/// `previews`.
+pub fn previews(args: PreviewsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    global.ask(Previews { shoot: args.shoot, to: absolute(&args.to)?, large: args.large }, page)
+}
+
+fn page(done: &PreviewsDoc) -> String {
+    let without = match done.without {
+        0 => String::new(),
+        files => format!(" {} none, such as films and sidecars.", counted(files, "file has", "files have")),
+    };
+    format!("{} written ({}).{without}\n", counted(done.files, "preview", "previews"), bytes(done.bytes))
+}

@@ -1,0 +1,65 @@
+//! `naming`: how files are named in this computer's working folder.
+
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::blobs::blocking;
+use crate::commands::Action;
+use crate::commands::config::SettingError;
+use crate::commands::failure::Failure;
+use crate::commands::outcome::Outcome;
+use crate::commands::reporter::Reporter;
+use crate::naming::Rules;
+use crate::naming::template::Template;
+use crate::shell::Shell;
+
+/// Most cameras with a template of their own.
+const MAX_CAMERAS: usize = 256;
+
+/// Shows the templates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NamingShow {}
+
+impl Action for NamingShow {
+    type Document = Rules;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+        Ok(Outcome::done(Rules::of(&shell.store, None)))
+    }
+}
+
+/// Changes how files are named from now on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NamingSet {
+    /// Null for the usual one.
+    pub template: Option<Template>,
+    /// For this camera alone: a part of its name, or its serial number.
+    pub camera: Option<String>,
+}
+
+impl Action for NamingSet {
+    type Document = Rules;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+        let (mut rules, store) = (Rules::of(&shell.store, None), Arc::clone(&shell.store));
+        let refused = |reason: String| Failure::from(SettingError::NotAValue { reason });
+        match (self.camera, self.template) {
+            (None, template) => rules.template = template.unwrap_or_default(),
+            (Some(camera), Some(template)) => drop(rules.cameras.insert(camera, template)),
+            (Some(camera), None) => {
+                rules
+                    .cameras
+                    .remove(&camera)
+                    .ok_or_else(|| refused(format!("'{camera}' has no template of its own")))?;
+            }
+        }
+        if rules.cameras.len() > MAX_CAMERAS {
+            return Err(refused(format!("at most {MAX_CAMERAS} cameras can have a template of their own")));
+        }
+        Ok(Outcome::done(blocking(move || rules.keep(&store).map(|()| rules)).await?))
+    }
+}

@@ -1,0 +1,243 @@
+//! `shoot rename`, `merge` and `split`: files move to another shoot, and no photo is copied for it.
+//!
+//! New lists of files refer to the bytes where they lie. Once these lists are as safe as the old ones, the files are deleted in
+//! the old shoot. So every version of Safelight sees the move, and one that breaks off leaves them in both.
+
+mod lists;
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use safelight_core::event::Event;
+use safelight_proto::record::{Body, RuleInfo};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::blobs::blocking;
+use crate::browse::date::{Date, Period, millis};
+use crate::browse::spelling::has;
+use crate::commands::Action;
+use crate::commands::failure::{Explain, Failure};
+use crate::commands::files::catalogs;
+use crate::commands::ingest::{Shoot, Wait, find_or_name, protect, random};
+use crate::commands::outcome::Outcome;
+use crate::commands::reporter::Reporter;
+use crate::commands::restore::filter::Filter;
+use crate::commands::restore::listing::{Listed, Listing, shown};
+use crate::commands::restore::title;
+use crate::commands::rights::studio_only;
+use crate::commands::shoots::{ShootView, find_shoot, shoot_named, shoots_now};
+use crate::commands::trash::choose::Chosen;
+use crate::commands::trash::delete::{delete_all_of, delete_chosen};
+use crate::commands::verdict::Verdict;
+use crate::names::normal_name;
+use crate::naming::groups::groups;
+use crate::shell::Shell;
+use crate::workers::watch::Watching;
+
+/// Moves files of a shoot to another.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ShootMove {
+    /// Where they are.
+    pub shoot: String,
+    /// Where they go.
+    pub into: String,
+    /// Which, and whether that shoot is new.
+    pub how: Move,
+}
+
+/// The three ways to move files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Move {
+    /// All, to a new shoot.
+    Rename,
+    /// All, to a known one.
+    Merge,
+    /// Some, to either. A photo takes along what belongs to it, and earlier versions.
+    Split(Part),
+}
+
+/// The photos that fit all that is given.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Part {
+    /// Paths or globs as `files` lists them.
+    #[serde(default)]
+    pub paths: Vec<String>,
+    /// When they were taken.
+    pub date: Option<Period>,
+    /// A part of the camera's name.
+    pub camera: Option<String>,
+}
+
+/// `shoot rename`, `shoot merge`, `shoot split`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ShootMoveDoc {
+    /// Where the files were.
+    pub shoot: String,
+    /// Where they are.
+    pub into: String,
+    /// How many.
+    pub files: u64,
+    /// Their bytes.
+    pub bytes: u64,
+}
+
+impl Action for ShootMove {
+    type Document = ShootMoveDoc;
+
+    async fn perform(
+        self,
+        shell: &Arc<Shell>,
+        reporter: &Reporter,
+    ) -> Result<Outcome<ShootMoveDoc>, Failure> {
+        studio_only(shell, "move photos between shoots")?;
+        shell.home.take_photos()?;
+        let (from, known) = self.ends(&shoots_now(shell).await?)?;
+        let listing = Listing::of(shell, &from, catalogs(shell, &from.rolls, reporter).await?).await?;
+        let (how, shown) = (self.how.clone(), shown(&from));
+        let chosen = blocking(move || how.choose(&listing.files(shown).collect::<Vec<_>>())).await?;
+        let mut into = find_or_name(shell, &known.as_ref().map_or(self.into, title), &mut random()?).await?;
+        carry_rule(shell, &from, known.as_ref(), &mut into).await?;
+        let done = ShootMoveDoc {
+            shoot: title(&from),
+            into: into.name.clone(),
+            files: chosen.files,
+            bytes: chosen.bytes,
+        };
+        let before = protect::verdict(shell, &from.ids, true, Wait::Stored, reporter).await?;
+        lists::write(shell, &from, &chosen, &into, reporter).await?;
+        if before == Verdict::Safe
+            && protect::verdict(shell, &[into.id].into(), true, Wait::Safe, reporter).await? != Verdict::Safe
+        {
+            return Err(MoveError::InBoth { shoot: done.shoot, into: done.into }.into());
+        }
+        if matches!(self.how, Move::Split(_)) {
+            delete_chosen(shell, from, &chosen).await?;
+        } else {
+            follow_in_watches(shell, &done).await?;
+            delete_all_of(shell, from, (done.files, done.bytes)).await?;
+        }
+        Ok(Outcome::done(done))
+    }
+}
+
+impl ShootMove {
+    /// The shoot that the files are in, and the one that they go to unless it is new.
+    fn ends(&self, all: &[ShootView]) -> Result<(ShootView, Option<ShootView>), Failure> {
+        let from = find_shoot(all, &self.shoot)?;
+        let known = match self.how {
+            Move::Merge => Some(find_shoot(all, &self.into)?),
+            _ => shoot_named(all, &self.into).cloned(),
+        };
+        match &known {
+            Some(known) if known.ids == from.ids => Err(MoveError::SameShoot.into()),
+            Some(known) if self.how == Move::Rename => {
+                Err(MoveError::NameTaken { name: title(known) }.into())
+            }
+            _ => Ok((from, known)),
+        }
+    }
+}
+
+impl Move {
+    fn choose(&self, files: &[Listed<'_>]) -> Result<Chosen, MoveError> {
+        let paths = if let Self::Split(part) = self { Some(part.paths_among(files)?) } else { None };
+        let mut chosen = Chosen::default();
+        for file in
+            files.iter().filter(|file| paths.as_ref().is_none_or(|paths| paths.contains(&file.latest_path())))
+        {
+            file.places.iter().for_each(|place| chosen.add(place.roll, place.number, place.entry.bytes));
+        }
+        if chosen.files == 0 { Err(MoveError::NothingFits { what: "that".into() }) } else { Ok(chosen) }
+    }
+}
+
+impl Part {
+    fn paths_among(&self, files: &[Listed<'_>]) -> Result<HashSet<Vec<u8>>, MoveError> {
+        let mut filter = Filter::new(&self.paths, &[]);
+        files.iter().for_each(|file| filter.look(&file.name));
+        let is_named: Vec<bool> = files.iter().map(|file| filter.wants(&file.name)).collect();
+        if let Some(path) = filter.unmatched().next() {
+            return Err(MoveError::NothingFits { what: format!("'{path}'") });
+        }
+        let fits = |group: &Vec<usize>| {
+            let photo = files[group[0]].entry();
+            group.iter().any(|at| is_named[*at])
+                && self
+                    .date
+                    .as_ref()
+                    .is_none_or(|period| period.millis.contains(&millis(Date::of(photo).clock)))
+                && self.camera.as_ref().is_none_or(|part| has(&photo.details.camera, part))
+        };
+        Ok(groups(files).into_iter().filter(fits).flatten().map(|at| files[at].path.to_vec()).collect())
+    }
+}
+
+/// No photo is protected less for being moved: of two rules the stricter holds.
+async fn carry_rule(
+    shell: &Shell,
+    from: &ShootView,
+    known: Option<&ShootView>,
+    into: &mut Shoot,
+) -> Result<(), Failure> {
+    let rule = known.map_or(from.rule, |known| known.rule.stricter(from.rule));
+    let ids = from.ids.clone();
+    let has_own = shell.core.ask(move |node| ids.iter().any(|id| node.manifest().has_rule(*id))).await?;
+    if has_own || rule != into.rule {
+        let ids: BTreeSet<_> =
+            known.into_iter().flat_map(|known| known.ids.iter().copied()).chain([into.id]).collect();
+        shell
+            .core
+            .settle(Event::Say(
+                ids.into_iter().map(|id| Body::Rule(RuleInfo { shoot: Some(id), rule })).collect(),
+            ))
+            .await?;
+        into.rule = rule;
+    }
+    Ok(())
+}
+
+/// What this computer watches for the old shoot goes to the new one.
+async fn follow_in_watches(shell: &Shell, moved: &ShootMoveDoc) -> Result<(), Failure> {
+    Watching::change(shell, |Watching { folders, cards }| {
+        let shoots = folders
+            .iter_mut()
+            .map(|folder| &mut folder.shoot)
+            .chain(cards.iter_mut().flat_map(|cards| &mut cards.shoot));
+        shoots
+            .filter(|shoot| normal_name(shoot) == moved.shoot)
+            .for_each(|shoot| shoot.clone_from(&moved.into));
+        Ok(())
+    })
+    .await
+}
+
+/// Why files are not moved.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum MoveError {
+    #[error("that is the same shoot; nothing was changed")]
+    SameShoot,
+    #[error("there is a shoot '{name}' already; nothing was changed")]
+    NameTaken { name: String },
+    #[error("no file of the shoot fits {what}; nothing was changed")]
+    NothingFits { what: String },
+    #[error("the new list of files cannot be stored: {reason}. The old shoot still has every photo")]
+    ListNotStored { reason: String },
+    #[error("'{into}' cannot be protected well enough now, so the photos stay in '{shoot}', too")]
+    InBoth { shoot: String, into: String },
+}
+
+impl Explain for MoveError {
+    fn next(&self) -> Option<String> {
+        let next = match self {
+            Self::SameShoot => return None,
+            Self::NameTaken { .. } => "to make one of the two: safelight shoot merge SHOOT --into SHOOT",
+            Self::NothingFits { .. } => "safelight files SHOOT",
+            Self::ListNotStored { .. } => "safelight status",
+            Self::InBoth { .. } => "do what `safelight status` says; then delete them in the old shoot",
+        };
+        Some(next.to_owned())
+    }
+}

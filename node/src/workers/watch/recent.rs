@@ -1,0 +1,72 @@
+//! `keep.local`: shoots of the last months are whole in the working folder, wherever they were taken in.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Course, Subject};
+use crate::browse::index;
+use crate::commands::DEFAULT_TIMEOUT;
+use crate::commands::failure::Failure;
+use crate::commands::reporter::Reporter;
+use crate::commands::restore::title;
+use crate::commands::shoots::{ShootView, shoots_now};
+use crate::commands::working::WorkingError;
+use crate::driver::wall_millis;
+use crate::naming::Rules;
+use crate::shell::Shell;
+use crate::working::fill::WorkingCopy;
+use crate::working::plan::Wish;
+
+/// Between two looks whether the library has changed, and after a failure.
+const ROUND: Duration = Duration::from_secs(5);
+const AGAIN: Duration = Duration::from_secs(60);
+
+/// Fetches the shoots with a photo that was taken within `span`.
+pub async fn keep(shell: &Arc<Shell>, span: Duration) {
+    let (mut done, mut seen) = (HashSet::new(), None);
+    while let Ok(version) = shell.core.ask(|node| node.manifest().version()).await {
+        // An ingest makes its own copy, with the names that it was asked for.
+        if seen != Some(version) && !shell.scrubs.is_busy() {
+            let outcome = round(shell, span, &mut done).await;
+            seen = (outcome == Ok(true)).then_some(version);
+            let problem = outcome.as_ref().err().map(|failure| failure.message.clone());
+            shell.watches.note(Subject::Recent, Course { problem, ..Course::default() });
+            if outcome.is_err() {
+                tokio::time::sleep(AGAIN).await;
+            }
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+/// Whether all shoots are `done`, each by the name of its index.
+async fn round(shell: &Arc<Shell>, span: Duration, done: &mut HashSet<String>) -> Result<bool, Failure> {
+    let shoots = shoots_now(shell).await?;
+    // What a vault took in beyond its limit fills no drive before a studio has accepted it.
+    let accepted = shell.core.ask(move |node| {
+        let is_accepted = |shoot: &ShootView| !shoot.rolls.iter().any(|roll| node.waits_in_inbox(&roll.roll));
+        shoots.into_iter().filter(is_accepted).collect::<Vec<_>>()
+    });
+    let mut shoots = accepted.await?;
+    let all = shoots.len();
+    *done = shoots
+        .extract_if(.., |shoot| done.contains(&index::name(shoot)))
+        .map(|shoot| index::name(&shoot))
+        .collect();
+    let (since, mut problem) = (wall_millis() as i64 - span.as_millis() as i64, None);
+    for (shoot, summary) in index::summaries(shell, shoots).await? {
+        if summary.taken_ms.is_some_and(|(_, last)| last >= since) {
+            let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+            let mut copy = WorkingCopy::begin(shell, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
+            copy.is_polite = true;
+            let wish = Wish { rules: Rules::of(&shell.store, None), only: None, again: false };
+            if let Some(why) = copy.finish(shell, &title(&shoot), wish, &reporter).await.problem {
+                problem = Some(Failure::new(format!("{}: {why}", title(&shoot))));
+                continue;
+            }
+        }
+        done.insert(index::name(&shoot));
+    }
+    problem.map_or(Ok(done.len() == all), Err)
+}

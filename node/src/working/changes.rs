@@ -1,0 +1,149 @@
+//! What people have done in the working folder. New and edited files go into the library; what is gone is only noted.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use super::as_path;
+use super::origin::Origins;
+use crate::blobs::blocking;
+use crate::browse::kind::Kind;
+use crate::browse::locate::Content;
+use crate::commands::failure::Failure;
+use crate::commands::ingest::survey::Source;
+use crate::commands::ingest::{Options, ingest_files};
+use crate::shell::Shell;
+use crate::store::working::{Presence, WorkingFile};
+use crate::workers::watch::Course;
+use crate::workers::watch::look::{Seen, Settling};
+
+/// From so many files on, or half of a small folder, their going may be a mishap rather than culling.
+const MANY_FILES: usize = 50;
+/// Fewer than these never are.
+const FEW_FILES: usize = 5;
+
+/// Takes in what has changed among the files that were `seen`, as far as it has settled.
+pub async fn take_in(
+    shell: &Arc<Shell>,
+    folder: &Path,
+    mut seen: Vec<Seen>,
+    settling: &mut Settling,
+) -> Result<Course, Failure> {
+    let _alone = shell.working.lock().await;
+    let store = Arc::clone(&shell.store);
+    let known = blocking(move || store.working_files(|_| true)).await?;
+    let mut unseen: HashMap<&[u8], &WorkingFile> =
+        known.iter().map(|file| (file.path.as_slice(), file)).collect();
+    seen.retain(|file| {
+        let before =
+            unseen.remove(file.source.name_bytes()).filter(|known| known.presence == Presence::There);
+        before.is_none_or(|known| {
+            (known.content.bytes, known.modified_ns) != (file.source.len, file.modified_ns)
+        })
+    });
+    let mut round = Round { shell, known: &known, noted: Vec::new(), course: Course::default() };
+    let edited = round.recognise(settling.settled(seen), &unseen).await?;
+    round.ingest(folder, edited).await?;
+    let Round { mut noted, mut course, .. } = round;
+    let unseen: Vec<WorkingFile> = unseen.into_values().cloned().collect();
+    let (store, folder, is_settled) = (Arc::clone(&shell.store), folder.to_owned(), !settling.waits());
+    let there = known.iter().filter(|file| file.presence == Presence::There).count();
+    blocking(move || {
+        // An ingest may have put them there since the look.
+        let gone = unseen
+            .into_iter()
+            .filter(|file| file.presence != Presence::There || !folder.join(as_path(&file.path)).exists());
+        let found: HashSet<_> = noted.iter().map(|file| (&file.name, file.content.hash)).collect();
+        let (moved, mut gone): (Vec<_>, Vec<_>) =
+            gone.partition(|file| found.contains(&(&file.name, file.content.hash)));
+        course.missing = gone.iter().filter(|file| file.presence == Presence::Missing).count() as u64;
+        // What has not settled may be these files under other names.
+        gone.retain(|file| file.presence == Presence::There && is_settled);
+        let is_mishap = course.missing > 0 || gone.len() >= (there / 2).clamp(FEW_FILES, MANY_FILES);
+        course.missing += if is_mishap { gone.len() as u64 } else { 0 };
+        let presence = if is_mishap { Presence::Missing } else { Presence::Removed };
+        noted.extend(gone.into_iter().map(|file| WorkingFile { presence, ..file }));
+        store.note_working_files(&noted, &moved.into_iter().map(|file| file.path).collect::<Vec<_>>())?;
+        Ok(course)
+    })
+    .await
+}
+
+/// The shoots that have these files now.
+pub async fn shoots_of(shell: &Arc<Shell>, files: &[WorkingFile]) -> Result<HashSet<String>, Failure> {
+    let (mut origins, mut shoots) = (Origins::new(shell, std::iter::empty()), HashSet::new());
+    for file in files {
+        shoots.insert(origins.now(file).await?.0);
+    }
+    Ok(shoots)
+}
+
+struct Round<'a> {
+    shell: &'a Arc<Shell>,
+    /// By path.
+    known: &'a [WorkingFile],
+    /// Files that the library has as they are now.
+    noted: Vec<WorkingFile>,
+    course: Course,
+}
+
+impl Round<'_> {
+    /// Reads the files. Notes those that were only rewritten, moved or copied; gives the others.
+    async fn recognise(
+        &mut self,
+        changed: Vec<Seen>,
+        unseen: &HashMap<&[u8], &WorkingFile>,
+    ) -> Result<Vec<(Source, WorkingFile)>, Failure> {
+        let left: HashMap<_, _> =
+            unseen.values().map(|file| ((file.content.hash, file.modified_ns), *file)).collect();
+        let mut edited = Vec::new();
+        for Seen { source, modified_ns, .. } in changed {
+            let (full, path) = (source.path.clone(), source.name_bytes().to_vec());
+            let content = match blocking(move || Content::read(&full)).await {
+                Ok(content) => content,
+                Err(error) => {
+                    self.course.problem = Some(format!("{}: {error}", source.name));
+                    continue;
+                }
+            };
+            let before =
+                self.known.binary_search_by(|known| known.path.cmp(&path)).ok().map(|at| &self.known[at]);
+            let kind = Kind::of(&path);
+            // Sidecars go by their photos: many are equal.
+            let moved = left.get(&(content.hash, modified_ns)).copied().filter(|_| kind != Kind::Sidecar);
+            let same = before.or(moved).filter(|known| known.content == content);
+            let mut file = WorkingFile {
+                name: path.clone(),
+                path,
+                content,
+                modified_ns,
+                presence: Presence::There,
+                shoot: String::new(),
+            };
+            if let Some(same) = same {
+                (file.shoot, file.name) = (same.shoot.clone(), same.name.clone());
+            } else if before.is_none() && kind.is_frame() && content.bytes > 0 {
+                file.shoot = content.shoots(self.shell).await?.pop().unwrap_or_default();
+            }
+            if file.shoot.is_empty() { edited.push((source, file)) } else { self.noted.push(file) }
+        }
+        Ok(edited)
+    }
+
+    async fn ingest(&mut self, folder: &Path, edited: Vec<(Source, WorkingFile)>) -> Result<(), Failure> {
+        let mut origins = Origins::new(self.shell, self.known.iter().chain(&self.noted));
+        let mut by_shoot: BTreeMap<String, Vec<(Source, WorkingFile)>> = BTreeMap::new();
+        for (source, mut file) in edited {
+            (file.shoot, file.name) = origins.of(&file.path).await?;
+            by_shoot.entry(file.shoot.clone()).or_default().push((source.called(as_path(&file.name)), file));
+        }
+        for (shoot, mut files) in by_shoot {
+            files.sort_by(|a, b| a.1.name.cmp(&b.1.name));
+            let sources = files.iter().map(|(source, _)| source.clone()).collect();
+            let options = Options { no_working_copy: true, ..Options::default() };
+            let is_in = self.course.count(ingest_files(self.shell, folder, &shoot, sources, options).await);
+            self.noted.extend(files.into_iter().filter(|(source, _)| is_in(source)).map(|(_, file)| file));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,265 @@
+//! Puts files of a shoot into the working folder. Each gets its name only when it is durable and was read back.
+
+use std::collections::{BTreeSet, HashSet};
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use safelight_proto::catalog::Entry;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::as_path;
+use super::plan::{Placing, Wish, plan};
+use super::staging::{PATIENCE, Staging, is_marked};
+use crate::blobs::blocking;
+use crate::browse::locate::Content;
+use crate::commands::failure::Failure;
+use crate::commands::files::catalogs;
+use crate::commands::ingest::listed::nanoseconds;
+use crate::commands::reporter::{Progress, Reporter};
+use crate::commands::restore::files::{WantedFile, system_time, wanted_files};
+use crate::commands::restore::filter::Filter;
+use crate::commands::restore::listing::{Listing, shown};
+use crate::commands::restore::target::Target;
+use crate::commands::restore::title;
+use crate::commands::restore::work::Work;
+use crate::commands::shoots::{ShootView, shoot_called};
+use crate::commands::working::WorkingError;
+use crate::disk::device::Space;
+use crate::disk::direct::read_through;
+use crate::disk::paths::real;
+use crate::disk::restore::rename_new;
+use crate::disk::rights;
+use crate::settings::working_folder;
+use crate::shell::Shell;
+use crate::store::working::{Presence, WorkingFile};
+use crate::units::bytes;
+
+/// So much of the folder's drive stays free; a fiftieth of a small one.
+const LEFT_FREE_BYTES: u64 = 2_000_000_000;
+
+/// What came into the working folder.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CopiedDoc {
+    /// Files written, and read back.
+    pub files: u64,
+    /// The folders that they are in.
+    pub folders: BTreeSet<String>,
+    /// Why some are missing there; the library has them all the same.
+    pub problem: Option<String>,
+}
+
+/// A copy in the making, or why there can be none.
+pub struct WorkingCopy {
+    staging: Result<Arc<Staging>, Failure>,
+    /// Nobody waits for it, so it keeps to the limits of the connection.
+    pub is_polite: bool,
+}
+
+impl WorkingCopy {
+    /// Nothing where there is no working folder, or where the `sources` lie in it already.
+    pub async fn begin(shell: &Shell, sources: &[PathBuf]) -> Option<Self> {
+        let (folder, sources) = (working_folder(&shell.store)?, sources.to_vec());
+        let made = blocking(move || {
+            if !sources.is_empty() && sources.iter().all(|source| real(source).starts_with(real(&folder))) {
+                return None;
+            }
+            Some(match is_marked(&folder) {
+                true => Staging::new(&folder).map(Arc::new).map_err(unwritable),
+                false => Err(WorkingError::FolderGone { path: folder.display().to_string() }.into()),
+            })
+        });
+        let staging = tokio::time::timeout(PATIENCE, made)
+            .await
+            .unwrap_or(Some(Err(WorkingError::FolderHangs.into())))?;
+        Some(Self { staging, is_polite: false })
+    }
+
+    /// Where an ingest may put what it reads.
+    pub fn staging(&self) -> Option<Arc<Staging>> {
+        self.staging.clone().ok()
+    }
+
+    /// Puts the files into the folder; those that are not staged are rebuilt from their pieces.
+    pub async fn finish(self, shell: &Arc<Shell>, shoot: &str, wish: Wish, reporter: &Reporter) -> CopiedDoc {
+        let filled = self.fill(shell, shoot, wish, reporter).await;
+        filled.unwrap_or_else(|failure| CopiedDoc { problem: Some(failure.message), ..CopiedDoc::default() })
+    }
+
+    async fn fill(
+        self,
+        shell: &Arc<Shell>,
+        shoot: &str,
+        wish: Wish,
+        reporter: &Reporter,
+    ) -> Result<CopiedDoc, Failure> {
+        let staging = self.staging?;
+        if staging.hangs() {
+            return Err(WorkingError::FolderHangs.into());
+        }
+        let Some(shoot) = shoot_called(shell, shoot).await? else { return Ok(CopiedDoc::default()) };
+        let listing = Listing::of(shell, &shoot, catalogs(shell, &shoot.rolls, reporter).await?).await?;
+        let job = Job { shell: Arc::clone(shell), staging, shoot, listing, wish, reporter: reporter.clone() };
+        let (lacking, job) = blocking(move || (job.unstaged(), job)).await;
+        let (lacking, target) = lacking?;
+        let mut work = Work::new(shell, target, Vec::new(), reporter, "fetching the working copy");
+        (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
+        work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
+        work.files(lacking).await?;
+        let unfetched =
+            work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
+        let _alone = shell.working.lock().await;
+        let copied = blocking(move || job.place()).await?;
+        Ok(CopiedDoc { problem: unfetched.or(copied.problem), ..copied })
+    }
+}
+
+/// Blocks.
+struct Job {
+    shell: Arc<Shell>,
+    staging: Arc<Staging>,
+    shoot: ShootView,
+    listing: Listing,
+    wish: Wish,
+    reporter: Reporter,
+}
+
+impl Job {
+    fn plan(&self) -> Result<Vec<Placing<'_>>, Failure> {
+        let files = self.listing.files(shown(&self.shoot)).collect();
+        Ok(plan(&self.shell.store, &self.staging.folder, &title(&self.shoot), files, &self.wish)?)
+    }
+
+    /// What has to be rebuilt, and where to.
+    fn unstaged(&self) -> Result<(Vec<WantedFile>, Target), Failure> {
+        let files = self.plan()?.into_iter().filter(Placing::needs_copy).map(|placing| placing.file);
+        let mut hashes = HashSet::new();
+        let files = files.filter(|file| {
+            hashes.insert(file.entry().hash) && !self.staging.path(file.entry().hash).exists()
+        });
+        let mut files = wanted_files(files, None, &mut Filter::default());
+        files.iter_mut().for_each(|file| file.path = file.wanted.hash.to_string().into_bytes());
+        let (needed, space) = (
+            files.iter().map(|file| file.wanted.len).sum(),
+            Space::of(&self.staging.dir).map_err(unwritable)?,
+        );
+        if needed > space.free.saturating_sub(LEFT_FREE_BYTES.min(space.total / 50)) {
+            return Err(WorkingError::FolderFull { needed: bytes(needed) }.into());
+        }
+        Ok((files, Target::folder(&self.staging.dir).map_err(unwritable)?))
+    }
+
+    /// Plans once more, since people went on working meanwhile, and does it.
+    fn place(&self) -> Result<CopiedDoc, Failure> {
+        let (placings, mut copied, mut noted) = (self.plan()?, CopiedDoc::default(), Vec::new());
+        if placings.is_empty() {
+            return Ok(copied);
+        }
+        let folder = File::open(&self.staging.folder).map_err(unwritable)?;
+        // Whoever may work in the folder may work with what comes into it.
+        let (mode, folder) =
+            (folder.metadata().map_err(unwritable)?.permissions().mode(), OwnedFd::from(folder));
+        let mut hashes = HashSet::new();
+        let prepare = |(number, placing): (usize, &Placing<'_>)| {
+            let file = placing.needs_copy().then(|| placing.file.entry())?;
+            Some(self.prepare(file, (!hashes.insert(file.hash)).then_some(number), mode))
+        };
+        let staged: Vec<Option<io::Result<PathBuf>>> = placings.iter().enumerate().map(prepare).collect();
+        let bytes_total = Some(placings.iter().map(|placing| placing.file.entry().bytes).sum());
+        let mut progress =
+            Progress { phase: "checking the working copy".into(), bytes_total, ..Progress::default() };
+        self.reporter.progress(progress.clone());
+        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        for (placing, staged) in placings.iter().zip(staged).take_while(|_| !self.reporter.is_cancelled()) {
+            let path = self.staging.folder.join(as_path(&placing.path));
+            match staged
+                .map_or_else(|| modified_ns(&path), |staged| self.name(placing, &staged?, &folder, mode))
+            {
+                Ok(modified_ns) => {
+                    copied.files += u64::from(placing.needs_copy());
+                    copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
+                    let (path, name, shoot) =
+                        (placing.path.clone(), placing.file.path.to_vec(), title(&self.shoot));
+                    let content = Content::of(placing.file.entry());
+                    noted.push(WorkingFile {
+                        path,
+                        content,
+                        modified_ns,
+                        presence: Presence::There,
+                        shoot,
+                        name,
+                    });
+                }
+                Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
+            }
+            progress.bytes_done += placing.file.entry().bytes;
+            progress.files_done += 1;
+            self.reporter.progress(progress.clone());
+        }
+        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        self.shell.store.note_working_files(&noted, &[])?;
+        Ok(copied)
+    }
+
+    /// The staged copy of a file, with its time and rights. One more of the same content is a `twin`, by its number.
+    fn prepare(&self, file: &Entry, twin: Option<usize>, mode: u32) -> io::Result<PathBuf> {
+        let first = self.staging.path(file.hash);
+        let path = twin.map_or(first.clone(), |number| first.with_extension(number.to_string()));
+        if twin.is_some() {
+            fs::copy(first, &path)?;
+        }
+        let copy = File::open(&path)?;
+        rights::give(&copy, Some(mode & 0o666));
+        if let Some(Err(error)) = file.modified_ns.and_then(system_time).map(|time| copy.set_modified(time)) {
+            tracing::debug!(%error, "the time of a working copy was not set");
+        }
+        Ok(path)
+    }
+
+    /// Reads a staged copy back from its drive and gives it its name. Gives its time.
+    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd, mode: u32) -> io::Result<i64> {
+        let mut hasher = blake3::Hasher::new();
+        read_through(&File::open(staged)?, |bytes| {
+            hasher.update(bytes);
+        })?;
+        if placing.file.entry().hash != hasher.finalize().into() {
+            return Err(io::Error::other(
+                "it does not read back as it was written; that drive may be failing",
+            ));
+        }
+        let (path, time) = (self.staging.folder.join(as_path(&placing.path)), modified_ns(staged)?);
+        make_folders(&self.staging.folder, as_path(&placing.path), mode)?;
+        match placing.found {
+            Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
+            _ => rename_new(folder, staged.as_os_str(), path.as_os_str())?,
+        }
+        Ok(time)
+    }
+}
+
+/// Makes the folders between `top` and a file. Links are not followed: edits behind them would not be found.
+fn make_folders(top: &Path, file: &Path, mode: u32) -> io::Result<()> {
+    let mut folder = top.to_owned();
+    for name in file.parent().into_iter().flatten() {
+        folder.push(name);
+        if !folder.symlink_metadata().is_ok_and(|found| found.is_dir()) {
+            fs::create_dir(&folder)?;
+            if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(mode & 0o2777)) {
+                tracing::debug!(%error, "the rights of a working folder were not set");
+            }
+        }
+    }
+    Ok(())
+}
+
+fn modified_ns(path: &Path) -> io::Result<i64> {
+    path.metadata()?.modified().map(nanoseconds)
+}
+
+pub fn unwritable(error: impl ToString) -> Failure {
+    WorkingError::FolderUnwritable { reason: error.to_string() }.into()
+}

@@ -1,0 +1,112 @@
+//! To which shoot a file in the working folder belongs, and under which name.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::sync::Arc;
+
+use safelight_core::restore::names::split;
+use safelight_proto::id::Hash;
+
+use crate::browse::kind::Kind;
+use crate::commands::failure::Failure;
+use crate::commands::restore::listing::{Listing, shown};
+use crate::commands::shoots::shoot_called;
+use crate::shell::Shell;
+use crate::store::working::WorkingFile;
+
+/// The shoot of files that lie in no folder with a name.
+const LOOSE: &str = "Working folder";
+
+pub struct Origins<'a> {
+    shell: &'a Arc<Shell>,
+    /// The most original of the known files, for each stem and for each folder.
+    by_stem: HashMap<&'a [u8], &'a WorkingFile>,
+    by_folder: HashMap<&'a [u8], &'a WorkingFile>,
+    /// For each shoot that was looked at: what the latest version of each content is called.
+    shoots: HashMap<String, HashMap<Hash, Vec<Vec<u8>>>>,
+    /// Their paths, by shoot and in lower case.
+    spellings: HashMap<(String, Vec<u8>), Vec<u8>>,
+}
+
+impl<'a> Origins<'a> {
+    pub fn new(shell: &'a Arc<Shell>, known: impl Iterator<Item = &'a WorkingFile>) -> Self {
+        let mut known: Vec<&WorkingFile> = known.collect();
+        known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Kind::of(&file.path))));
+        Self {
+            shell,
+            by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
+            by_folder: known.iter().filter_map(|file| Some((folders(&file.path).next()?, *file))).collect(),
+            shoots: HashMap::new(),
+            spellings: HashMap::new(),
+        }
+    }
+
+    /// Shoot and name for the file at `path`: those of its photo, else the shoot of the photos around it, else of its folder.
+    pub async fn of(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
+        let (stem, ending) = split(path);
+        if let Some(photo) = self.by_stem.get(stem).copied() {
+            let (shoot, name) = self.now(photo).await?;
+            return Ok((shoot.clone(), self.as_spelled(&shoot, [split(&name).0, ending].concat())));
+        }
+        let mut named = folders(path).filter(|folder| !is_year_or_month(folder));
+        if let Some((folder, photo)) =
+            named.clone().find_map(|folder| Some((folder, *self.by_folder.get(folder)?)))
+        {
+            return Ok((self.now(photo).await?.0, path[folder.len() + 1..].to_vec()));
+        }
+        Ok(match named.next_back() {
+            Some(folder) => {
+                (String::from_utf8_lossy(last_name(folder)).into_owned(), path[folder.len() + 1..].to_vec())
+            }
+            None => (LOOSE.to_owned(), path.to_vec()),
+        })
+    }
+
+    /// Where the library has a known file now: shoots are renamed, merged and split, on any studio.
+    pub async fn now(&mut self, file: &WorkingFile) -> Result<(String, Vec<u8>), Failure> {
+        if let Some(name) = self.name_in(&file.shoot, file).await? {
+            return Ok((file.shoot.clone(), name));
+        }
+        for shoot in file.content.shoots(self.shell).await? {
+            if let Some(name) = self.name_in(&shoot, file).await? {
+                return Ok((shoot, name));
+            }
+        }
+        Ok((file.shoot.clone(), file.name.clone()))
+    }
+
+    async fn name_in(&mut self, shoot: &str, file: &WorkingFile) -> Result<Option<Vec<u8>>, Failure> {
+        if let Entry::Vacant(slot) = self.shoots.entry(shoot.to_owned()) {
+            let names = slot.insert(HashMap::new());
+            let Some(view) = shoot_called(self.shell, shoot).await? else { return Ok(None) };
+            for listed in Listing::of(self.shell, &view, Vec::new()).await?.files(shown(&view)) {
+                names.entry(listed.entry().hash).or_default().push(listed.latest_path());
+                self.spellings
+                    .insert((shoot.to_owned(), listed.path.to_ascii_lowercase()), listed.path.to_vec());
+            }
+        }
+        let names = self.shoots[shoot].get(&file.content.hash);
+        Ok(names.and_then(|names| names.iter().find(|name| **name == file.name).or(names.first())).cloned())
+    }
+
+    /// A template may have changed the case of an ending.
+    fn as_spelled(&self, shoot: &str, name: Vec<u8>) -> Vec<u8> {
+        let known = self.spellings.get(&(shoot.to_owned(), name.to_ascii_lowercase()));
+        known.filter(|known| split(known).0 == split(&name).0).cloned().unwrap_or(name)
+    }
+}
+
+/// The folders that a file lies in, the innermost first.
+fn folders(path: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> + Clone {
+    (0..path.len()).rev().filter(|at| path[*at] == b'/').map(|at| &path[..at])
+}
+
+fn last_name(path: &[u8]) -> &[u8] {
+    path.rsplit(|byte| *byte == b'/').next().unwrap_or_default()
+}
+
+/// Such a folder holds shoots, and is none.
+fn is_year_or_month(folder: &[u8]) -> bool {
+    let name = last_name(folder);
+    name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
+}

@@ -1,0 +1,247 @@
+//! What was found out about a file while it was read. No file depends on it, so what cannot be is left out rather than refused.
+
+use prost::Message as _;
+
+use super::Extent;
+use crate::id::RollId;
+use crate::limit::{DETAIL_BYTES, PART_BYTES_MAX, THUMBNAIL_BYTES};
+use crate::schema::CatalogDetails;
+
+/// Files of one press of the shutter are dated this far apart at most: the film of a Live Photo begins earlier.
+const SAME_MOMENT_MS: i64 = 5_000;
+/// Time zones differ by multiples of this, and from UTC by no more than the second.
+const ZONE_STEP_MS: i64 = 15 * 60_000;
+const FARTHEST_ZONE_MS: i64 = 14 * 3_600_000;
+/// No date and no correction of one is further from 1970: some 3,000 years.
+const FARTHEST_SECONDS: u64 = 100_000_000_000;
+
+/// Texts are empty where nothing is known, and have [`DETAIL_BYTES`] at most.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Details {
+    pub sums: Option<Sums>,
+    /// Nothing where the file itself tells no date.
+    pub taken: Option<Taken>,
+    pub camera: String,
+    pub serial: String,
+    pub lens: String,
+    /// Width and height, as stored.
+    pub pixels: Option<(u32, u32)>,
+    /// As in EXIF, 1 to 8.
+    pub orientation: Option<u8>,
+    pub position: Option<Position>,
+    /// Offset and length of the largest JPEG inside a RAW.
+    pub embedded: Option<(u64, u64)>,
+    /// A small upright JPEG. It lies in a roll that holds bytes of the file, so it is kept as long and as well.
+    pub thumbnail: Option<Extent>,
+    pub client: String,
+    pub photographer: String,
+    /// Name of the card or folder that it came from.
+    pub card: String,
+    /// The entry that this one stands in for, since the file was moved to another shoot.
+    pub moved_from: Option<(RollId, u32)>,
+}
+
+/// Checksums that other programs ask for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sums {
+    /// For ZIP.
+    pub crc32: u32,
+    /// For media hash lists.
+    pub xxh64: u64,
+}
+
+/// When a photo was taken, as its file tells.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Taken {
+    /// What the camera's clock showed, since 1970 as if that were UTC.
+    pub clock_ms: i64,
+    /// How far that clock was ahead of UTC.
+    pub offset_minutes: Option<i16>,
+    /// The file tells UTC alone, as many films do.
+    pub is_utc: bool,
+    /// To be added, for a clock that was set wrongly.
+    pub shift_seconds: i64,
+}
+
+impl Taken {
+    /// Whether both can come from one press of the shutter.
+    pub fn agrees_with(&self, other: &Self) -> bool {
+        let apart = (self.clock_ms - other.clock_ms).abs();
+        let zone = (apart + ZONE_STEP_MS / 2) / ZONE_STEP_MS * ZONE_STEP_MS;
+        let zone = if self.is_utc == other.is_utc { 0 } else { zone.min(FARTHEST_ZONE_MS) };
+        (apart - zone).abs() <= SAME_MOMENT_MS
+    }
+}
+
+/// A place on earth, in ten millionths of a degree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Position {
+    pub latitude: i32,
+    pub longitude: i32,
+}
+
+impl Position {
+    /// Nothing where there is no such place.
+    pub fn from_degrees(latitude: f64, longitude: f64) -> Option<Self> {
+        let fine = |degrees: f64| (degrees * 1e7).round() as i32;
+        (latitude.abs() <= 90.0 && longitude.abs() <= 180.0)
+            .then(|| Self { latitude: fine(latitude), longitude: fine(longitude) })
+    }
+
+    /// Latitude and longitude.
+    pub fn degrees(self) -> [f64; 2] {
+        [self.latitude, self.longitude].map(|fine| f64::from(fine) / 1e7)
+    }
+}
+
+impl Details {
+    /// Bytes that they take in a catalog at most, beside their texts.
+    const NUMBERS_BYTES: usize = 232;
+    /// Bytes that any take in a catalog at most.
+    pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES;
+
+    /// Bytes that these take in a catalog at most, whatever thumbnail they get.
+    pub fn catalog_bytes(&self) -> usize {
+        let texts = [&self.camera, &self.serial, &self.lens, &self.client, &self.photographer, &self.card];
+        Self::NUMBERS_BYTES + texts.iter().map(|text| text.len().min(DETAIL_BYTES)).sum::<usize>()
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let taken = self.taken.unwrap_or_default();
+        let (width, height) = self.pixels.unwrap_or_default();
+        let (embedded_offset, embedded_len) = self.embedded.unwrap_or_default();
+        let message = CatalogDetails {
+            crc32: self.sums.map(|sums| sums.crc32),
+            xxh64: self.sums.map(|sums| sums.xxh64),
+            taken_ms: self.taken.map(|taken| taken.clock_ms),
+            offset_minutes: taken.offset_minutes.map(i32::from),
+            taken_is_utc: taken.is_utc,
+            shift_seconds: taken.shift_seconds,
+            camera: bounded(&self.camera),
+            serial: bounded(&self.serial),
+            lens: bounded(&self.lens),
+            width,
+            height,
+            orientation: self.orientation.map_or(0, u32::from),
+            latitude: self.position.map(|at| at.latitude),
+            longitude: self.position.map(|at| at.longitude),
+            embedded_offset,
+            embedded_len,
+            thumbnail: self.thumbnail.map(Extent::to_message),
+            client: bounded(&self.client),
+            photographer: bounded(&self.photographer),
+            card: bounded(&self.card),
+            moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
+            moved_from_place: self.moved_from.map_or(0, |(_, place)| place),
+        };
+        message.encode_to_vec()
+    }
+
+    pub(super) fn decode(bytes: &[u8], file_bytes: u64) -> Self {
+        let told = CatalogDetails::decode(bytes).unwrap_or_default();
+        let is_near = |seconds: i64| seconds.unsigned_abs() <= FARTHEST_SECONDS;
+        let taken = told.taken_ms.filter(|ms| is_near(ms / 1000) && is_near(told.shift_seconds));
+        let is_inside = |(offset, len): &(u64, u64)| *len > 0 && offset.saturating_add(*len) <= file_bytes;
+        let is_small = |at: &Extent| (1..=THUMBNAIL_BYTES).contains(&at.len) && at.offset < PART_BYTES_MAX;
+        Self {
+            sums: told.crc32.zip(told.xxh64).map(|(crc32, xxh64)| Sums { crc32, xxh64 }),
+            taken: taken.map(|clock_ms| Taken {
+                clock_ms,
+                offset_minutes: told.offset_minutes.and_then(|minutes| minutes.try_into().ok()),
+                is_utc: told.taken_is_utc,
+                shift_seconds: told.shift_seconds,
+            }),
+            camera: bounded(&told.camera),
+            serial: bounded(&told.serial),
+            lens: bounded(&told.lens),
+            pixels: (told.width > 0 && told.height > 0).then_some((told.width, told.height)),
+            orientation: (1..=8).contains(&told.orientation).then_some(told.orientation as u8),
+            position: told
+                .latitude
+                .zip(told.longitude)
+                .map(|(latitude, longitude)| Position { latitude, longitude }),
+            embedded: Some((told.embedded_offset, told.embedded_len)).filter(is_inside),
+            thumbnail: told.thumbnail.and_then(|at| Extent::from_message(at).ok()).filter(is_small),
+            client: bounded(&told.client),
+            photographer: bounded(&told.photographer),
+            card: bounded(&told.card),
+            moved_from: RollId::from_slice(&told.moved_from_roll)
+                .ok()
+                .map(|roll| (roll, told.moved_from_place)),
+        }
+    }
+}
+
+fn bounded(text: &str) -> String {
+    text[..text.floor_char_boundary(DETAIL_BYTES)].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn longest() -> Details {
+        let text = "é".repeat(DETAIL_BYTES / 2);
+        let far = -(FARTHEST_SECONDS as i64);
+        Details {
+            sums: Some(Sums { crc32: 0, xxh64: 0 }),
+            taken: Some(Taken {
+                clock_ms: far * 1000,
+                offset_minutes: Some(-720),
+                is_utc: true,
+                shift_seconds: far,
+            }),
+            camera: text.clone(),
+            serial: text.clone(),
+            lens: text.clone(),
+            pixels: Some((u32::MAX, u32::MAX)),
+            orientation: Some(8),
+            position: Position::from_degrees(-90.0, -180.0),
+            embedded: Some((1 << 60, 1 << 60)),
+            thumbnail: Some(Extent {
+                roll: Some(RollId([1; 32])),
+                offset: PART_BYTES_MAX - 1,
+                len: THUMBNAIL_BYTES,
+            }),
+            client: text.clone(),
+            photographer: text.clone(),
+            card: text,
+            moved_from: Some((RollId([2; 32]), 65_535)),
+        }
+    }
+
+    #[test]
+    fn the_longest_come_back_and_take_no_more_than_they_say() {
+        let bytes = longest().encode();
+        assert_eq!(Details::decode(&bytes, u64::MAX), longest());
+        assert!(bytes.len() + 3 <= longest().catalog_bytes(), "{}", bytes.len());
+        assert!(
+            Details::default().encode().is_empty(),
+            "an entry without any is as earlier versions wrote it"
+        );
+    }
+
+    #[test]
+    fn what_cannot_be_is_left_out() {
+        assert_eq!(Details::decode(&[0xff; 9], 0), Details::default());
+        let taken = Some(Taken { clock_ms: i64::MIN, ..Taken::default() });
+        let thumbnail = Some(Extent { roll: None, offset: u64::MAX, len: 9 });
+        let read = Details::decode(&Details { taken, thumbnail, ..longest() }.encode(), 5);
+        assert_eq!(read, Details { taken: None, thumbnail: None, embedded: None, ..longest() });
+    }
+
+    #[test]
+    fn a_film_in_utc_agrees_with_its_photo_in_any_zone() {
+        let at = |seconds: i64, is_utc| Taken { clock_ms: seconds * 1000, is_utc, ..Taken::default() };
+        for (seconds, is_utc, agrees) in [
+            (2, false, true),
+            (60, false, false),
+            (3600, false, false),
+            (-19_798, true, true),
+            (3660, true, false),
+            (86_400, true, false),
+        ] {
+            assert_eq!(at(0, false).agrees_with(&at(seconds, is_utc)), agrees, "{seconds}");
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Shoots are renamed, merged and split, and every photo stays what and as safe as it was.
+
+use crate::support::camera::shoot;
+use crate::support::photos::write;
+use crate::support::{Cluster, assert_same, column, tree};
+use crate::words;
+
+#[test]
+fn a_renamed_shoot_keeps_its_versions_and_outlives_quarantine_and_studio() {
+    let mut cluster = Cluster::three_sites();
+    let (card, other) = (cluster.place("card"), cluster.place("other"));
+    shoot(&card, "IMG_1", "Z8", "2021:11:21 14:30:05");
+    for edit in ["first", "second", "first"] {
+        write(&card, "DCIM/IMG_1.xmp", edit.as_bytes());
+        cluster.ingest("studio", &card, "Smiht");
+    }
+    write(&other, "test.txt", b"shows when a quarantine is over");
+    cluster.ingest("studio", &other, "Test");
+    cluster.until_safe("studio", "Smiht");
+    let before = tree(&cluster.restore_all("studio", "before", &[]).join("Smiht"));
+    cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Test"]).refused(&["already", "merge"]);
+    cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smit"]).done();
+    cluster.ask("studio", &words!["shoot", "rename", "Smit", "Smith"]).done();
+    assert_eq!(cluster.ingest("studio", &card, "Smith")["files_new"], 0, "the card is still known");
+    cluster.ask("studio", &words!["delete", "Test"]).done();
+    for node in ["studio", "friend", "cloud"] {
+        cluster.ask(node, &words!["config", "brake", "0%"]).done();
+        cluster.ask(node, &words!["config", "quarantine", "1s"]).done();
+    }
+    cluster.until("studio", "the trash is empty", |_| {
+        column(&cluster.ask("studio", &words!["trash"]).done()["trash"], "shoot").is_empty()
+    });
+    cluster.until_safe("studio", "Smith");
+    assert_same(&before, &cluster.restore_all("studio", "after", &["--without", "studio"]).join("Smith"));
+
+    cluster.burn("studio");
+    let (nas, cloud, to) =
+        (cluster.volume("friend", "nas"), cluster.volume("cloud", "cloud"), cluster.place("salvaged"));
+    cluster.homeless(&words!["salvage", nas, cloud, "--phrase-file", cluster.phrase(), "--to", to]).json();
+    assert_same(&before, &to.join("Smith"));
+    assert!(!to.join("Smiht").exists());
+}
+
+#[test]
+fn a_split_takes_whole_groups_and_a_merge_keeps_the_stricter_rule() {
+    let cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    shoot(&card, "IMG_1", "Z8", "2021:11:21 14:30:05");
+    shoot(&card, "IMG_2", "Z8", "2021:11:22 10:00:00");
+    cluster.ingest("studio", &card, "Weekend");
+    let files = |shoot: &str| column(&cluster.ask("studio", &words!["files", shoot]).done()["files"], "path");
+    cluster
+        .ask("studio", &words!["shoot", "split", "Weekend", "--date", "2020", "--into", "Sunday"])
+        .refused(&["nothing was changed"]);
+    cluster
+        .ask("studio", &words!["shoot", "split", "Weekend", "--date", "2021-11-22", "--into", "Sunday"])
+        .done();
+    assert_eq!(files("Sunday"), ["DCIM/IMG_2.JPG", "DCIM/IMG_2.NEF", "DCIM/IMG_2.xmp"]);
+    assert_eq!(files("Weekend"), ["DCIM/IMG_1.JPG", "DCIM/IMG_1.NEF", "DCIM/IMG_1.xmp"]);
+    assert_eq!(cluster.ask("studio", &words!["trash"]).done()["trash"].to_string(), "[]");
+    assert_eq!(
+        cluster.ask("studio", &words!["previews", "Sunday", "--to", cluster.place("look")]).done()["files"],
+        2
+    );
+
+    cluster.ask("studio", &words!["rule", "set", "2-1-0", "--shoot", "Sunday"]).json();
+    cluster.ask("studio", &words!["shoot", "merge", "Sunday", "--into", "Weekend"]).done();
+    assert_eq!(column(&cluster.status("studio")["shoots"], "name"), ["Weekend"]);
+    assert_eq!(cluster.ask("studio", &words!["rule", "show", "--shoot", "Weekend"]).json()["rule"], "2-1-0");
+    assert_same(&tree(&card), &cluster.restore_all("studio", "back", &[]).join("Weekend"));
+}
