@@ -19,7 +19,7 @@ use crate::hours::{Hours, NotHours};
 use crate::net::Endpoint;
 use crate::notify::pace::Pace;
 use crate::shell::Shell;
-use crate::store::Store;
+use crate::store::{KEYRING, Store};
 use crate::workers::drives;
 use crate::working::{fill, staging};
 
@@ -81,6 +81,10 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
         studio_only(shell, "keep a working folder: it cannot read photos")?;
         let folder = PathBuf::from(value);
         blocking(move || staging::mark(&folder)).await.map_err(fill::unwritable)?;
+    }
+    if key == KEYRING {
+        let (store, sealed) = (Arc::clone(&shell.store), value == ON);
+        blocking(move || store.settle_as(&store.identity()?.keys(), sealed)).await?;
     }
     if key == KEEP_LOCAL && span(value) != Ok(Duration::ZERO) && working_folder(&shell.store).is_none() {
         return Err(WorkingError::NoWorkingFolder.into());

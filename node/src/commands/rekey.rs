@@ -47,7 +47,7 @@ pub fn rekey(home: &Home, phrase: &RecoveryPhrase) -> Result<RekeyDoc, Failure> 
     match store.identity() {
         // All that is left of the old keys is known by that, and goes with them.
         Ok(identity) => store.settle(&identity.keys())?,
-        Err(StoreError::Keys(KeysError::Missing { .. } | KeysError::Damaged(_))) => {}
+        Err(StoreError::Keys(KeysError::Missing { .. } | KeysError::Damaged(_) | KeysError::Keyring(_))) => {}
         Err(error) => return Err(error.into()),
     }
     let former = store.node()?;

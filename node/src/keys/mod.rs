@@ -14,8 +14,9 @@
 //! | 32 | the reading key, or zeros |
 //! | 32 | BLAKE3 of all that |
 //!
-//! [`Keys::encode`] and [`Keys::decode`] are all that knows these bytes: a version that seals them begins there.
+//! [`Keys::encode`] and [`Keys::decode`] are all that knows these bytes. Where the owner wants it, the [`keyring`] seals them.
 
+mod keyring;
 mod place;
 
 use std::fs::DirBuilder;
@@ -58,6 +59,11 @@ pub enum KeysError {
     /// A later version wrote it.
     #[error("the file with the key of this computer, {}, was written by a later version of Safelight", .0.display())]
     Newer(PathBuf),
+    /// They are sealed, or are to be.
+    #[error(
+        "the keyring cannot be used for the key of this computer: {0}. Log in to your desktop and unlock it; your photos are untouched"
+    )]
+    Keyring(io::Error),
     /// The system refused.
     #[error("{}", refusal(path, error))]
     Io {
@@ -136,6 +142,9 @@ impl Keys {
 fn read(folder: &Path, node: &NodeId) -> Result<Option<Keys>, KeysError> {
     let path = folder.join(node.to_string());
     match fs::read(&path).map(Zeroizing::new) {
+        Ok(bytes) if keyring::is_sealed(&bytes) => {
+            Keys::decode(&path, &keyring::open(&bytes).map_err(KeysError::Keyring)?, node).map(Some)
+        }
         Ok(bytes) => Keys::decode(&path, &bytes, node).map(Some),
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             Ok(None)

@@ -8,8 +8,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use safelight_proto::id::NodeId;
+use zeroize::Zeroizing;
 
-use super::{Keys, KeysError, put, read, remove};
+use super::{Keys, KeysError, keyring, put, read, remove};
 use crate::disk::access::owner;
 use crate::disk::device;
 use crate::disk::paths::real;
@@ -71,9 +72,24 @@ impl Places {
     /// Keeps `keys` durably where they belong, and removes none anywhere. Gives the folder, if it is outside of the home, once they
     /// are found by it as the next start will find them.
     pub fn keep(&self, keys: &Keys) -> Result<Option<PathBuf>, KeysError> {
+        self.keep_as(keys, &keys.encode())
+    }
+
+    /// The same, sealed by the keyring.
+    pub fn keep_sealed(&self, keys: &Keys) -> Result<Option<PathBuf>, KeysError> {
+        let plain = keys.encode();
+        let mut files = self
+            .folders
+            .iter()
+            .flat_map(|folder| std::fs::read(folder.join(keys.node().to_string())).map(Zeroizing::new));
+        let sealed = files.find(|file| keyring::open(file).is_ok_and(|opened| opened == plain));
+        self.keep_as(keys, &sealed.map_or_else(|| keyring::seal(&plain), Ok).map_err(KeysError::Keyring)?)
+    }
+
+    fn keep_as(&self, keys: &Keys, file: &[u8]) -> Result<Option<PathBuf>, KeysError> {
         let kept = |folder: &Path| {
             let path = folder.join(keys.node().to_string());
-            put(&self.home, &path, &keys.encode()).map_err(|error| KeysError::Io { path, error })
+            put(&self.home, &path, file).map_err(|error| KeysError::Io { path, error })
         };
         let outside = self.refuge.clone().filter(|refuge| match kept(refuge) {
             Ok(()) => !is_one(refuge, &self.inside),

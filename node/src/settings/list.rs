@@ -1,6 +1,7 @@
 //! The settings there are.
 
 use super::inbox;
+use crate::store::KEYRING;
 
 pub(super) struct Setting {
     pub key: &'static str,
@@ -106,6 +107,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: "0s",
         about: "shoots taken within this time, such as 90d, are fetched into the working folder; 0s fetches none",
+    },
+    Setting {
+        key: KEYRING,
+        kind: Kind::Switch,
+        default: OFF,
+        about: "on: your desktop's keyring seals this computer's key, so Safelight starts only while you are logged in",
     },
     Setting {
         key: "limit.down",

@@ -99,6 +99,9 @@ fn unmark(write: &WriteTransaction, key: &str) -> Result<()> {
     Ok(())
 }
 
+/// The setting of whether the keyring seals the keys.
+pub const KEYRING: &str = "keyring";
+
 impl Store {
     /// Who this node is.
     pub fn identity(&self) -> Result<Identity> {
@@ -145,8 +148,13 @@ impl Store {
     /// Brings the keys to where they belong: out of the database of an earlier version, out of a home that is synced, and back
     /// into one that no longer is. Then it removes them everywhere else. What breaks off or fails is done at another start.
     pub fn settle(&self, keys: &Keys) -> Result<()> {
+        self.settle_as(keys, self.setting(KEYRING).is_some_and(|value| value == "on"))
+    }
+
+    /// The same, `sealed` by the keyring or not, whatever is set.
+    pub fn settle_as(&self, keys: &Keys, sealed: bool) -> Result<()> {
         let (node, places) = (keys.node(), self.places()?);
-        let outside = places.keep(keys)?;
+        let outside = if sealed { places.keep_sealed(keys)? } else { places.keep(keys)? };
         let in_database = self.former_keys()?.is_some();
         if in_database || outside != self.outside()? {
             self.db.write(|write| {

@@ -20,7 +20,7 @@ mod trash;
 pub mod working;
 
 use database::Database;
-pub use identity::Identity;
+pub use identity::{Identity, KEYRING};
 use rows::{InviteRow, ShardRow};
 
 use crate::disk::reserve;
