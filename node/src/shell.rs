@@ -61,6 +61,6 @@ pub struct Shell {
     pub desk: Desk,
     /// How its watched folders fare.
     pub watches: Watches,
-    /// Held by whoever changes the working folder, or what is noted of it.
-    pub working: tokio::sync::Mutex<()>,
+    /// Held by whoever changes the working folder, or what is noted of it. Counts how often it was filled.
+    pub working: tokio::sync::Mutex<u64>,
 }

@@ -33,7 +33,13 @@ fn a_renamed_shoot_keeps_its_versions_and_outlives_quarantine_and_studio() {
     cluster.until_safe("studio", "Smith");
     assert_same(&before, &cluster.restore_all("studio", "after", &["--without", "studio"]).join("Smith"));
 
+    let mut recover = cluster.recover_words("new", &cluster.address("cloud"));
+    recover.extend(
+        cluster.volume_words("new", &["ssd"]).into_iter().chain(words!["--to", cluster.place("recovered")]),
+    );
     cluster.burn("studio");
+    cluster.ask("new", &recover).done();
+    assert_same(&before, &cluster.place("recovered/Smith"));
     let (nas, cloud, to) =
         (cluster.volume("friend", "nas"), cluster.volume("cloud", "cloud"), cluster.place("salvaged"));
     cluster.homeless(&words!["salvage", nas, cloud, "--phrase-file", cluster.phrase(), "--to", to]).json();
@@ -68,4 +74,31 @@ fn a_split_takes_whole_groups_and_a_merge_keeps_the_stricter_rule() {
     assert_eq!(column(&cluster.status("studio")["shoots"], "name"), ["Weekend"]);
     assert_eq!(cluster.ask("studio", &words!["rule", "show", "--shoot", "Weekend"]).json()["rule"], "2-1-0");
     assert_same(&tree(&card), &cluster.restore_all("studio", "back", &[]).join("Weekend"));
+}
+
+#[test]
+fn edits_follow_their_photo_to_its_new_name() {
+    let cluster = Cluster::easily_safe();
+    for camera in ["Z8", "Z6"] {
+        let (card, edit) = (cluster.place(camera), cluster.place(&format!("edit {camera}")));
+        shoot(&card, "IMG_1", camera, "2021:11:21 14:30:05");
+        write(&edit, "DCIM/IMG_1.xmp", camera.as_bytes());
+        cluster.ingest("studio", &card, camera);
+        cluster.ingest("studio", &edit, camera);
+    }
+    let before = tree(&cluster.restore_all("studio", "before", &[]));
+    cluster.ask("studio", &words!["shoot", "merge", "Z6", "--into", "Z8"]).done();
+    let merged = cluster.restore_all("studio", "merged", &[]).join("Z8/DCIM");
+    assert_eq!(
+        ["IMG_1.xmp", "IMG_1 (2).xmp"].map(|name| std::fs::read(merged.join(name)).expect(name)),
+        [b"Z8", b"Z6"]
+    );
+    cluster.ask("studio", &words!["shoot", "split", "Z8", "--camera", "z6", "--into", "Z6"]).done();
+    assert_same(&before, &cluster.restore_all("studio", "split", &[]));
+    cluster.ask("studio", &words!["delete", "Z8", "*.JPG"]).done();
+    assert_eq!(
+        cluster.ask("studio", &words!["undelete", "Z8"]).done()["files"],
+        1,
+        "not what was moved away"
+    );
 }

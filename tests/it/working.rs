@@ -178,3 +178,29 @@ fn recent_shoots_of_other_computers_are_fetched() {
     assert_same(&tree(&cluster.place("recent/DCIM")), &work.join("recent"));
     assert!(!work.join("old").exists());
 }
+
+#[test]
+fn no_edit_is_missed_undone_or_given_to_another_photo() {
+    let cluster = Cluster::easily_safe();
+    let (work, day) = (cluster.place("work"), cluster.place("work").join(DAY));
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    for (camera, time) in [("Z8", "2021:11:21 14:30:05"), ("Z6", "2021:11:21 15:00:00")] {
+        write(&cluster.place(camera), "1.JPG", &jpeg(camera, time));
+        cluster.ingest("studio", &cluster.place(camera), "Smith");
+    }
+    write(&day, "1 (2).xmp", b"3 stars");
+    until_files(&cluster, "Smith", 3);
+    // As `exiftool -P` does it: size and date stay.
+    let rated = day.join("1 (2).xmp");
+    let time = rated.metadata().and_then(|file| file.modified()).expect("there");
+    fs::write(&rated, "5 stars").and_then(|()| fs::File::open(&rated)?.set_modified(time)).expect("rated");
+    write(&day, "1.xmp", b"in colour");
+    write(&day, "BW/1.JPG", &fs::read(day.join("1.JPG")).expect("there"));
+    write(&day, "BW/1.xmp", b"in black and white");
+    write(&day, "1 (2).JPG", b"retouched");
+    let edited = tree(&day);
+    until_files(&cluster, "Smith", 8);
+    cluster.ingest("studio", &cluster.place("Z6"), "Smith");
+    assert_same(&edited, &day);
+    assert_same(&edited, &cluster.restore_all("studio", "back", &["--exclude", "*earlier*"]).join("Smith"));
+}

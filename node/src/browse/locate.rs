@@ -41,8 +41,8 @@ impl Content {
         Ok(Self { bytes: hasher.count(), head: Entry::head_of(&first), hash: hasher.finalize().into() })
     }
 
-    /// The names of shoots that show such a file.
-    pub async fn shoots(self, shell: &Arc<Shell>) -> Result<Vec<String>, Failure> {
+    /// The names of shoots that show such a file, each with whether it can be rebuilt now.
+    pub async fn shoots(self, shell: &Arc<Shell>) -> Result<Vec<(String, bool)>, Failure> {
         let first = KnownFile {
             bytes: self.bytes,
             head: self.head,
@@ -57,7 +57,12 @@ impl Content {
             let name = |file: &KnownFile| {
                 let (roll, _) = manifest.roll(&file.roll)?;
                 let is_shown = manifest.is_shown(roll) && !manifest.hidden(roll).contains(&file.place);
-                asked.names.of(asked.library, roll, asked.reading_key.as_ref()).filter(|_| is_shown)
+                let name =
+                    asked.names.of(asked.library, roll, asked.reading_key.as_ref()).filter(|_| is_shown)?;
+                Some((
+                    name,
+                    roll.references.iter().chain([&roll.roll]).all(|roll| node.is_readable_now(roll)),
+                ))
             };
             equal.iter().filter_map(name).collect()
         });

@@ -17,11 +17,11 @@ use crate::browse::locate::Content;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::describe::examiner;
-use crate::commands::ingest::listed::nanoseconds;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::typed::RawPath;
 use crate::disk::device::removable;
+use crate::disk::times::nanoseconds;
 use crate::disk::walk::{Kind, walk};
 use crate::shell::Shell;
 
@@ -104,7 +104,7 @@ pub async fn card_at(shell: &Arc<Shell>, folder: &Path, reporter: &Reporter) -> 
     })
     .await?;
     if let Some(newest) = newest {
-        card.looks_like = newest.shoots(shell).await.unwrap_or_default().pop();
+        card.looks_like = newest.shoots(shell).await.unwrap_or_default().pop().map(|(shoot, _)| shoot);
     }
     Some(card)
 }

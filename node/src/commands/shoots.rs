@@ -151,7 +151,7 @@ pub struct SurvivalDoc {
 }
 
 /// A shoot: all that was ingested under one name. Two nodes that met the name apart gave it two ids; it is one shoot.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct ShootView {
     /// Its name, where this node can read it.
     pub name: Option<String>,

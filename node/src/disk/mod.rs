@@ -12,6 +12,7 @@
 //! - [`reserve`]: room that is kept for the day on which the disk of the home is full.
 //! - [`rights`]: who may read a file, kept with it.
 //! - [`restore`]: files written back below a target folder, and never outside it.
+//! - [`times`]: when a file was last written.
 //! - [`synced`]: whether a cloud copies a folder to other computers.
 
 pub mod access;
@@ -26,4 +27,5 @@ pub mod reserve;
 pub mod restore;
 pub mod rights;
 pub mod synced;
+pub mod times;
 pub mod walk;

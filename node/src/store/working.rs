@@ -5,9 +5,10 @@ use safelight_proto::id::Hash;
 
 use super::{Result, Store};
 use crate::browse::locate::Content;
+use crate::disk::times::Times;
 
-/// Length, head, hash, time of last change, presence, shoot, name.
-type Columns<'a> = (u64, &'a [u8; 16], &'a [u8; 32], i64, u8, &'a str, &'a [u8]);
+/// Length, head, hash, times, presence, shoot, name.
+type Columns<'a> = (u64, &'a [u8; 16], &'a [u8; 32], (i64, i64), u8, &'a str, &'a [u8]);
 /// By the path below the working folder.
 const WORKING: TableDefinition<&[u8], Columns<'static>> = TableDefinition::new("working");
 
@@ -17,7 +18,7 @@ pub struct WorkingFile {
     /// Below the working folder.
     pub path: Vec<u8>,
     pub content: Content,
-    pub modified_ns: i64,
+    pub times: Times,
     pub presence: Presence,
     /// Its shoot at that time.
     pub shoot: String,
@@ -45,11 +46,11 @@ impl Store {
             let mut files = Vec::new();
             for row in table.iter()? {
                 let (path, columns) = row?;
-                let (bytes, head, hash, modified_ns, presence, shoot, name) = columns.value();
+                let (bytes, head, hash, times, presence, shoot, name) = columns.value();
                 let file = WorkingFile {
                     path: path.value().to_vec(),
                     content: Content { bytes, head: *head, hash: Hash(*hash) },
-                    modified_ns,
+                    times: Times { modified_ns: times.0, changed_ns: times.1 },
                     presence: match presence {
                         0 => Presence::There,
                         1 => Presence::Missing,
@@ -72,12 +73,12 @@ impl Store {
         self.db.write(|write| {
             let mut table = write.open_table(WORKING)?;
             moved.iter().try_for_each(|path| table.remove(path.as_slice()).map(drop))?;
-            for WorkingFile { path, content, modified_ns, presence, shoot, name } in files {
+            for WorkingFile { path, content, times, presence, shoot, name } in files {
                 let columns = (
                     content.bytes,
                     &content.head,
                     &content.hash.0,
-                    *modified_ns,
+                    (times.modified_ns, times.changed_ns),
                     *presence as u8,
                     shoot.as_str(),
                     name.as_slice(),

@@ -19,7 +19,6 @@ use crate::blobs::blocking;
 use crate::browse::locate::Content;
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
-use crate::commands::ingest::listed::nanoseconds;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::restore::files::{WantedFile, system_time, wanted_files};
 use crate::commands::restore::filter::Filter;
@@ -34,6 +33,7 @@ use crate::disk::direct::read_through;
 use crate::disk::paths::real;
 use crate::disk::restore::rename_new;
 use crate::disk::rights;
+use crate::disk::times::Times;
 use crate::settings::working_folder;
 use crate::shell::Shell;
 use crate::store::working::{Presence, WorkingFile};
@@ -86,7 +86,11 @@ impl WorkingCopy {
 
     /// Puts the files into the folder; those that are not staged are rebuilt from their pieces.
     pub async fn finish(self, shell: &Arc<Shell>, shoot: &str, wish: Wish, reporter: &Reporter) -> CopiedDoc {
-        let filled = self.fill(shell, shoot, wish, reporter).await;
+        let folder = self.staging().map(|staging| staging.folder.clone()).unwrap_or_default();
+        let filled = tokio::select! {
+            filled = self.fill(shell, shoot, wish, reporter) => filled,
+            () = stops_answering(folder) => Err(WorkingError::FolderHangs.into()),
+        };
         filled.unwrap_or_else(|failure| CopiedDoc { problem: Some(failure.message), ..CopiedDoc::default() })
     }
 
@@ -112,9 +116,21 @@ impl WorkingCopy {
         work.files(lacking).await?;
         let unfetched =
             work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
-        let _alone = shell.working.lock().await;
+        let mut fillings = shell.working.lock().await;
+        *fillings += 1;
         let copied = blocking(move || job.place()).await?;
         Ok(CopiedDoc { problem: unfetched.or(copied.problem), ..copied })
+    }
+}
+
+/// Returns once the drive of a folder keeps a question for too long.
+async fn stops_answering(folder: PathBuf) {
+    loop {
+        tokio::time::sleep(PATIENCE / 10).await;
+        let folder = folder.clone();
+        if tokio::time::timeout(PATIENCE, blocking(move || Space::of(&folder))).await.is_err() {
+            return;
+        }
     }
 }
 
@@ -136,7 +152,12 @@ impl Job {
 
     /// What has to be rebuilt, and where to.
     fn unstaged(&self) -> Result<(Vec<WantedFile>, Target), Failure> {
-        let files = self.plan()?.into_iter().filter(Placing::needs_copy).map(|placing| placing.file);
+        // Nothing is fetched that could not be placed.
+        let placings = self
+            .plan()?
+            .into_iter()
+            .filter(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
+        let files = placings.map(|placing| placing.file);
         let mut hashes = HashSet::new();
         let files = files.filter(|file| {
             hashes.insert(file.entry().hash) && !self.staging.path(file.entry().hash).exists()
@@ -176,10 +197,11 @@ impl Job {
         rustix::fs::syncfs(&folder).map_err(unwritable)?;
         for (placing, staged) in placings.iter().zip(staged).take_while(|_| !self.reporter.is_cancelled()) {
             let path = self.staging.folder.join(as_path(&placing.path));
-            match staged
-                .map_or_else(|| modified_ns(&path), |staged| self.name(placing, &staged?, &folder, mode))
-            {
-                Ok(modified_ns) => {
+            let named = staged.map_or(Ok(()), |staged| {
+                self.make_folders(placing).and_then(|()| self.name(placing, &staged?, &folder))
+            });
+            match named.and_then(|()| path.metadata()) {
+                Ok(written) => {
                     copied.files += u64::from(placing.needs_copy());
                     copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
                     let (path, name, shoot) =
@@ -188,7 +210,7 @@ impl Job {
                     noted.push(WorkingFile {
                         path,
                         content,
-                        modified_ns,
+                        times: Times::of(&written),
                         presence: Presence::There,
                         shoot,
                         name,
@@ -220,8 +242,8 @@ impl Job {
         Ok(path)
     }
 
-    /// Reads a staged copy back from its drive and gives it its name. Gives its time.
-    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd, mode: u32) -> io::Result<i64> {
+    /// Reads a staged copy back from its drive and gives it its name.
+    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd) -> io::Result<()> {
         let mut hasher = blake3::Hasher::new();
         read_through(&File::open(staged)?, |bytes| {
             hasher.update(bytes);
@@ -231,33 +253,32 @@ impl Job {
                 "it does not read back as it was written; that drive may be failing",
             ));
         }
-        let (path, time) = (self.staging.folder.join(as_path(&placing.path)), modified_ns(staged)?);
-        make_folders(&self.staging.folder, as_path(&placing.path), mode)?;
+        let path = self.staging.folder.join(as_path(&placing.path));
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
             _ => rename_new(folder, staged.as_os_str(), path.as_os_str())?,
         }
-        Ok(time)
+        Ok(())
     }
-}
 
-/// Makes the folders between `top` and a file. Links are not followed: edits behind them would not be found.
-fn make_folders(top: &Path, file: &Path, mode: u32) -> io::Result<()> {
-    let mut folder = top.to_owned();
-    for name in file.parent().into_iter().flatten() {
-        folder.push(name);
-        if !folder.symlink_metadata().is_ok_and(|found| found.is_dir()) {
-            fs::create_dir(&folder)?;
-            if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(mode & 0o2777)) {
-                tracing::debug!(%error, "the rights of a working folder were not set");
+    /// Makes the folders of a file. Links are not followed: edits behind them would not be found.
+    fn make_folders(&self, placing: &Placing<'_>) -> io::Result<()> {
+        let mut folder = self.staging.folder.clone();
+        for name in as_path(&placing.path).parent().into_iter().flatten() {
+            folder.push(name);
+            if !folder.symlink_metadata().is_ok_and(|found| found.is_dir()) {
+                if folder.is_symlink() {
+                    return Err(io::Error::other("one of its folders is a link, and links are not followed"));
+                }
+                fs::create_dir(&folder)?;
+                let mode = self.staging.folder.metadata()?.permissions().mode();
+                if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(mode & 0o2777)) {
+                    tracing::debug!(%error, "the rights of a working folder were not set");
+                }
             }
         }
+        Ok(rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK)?)
     }
-    Ok(())
-}
-
-fn modified_ns(path: &Path) -> io::Result<i64> {
-    path.metadata()?.modified().map(nanoseconds)
 }
 
 pub fn unwritable(error: impl ToString) -> Failure {

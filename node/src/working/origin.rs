@@ -22,6 +22,8 @@ pub struct Origins<'a> {
     /// The most original of the known files, for each stem and for each folder.
     by_stem: HashMap<&'a [u8], &'a WorkingFile>,
     by_folder: HashMap<&'a [u8], &'a WorkingFile>,
+    /// Which stem in the folder has a stem of a shoot.
+    owners: HashMap<(String, Vec<u8>), Vec<u8>>,
     /// For each shoot that was looked at: what the latest version of each content is called.
     shoots: HashMap<String, HashMap<Hash, Vec<Vec<u8>>>>,
     /// Their paths, by shoot and in lower case.
@@ -36,9 +38,19 @@ impl<'a> Origins<'a> {
             shell,
             by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
             by_folder: known.iter().filter_map(|file| Some((folders(&file.path).next()?, *file))).collect(),
+            owners: HashMap::new(),
             shoots: HashMap::new(),
             spellings: HashMap::new(),
         }
+    }
+
+    /// No new file gets a name that one of these has: it would become a version of it.
+    pub fn reserve(&mut self, present: impl Iterator<Item = &'a WorkingFile>) {
+        self.owners.extend(
+            present.map(|file| {
+                ((file.shoot.clone(), split(&file.name).0.to_vec()), split(&file.path).0.to_vec())
+            }),
+        );
     }
 
     /// Shoot and name for the file at `path`: those of its photo, else the shoot of the photos around it, else of its folder.
@@ -48,6 +60,13 @@ impl<'a> Origins<'a> {
             let (shoot, name) = self.now(photo).await?;
             return Ok((shoot.clone(), self.as_spelled(&shoot, [split(&name).0, ending].concat())));
         }
+        let (shoot, name) = self.by_its_folder(path).await?;
+        let owner =
+            self.owners.entry((shoot.clone(), split(&name).0.to_vec())).or_insert_with(|| stem.to_vec());
+        Ok((shoot, if owner == stem { name } else { path.to_vec() }))
+    }
+
+    async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
         let mut named = folders(path).filter(|folder| !is_year_or_month(folder));
         if let Some((folder, photo)) =
             named.clone().find_map(|folder| Some((folder, *self.by_folder.get(folder)?)))
@@ -56,7 +75,13 @@ impl<'a> Origins<'a> {
         }
         Ok(match named.next_back() {
             Some(folder) => {
-                (String::from_utf8_lossy(last_name(folder)).into_owned(), path[folder.len() + 1..].to_vec())
+                // There is a "Wedding" in every year.
+                let name =
+                    Some(last_name(folder)).filter(|name| name.first().is_some_and(u8::is_ascii_digit));
+                (
+                    String::from_utf8_lossy(name.unwrap_or(folder)).replace('/', " "),
+                    path[folder.len() + 1..].to_vec(),
+                )
             }
             None => (LOOSE.to_owned(), path.to_vec()),
         })
@@ -67,7 +92,7 @@ impl<'a> Origins<'a> {
         if let Some(name) = self.name_in(&file.shoot, file).await? {
             return Ok((file.shoot.clone(), name));
         }
-        for shoot in file.content.shoots(self.shell).await? {
+        for (shoot, _) in file.content.shoots(self.shell).await? {
             if let Some(name) = self.name_in(&shoot, file).await? {
                 return Ok((shoot, name));
             }

@@ -39,6 +39,8 @@ pub struct Details {
     pub card: String,
     /// The entry that this one stands in for, since the file was moved to another shoot.
     pub moved_from: Option<(RollId, u32)>,
+    /// Its path is a name that the shoot gave, not a card: it belongs to the files of that very name.
+    pub is_edit: bool,
 }
 
 /// Checksums that other programs ask for.
@@ -132,6 +134,7 @@ impl Details {
             photographer: bounded(&self.photographer),
             card: bounded(&self.card),
             moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
+            is_edit: self.is_edit,
             moved_from_place: self.moved_from.map_or(0, |(_, place)| place),
         };
         message.encode_to_vec()
@@ -165,6 +168,7 @@ impl Details {
             client: bounded(&told.client),
             photographer: bounded(&told.photographer),
             card: bounded(&told.card),
+            is_edit: told.is_edit,
             moved_from: RollId::from_slice(&told.moved_from_roll)
                 .ok()
                 .map(|roll| (roll, told.moved_from_place)),
@@ -206,6 +210,7 @@ mod tests {
             client: text.clone(),
             photographer: text.clone(),
             card: text,
+            is_edit: true,
             moved_from: Some((RollId([2; 32]), 65_535)),
         }
     }

@@ -29,7 +29,7 @@ pub fn shoot(card: &Path, stem: &str, camera: &str, time: &str) {
     write(card, &format!("DCIM/{stem}.xmp"), b"as shot");
 }
 
-/// Two directories at 8 and 62, the time at 80, the camera at 100, the preview at 132.
+/// Two directories at 8 and 74, the time at 92, the camera at 112, the preview at 144.
 fn tiff(camera: &str, time: &str, preview: &[u8]) -> Vec<u8> {
     let directory = |fields: &[(u16, u16, u32, u32)]| {
         let mut bytes = (fields.len() as u16).to_le_bytes().to_vec();
@@ -42,11 +42,12 @@ fn tiff(camera: &str, time: &str, preview: &[u8]) -> Vec<u8> {
         [bytes, vec![0; 4]].concat()
     };
     let first = directory(&[
-        (0x110, 2, 32, 100),
-        (0x201, 4, 1, 132),
+        (0x106, 3, 1, 32803),
+        (0x110, 2, 32, 112),
+        (0x201, 4, 1, 144),
         (0x202, 4, 1, preview.len() as u32),
-        (0x8769, 4, 1, 62),
+        (0x8769, 4, 1, 74),
     ]);
     let texts = format!("{time}\0{camera:\0<32}");
-    [b"II*\0\x08\0\0\0", &first[..], &directory(&[(0x9003, 2, 20, 80)]), texts.as_bytes(), preview].concat()
+    [b"II*\0\x08\0\0\0", &first[..], &directory(&[(0x9003, 2, 20, 92)]), texts.as_bytes(), preview].concat()
 }

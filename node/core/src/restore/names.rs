@@ -12,7 +12,7 @@
 //! - **A new version** is everything else. It has the name, and the one before it is called `IMG_1 (earlier 1).xmp`.
 //! - What comes with a photo that a set has belongs to that set, even where the photo is only told of: what the shoot has is
 //!   not listed again. An edit that comes alone goes to the set that had this very version, else to the
-//!   first with such a file.
+//!   first with such a file. One from a working folder names its set itself.
 //! - A set of which everything was deleted before leaves its name to the next.
 //!
 //! All of it follows from the lists of files and from when their records were said. Deleted files take part as long as
@@ -193,6 +193,9 @@ impl<'a> SetsByStem<'a> {
         coming: &BTreeSet<&'a [u8]>,
     ) -> Stem<'a> {
         let Some(set) = self.sets.get(stem) else { return stem.into() };
+        if self.are_edits_of(set, card) {
+            return stem.into();
+        }
         let find = |fits: &dyn Fn(&Set<'a>) -> bool| {
             let mut all = [stem.into()].into_iter().chain(set.cameras.iter().cloned());
             all.find(|stem: &Stem<'a>| self.sets.get(stem).is_some_and(fits))
@@ -265,6 +268,14 @@ impl<'a> SetsByStem<'a> {
             replaced.sort_by_key(|file| file.ending);
             self.sets.insert(name, Set { files: replaced, ..Set::default() });
         }
+    }
+
+    /// Whether files say themselves that they belong to this set, and none is plainly another photo.
+    fn are_edits_of(&self, set: &Set<'a>, card: &[Incoming<'a>]) -> bool {
+        let is_edit = |(list, at): Place| self.lists[list].catalog.entries[at as usize].details.is_edit;
+        card.iter().filter_map(|new| new.place).any(is_edit)
+            && !card.iter().any(|new| is_raw(new.ending) && set.has(new) == Some(false))
+            && self.is_same_moment(set, card) != Some(false)
     }
 
     /// Whether a picture that would take the name of one in the set was taken at the same moment; nothing where they do not tell.

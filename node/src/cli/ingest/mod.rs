@@ -111,6 +111,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         // An archive is plain folders already.
         no_working_copy: args.no_working_copy || shoot_per_folder,
         list_files: report.is_some(),
+        are_edits: false,
     };
     if shoot_per_folder {
         return archive::ingest(&paths, wait, &options, global);

@@ -67,6 +67,7 @@ impl Describer {
             client: self.options.client.clone().unwrap_or_default(),
             photographer: self.options.photographer.clone().or(found.artist).unwrap_or_default(),
             card: self.cards.get(source.root).cloned().unwrap_or_default(),
+            is_edit: self.options.are_edits,
             ..Details::default()
         };
         details.taken = found.taken.map(|taken| Taken {

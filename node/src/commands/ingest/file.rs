@@ -126,6 +126,7 @@ impl Worker {
         let listed = if self.beside.is_anothers(source) { Listed::Elsewhere } else { known.listed };
         match listed {
             Listed::Here => self.tell_of(source, hash),
+            Listed::Edited => {}
             Listed::Earlier => {
                 self.tell_beside(source);
                 self.tell_of(source, hash);

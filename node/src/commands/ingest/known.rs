@@ -11,7 +11,7 @@ use tokio::runtime::Handle;
 
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
-use crate::commands::restore::listing::{Listing, Place};
+use crate::commands::restore::listing::{Listing, Place, shown};
 use crate::commands::shoots::shoot_called;
 use crate::names::normal_name;
 use crate::shell::Shell;
@@ -33,16 +33,16 @@ pub struct NamedContent([u8; 16]);
 impl NamedContent {
     /// What `source` would be with this content.
     pub fn new(hash: Hash, source: &Source) -> Self {
-        Self::from_parts(hash, &source.name, source.raw_name.as_deref())
+        Self::from_parts(hash, source.name_bytes())
     }
 
     pub fn of(entry: &Entry) -> Self {
-        Self::from_parts(entry.hash, &entry.path, entry.raw_path.as_deref())
+        Self::from_parts(entry.hash, entry.path_bytes())
     }
 
-    fn from_parts(hash: Hash, name: &str, raw: Option<&[u8]>) -> Self {
+    fn from_parts(hash: Hash, name: &[u8]) -> Self {
         let mut hasher = blake3::Hasher::new();
-        hasher.update(&hash.0).update(raw.unwrap_or(name.as_bytes()));
+        hasher.update(&hash.0).update(name);
         let mut short = [0; 16];
         hasher.finalize_xof().fill(&mut short);
         Self(short)
@@ -68,6 +68,8 @@ pub enum Listed {
     Elsewhere,
     /// In this very shoot under this very name, which a later version has.
     Earlier,
+    /// The same, and that version was made in a working folder: the card does not take the name back.
+    Edited,
     /// In this very shoot under this very name: there is nothing to add.
     Here,
 }
@@ -78,6 +80,8 @@ pub struct Library {
     runtime: Handle,
     /// The shoot's normal name.
     shoot: String,
+    /// Files are asked for by their names in the shoot, not on their cards.
+    are_edits: bool,
     catalogs: Vec<(RollId, Arc<Catalog>)>,
     /// Whether a roll can be read, for those looked at.
     readable: BTreeMap<RollId, bool>,
@@ -89,12 +93,13 @@ pub struct Library {
 
 impl Library {
     /// The library as this node can read it.
-    pub fn new(shell: Arc<Shell>, runtime: Handle, shoot: &str) -> Self {
+    pub fn new(shell: Arc<Shell>, runtime: Handle, shoot: &str, are_edits: bool) -> Self {
         let shoot = normal_name(shoot);
         Self {
             shell,
             runtime,
             shoot,
+            are_edits,
             catalogs: Vec::new(),
             readable: BTreeMap::new(),
             hidden: BTreeMap::new(),
@@ -120,7 +125,7 @@ impl Library {
             return Ok(None);
         }
         let own = self.own()?.get(&NamedContent::new(hash, source)).cloned().unwrap_or_default();
-        for listed in [Listed::Here, Listed::Earlier] {
+        for listed in [Listed::Here, Listed::Edited, Listed::Earlier] {
             for (roll, place, _) in own.iter().filter(|(_, _, own)| *own == listed) {
                 let file = KnownFile { bytes, head, hash, roll: *roll, place: *place };
                 if let Some(known) = self.known(&file, listed)? {
@@ -176,7 +181,7 @@ impl Library {
     fn own(&mut self) -> Result<&Own, Failure> {
         let own = match self.own.take() {
             Some(own) => own,
-            None => self.runtime.block_on(files_of(&self.shell, &self.shoot))?,
+            None => self.runtime.block_on(files_of(&self.shell, &self.shoot, self.are_edits))?,
         };
         Ok(self.own.insert(own))
     }
@@ -248,14 +253,25 @@ impl Library {
 }
 
 /// The files of a shoot, none if there is no such shoot yet.
-async fn files_of(shell: &Arc<Shell>, shoot: &str) -> Result<Own, Failure> {
+async fn files_of(shell: &Arc<Shell>, shoot: &str, are_edits: bool) -> Result<Own, Failure> {
     let mut own = Own::new();
     if let Some(shoot) = shoot_called(shell, shoot).await? {
         let listing = Listing::of(shell, &shoot, Vec::new()).await?;
-        let earlier = listing.earlier();
-        for Place { roll, number, entry, .. } in listing.lines() {
-            let listed = if earlier.contains(&(roll, number)) { Listed::Earlier } else { Listed::Here };
-            own.entry(NamedContent::of(entry)).or_default().push((roll, number, listed));
+        let edited = listing.files(shown(&shoot)).filter(|file| file.entry().details.is_edit);
+        let edited: BTreeSet<&[u8]> = edited.map(|file| file.path).collect();
+        // An edit that goes back to an earlier version is listed anew, with its date.
+        for file in listing.files(|_, _| true).filter(|file| !(are_edits && file.is_earlier)) {
+            let listed = match file.is_earlier {
+                true if edited.contains(file.latest_path().as_slice()) => Listed::Edited,
+                true => Listed::Earlier,
+                false => Listed::Here,
+            };
+            for Place { roll, number, entry, .. } in file.places {
+                let name = if are_edits { file.path } else { entry.path_bytes() };
+                own.entry(NamedContent::from_parts(entry.hash, name))
+                    .or_default()
+                    .push((roll, number, listed));
+            }
         }
     }
     Ok(own)

@@ -6,12 +6,12 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
 use crate::commands::shoots::rolls_named;
 use crate::commands::trash::readable;
+use crate::disk::times::nanoseconds;
 use crate::shell::Shell;
 
 /// A file by the look of it.
@@ -54,7 +54,15 @@ impl Listed {
         if rolls.is_empty() || shell.reading_key.is_none() {
             return Ok(Self(HashSet::new()));
         }
-        let catalogs = readable(shell, &rolls).await?;
+        let mut catalogs = readable(shell, &rolls).await?;
+        // What was deleted before the shoot got this name is in its old lists alone.
+        let moved =
+            catalogs.iter().flat_map(|(_, list)| &list.entries).filter_map(|entry| entry.details.moved_from);
+        let old: HashSet<_> = moved.map(|(roll, _)| roll).collect();
+        let old = shell.core.ask(move |node| {
+            old.iter().filter_map(|id| Some(node.manifest().roll(id)?.0.clone())).collect::<Vec<_>>()
+        });
+        catalogs.extend(readable(shell, &old.await?).await?);
         let entries = catalogs.into_iter().flat_map(|(_, catalog)| catalog.entries);
         Ok(Self(
             entries
@@ -70,12 +78,5 @@ impl Listed {
     /// Whether a file that looks so was taken in.
     pub fn has(&self, looks: &Looks) -> bool {
         self.0.contains(looks)
-    }
-}
-
-pub fn nanoseconds(time: SystemTime) -> i64 {
-    match time.duration_since(UNIX_EPOCH) {
-        Ok(after) => i64::try_from(after.as_nanos()).unwrap_or(i64::MAX),
-        Err(before) => -i64::try_from(before.duration().as_nanos()).unwrap_or(i64::MAX),
     }
 }

@@ -129,6 +129,9 @@ pub struct Options {
     pub no_working_copy: bool,
     /// The answer lists every file with its checksums.
     pub list_files: bool,
+    /// The files come from the working folder, under the names that they have in the shoot.
+    #[serde(skip)]
+    pub are_edits: bool,
 }
 
 impl Ingest {
@@ -253,6 +256,9 @@ async fn ingest_with(
     drop(writing);
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
+    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
+        expect_card(shell, ids.clone(), taken.new + taken.known);
+    }
     let working_copy = match copy {
         Some(copy) => {
             let rules = Rules::of(&shell.store, request.options.name_template.as_ref());
@@ -264,9 +270,6 @@ async fn ingest_with(
     if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
         reporter
             .notice("Copied and verified here. Keep the cards until the photos are at other places, too.");
-    }
-    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
-        expect_card(shell, ids.clone(), taken.new + taken.known);
     }
     let verdict = protect::verdict(shell, &ids, stored, request.wait, reporter).await?;
     let may_format = !request.by_listing && may_format(shell, ids).await?;

@@ -66,7 +66,8 @@ impl Worker {
         random: ChaCha20Rng,
     ) -> Self {
         let runtime = Handle::current();
-        let library = Library::new(Arc::clone(&shell), runtime.clone(), &shoot.name);
+        let library =
+            Library::new(Arc::clone(&shell), runtime.clone(), &shoot.name, request.options.are_edits);
         Self {
             shell,
             shoot,

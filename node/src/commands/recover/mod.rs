@@ -11,7 +11,7 @@ use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_core::shown::last_word;
-use safelight_proto::id::NodeId;
+use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::{Admit, Body};
 use safelight_proto::vocabulary::Role;
 use schemars::JsonSchema;
@@ -30,6 +30,7 @@ use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::restore;
 use crate::commands::restore::document::RestoreDoc;
 use crate::commands::restore::{Restore, Selection};
+use crate::commands::trash::moved::moved;
 use crate::naming::template::Template;
 use crate::shell::Shell;
 use crate::startup::Running;
@@ -142,7 +143,13 @@ async fn gather_and_restore(
     let (restored, complete) = match to {
         Some(to) => {
             let restored = restore_all(shell, to, name_template, reporter).await?;
-            let deleted = shell.core.ask(deleted).await?;
+            let moved = moved(shell).await?;
+            let deleted = shell
+                .core
+                .ask(move |node| {
+                    deleted(node, |roll| moved.get(roll).map_or(0, |places| places.len() as u64))
+                })
+                .await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
                 reporter.notice(after_a_thief(deleted));
@@ -163,13 +170,14 @@ async fn gather_and_restore(
     Ok((restored, complete, silent, as_of))
 }
 
-/// Files that were deleted and can still be rebuilt, where that is much of the library.
-fn deleted(node: &Node) -> Option<u64> {
+/// Files that were deleted and can still be rebuilt, where that is much of the library. Those `moved` to another shoot are not.
+fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
     let manifest = node.manifest();
     let (mut all, mut deleted) = (0u64, 0u64);
     for (roll, _) in manifest.rolls().filter(|(roll, _)| manifest.is_held(&roll.roll)) {
-        all = all.saturating_add(roll.files);
-        deleted = deleted.saturating_add(if manifest.is_trashed(roll) { roll.files } else { 0 });
+        let files = roll.files.saturating_sub(moved(&roll.roll));
+        all = all.saturating_add(files);
+        deleted = deleted.saturating_add(if manifest.is_trashed(roll) { files } else { 0 });
     }
     (deleted > 0 && deleted.saturating_mul(3) >= all).then_some(deleted)
 }

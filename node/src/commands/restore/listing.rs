@@ -164,12 +164,6 @@ impl Listing {
         })
     }
 
-    /// Where files are listed of which a later version has the name.
-    pub fn earlier(&self) -> BTreeSet<(RollId, u32)> {
-        let places = self.files.iter().filter(|file| file.is_earlier).flat_map(|file| &file.places);
-        places.filter_map(|(list, number)| Some((self.lists.get(*list)?.0, *number))).collect()
-    }
-
     /// The lists, each file under the name that is its own.
     pub fn into_lists(mut self) -> Vec<(RollId, Catalog)> {
         for file in self.files {

@@ -9,6 +9,7 @@ use safelight_proto::limit::REFERENCES;
 use tokio::runtime::Handle;
 
 use super::MoveError;
+use super::together::{NewList, Sets, keep_together};
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
@@ -25,6 +26,7 @@ pub async fn write(
     shell: &Arc<Shell>,
     from: &ShootView,
     chosen: &Chosen,
+    sets: &Sets,
     into: &Shoot,
     reporter: &Reporter,
 ) -> Result<(), Failure> {
@@ -35,13 +37,19 @@ pub async fn write(
     });
     let lists = catalogs(shell, &in_order.await?, reporter).await?;
     let (_writing, mut contents) = (shell.volumes.begin("moving photos"), BTreeSet::<Hash>::new());
+    let mut new = Vec::new();
     for (roll, list) in lists {
         let mut list = moved(roll, list, chosen.places.get(&roll), into);
         contents.extend(list.entries.iter().map(|entry| entry.hash));
         list.repeats.retain(|repeat| contents.contains(&repeat.hash));
         if !list.entries.is_empty() || !list.repeats.is_empty() {
-            store(shell, into, list).await?;
+            let places = chosen.places.get(&roll).into_iter().flat_map(BTreeMap::keys);
+            new.push(NewList { list, sets: places.map(|place| sets[&(roll, *place)].clone()).collect() });
         }
+    }
+    keep_together(shell, &into.name, &mut new).await?;
+    for NewList { list, .. } in new {
+        store(shell, into, list).await?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 //! the old shoot. So every version of Safelight sees the move, and one that breaks off leaves them in both.
 
 mod lists;
+mod together;
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -96,7 +97,11 @@ impl Action for ShootMove {
         let (from, known) = self.ends(&shoots_now(shell).await?)?;
         let listing = Listing::of(shell, &from, catalogs(shell, &from.rolls, reporter).await?).await?;
         let (how, shown) = (self.how.clone(), shown(&from));
-        let chosen = blocking(move || how.choose(&listing.files(shown).collect::<Vec<_>>())).await?;
+        let (chosen, sets) = blocking(move || {
+            let files: Vec<_> = listing.files(shown).collect();
+            how.choose(&files).map(|chosen| (chosen, together::sets(&files)))
+        })
+        .await?;
         let mut into = find_or_name(shell, &known.as_ref().map_or(self.into, title), &mut random()?).await?;
         carry_rule(shell, &from, known.as_ref(), &mut into).await?;
         let done = ShootMoveDoc {
@@ -106,7 +111,7 @@ impl Action for ShootMove {
             bytes: chosen.bytes,
         };
         let before = protect::verdict(shell, &from.ids, true, Wait::Stored, reporter).await?;
-        lists::write(shell, &from, &chosen, &into, reporter).await?;
+        lists::write(shell, &from, &chosen, &sets, &into, reporter).await?;
         if before == Verdict::Safe
             && protect::verdict(shell, &[into.id].into(), true, Wait::Safe, reporter).await? != Verdict::Safe
         {

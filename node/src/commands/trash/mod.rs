@@ -6,6 +6,7 @@ pub mod contents;
 pub mod delete;
 pub mod document;
 pub mod error;
+pub mod moved;
 pub mod undelete;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +47,7 @@ static ONE: Mutex<()> = Mutex::const_new(());
 
 /// The command `trash`.
 pub async fn list(shell: &Arc<Shell>) -> Result<Outcome<TrashDoc>, Failure> {
-    let (reader, moved) = (Arc::clone(shell), moved(shell).await?);
+    let (reader, moved) = (Arc::clone(shell), moved::moved(shell).await?);
     let told = shell.core.ask(move |node| {
         let contents = contents::contents(node, &reader.names, reader.reading_key.as_ref(), &moved);
         (contents, node.settings().quarantine / 1000, node.braked().is_some())
@@ -56,30 +57,6 @@ pub async fn list(shell: &Arc<Shell>) -> Result<Outcome<TrashDoc>, Failure> {
     let lists = named(shell, &rolls).await?;
     whole.extend(partly.iter().flat_map(|partly| partly.told(lists.get(&partly.roll.roll))));
     Ok(Outcome::done(TrashDoc { trash: whole, quarantine_seconds, braked }))
-}
-
-/// Places whose files were moved to another shoot, by roll: nobody has deleted those. Rolls that only carry their bytes are
-/// there, too.
-async fn moved(shell: &Arc<Shell>) -> Result<BTreeMap<RollId, BTreeSet<u32>>, Failure> {
-    let lists = shell.core.ask(|node| {
-        let manifest = node.manifest();
-        let rolls = manifest.rolls().map(|(roll, _)| roll).filter(|roll| manifest.is_shown(roll));
-        rolls
-            .filter(|roll| roll.references.iter().any(|old| manifest.deletion(old).is_some()))
-            .cloned()
-            .collect::<Vec<_>>()
-    });
-    let mut moved: BTreeMap<RollId, BTreeSet<u32>> = BTreeMap::new();
-    for roll in lists.await? {
-        for entry in readable(shell, &[roll]).await?.into_iter().flat_map(|(_, list)| list.entries) {
-            let Some((roll, place)) = entry.details.moved_from else { continue };
-            moved.entry(roll).or_default().insert(place);
-            for carrier in entry.extents.iter().filter_map(|extent| extent.roll) {
-                moved.entry(carrier).or_default();
-            }
-        }
-    }
-    Ok(moved)
 }
 
 /// The catalogs of these rolls that are here, each file under the name that it has in its shoot.

@@ -54,10 +54,15 @@ pub(super) async fn undelete(
 ) -> Result<Outcome<UndeletionDoc>, Failure> {
     rights::studio_only(shell, "take anything back from the trash")?;
     let _one = ONE.lock().await;
-    let reader = Arc::clone(shell);
+    let (reader, moved) = (Arc::clone(shell), super::moved::moved(shell).await?);
+    let is_named = !paths.is_empty();
     let asked = shell.core.ask(move |node| {
         let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |_| true);
         let mut found = find_shoot(&all, &shoot)?;
+        found.deleted.retain(|roll, places| {
+            places.retain(|place| is_named || !is_among(&moved, roll, *place));
+            !places.is_empty()
+        });
         let manifest = node.manifest();
         let stands = found.rolls.iter().any(|roll| manifest.is_shown(roll));
         let deleted = |roll: &Roll| {

@@ -1,7 +1,7 @@
 //! One folder, looked through again and again. One that looks as it did when all of it was in costs no more than that look.
 
-use std::collections::HashSet;
-use std::path::Path;
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -29,10 +29,16 @@ const LONGEST: Duration = Duration::from_secs(600);
 
 /// Takes in what appears in a folder that is `watched`, or else in the working folder.
 pub async fn keep(shell: &Arc<Shell>, subject: Subject, folder: &Path, watched: Option<&Watched>) {
-    let (events, mut settling, mut passed) = (Arc::new(Events::new()), Settling::default(), HashSet::new());
+    let (events, mut settling, mut passed) = (Arc::new(Events::new()), Settling::default(), HashMap::new());
     // How the folder looked when all was done, and when to try again where that failed.
     let (mut done, mut again, mut backoff) = (None, None, RESCAN);
     loop {
+        if again.take_if(|again| *again <= Instant::now()).is_some() {
+            done = None;
+            settling.try_again();
+        }
+        // Files may have been put there and removed again between two looks.
+        let fillings = if watched.is_none() { *shell.working.lock().await } else { 0 };
         let begun = Instant::now();
         let look = look_at(shell, &subject, folder, &events).await;
         let cost = begun.elapsed();
@@ -41,21 +47,20 @@ pub async fn keep(shell: &Arc<Shell>, subject: Subject, folder: &Path, watched: 
                 done = None;
                 shell.watches.note(subject.clone(), Course::troubled(why));
             }
-            Ok(look) if done == Some(look.mark) && again.is_none_or(|again| begun < again) => {}
+            Ok(look) if done == Some((look.mark, fillings)) => {}
             Ok(Look { files, mark, problem }) => {
                 let course = match watched {
                     Some(watched) => take_in(shell, watched, files, &mut settling, &mut passed).await,
                     None => changes::take_in(shell, folder, files, &mut settling).await,
                 };
                 let mut course = course.unwrap_or_else(|failure| Course::troubled(failure.message));
-                course.problem = course.problem.or(problem);
-                done = (!settling.waits()).then_some(mark);
-                if settling.waits() {
-                    // What failed before is among what waits.
-                    course.problem = course.problem.or(shell.watches.course(&subject).problem);
-                } else {
-                    again = course.problem.as_ref().map(|_| Instant::now() + backoff);
-                    backoff = again.map_or(RESCAN, |_| LONGEST.min(2 * backoff));
+                let before = shell.watches.course(&subject).problem.filter(|_| settling.has_failures);
+                course.problem = course.problem.or(before).or(problem);
+                done = (!settling.waits()).then_some((mark, fillings));
+                if course.problem.is_none() && !settling.has_failures {
+                    (again, backoff) = (None, RESCAN);
+                } else if again.is_none() {
+                    (again, backoff) = (Some(Instant::now() + backoff), LONGEST.min(2 * backoff));
                 }
                 shell.watches.note(subject.clone(), course);
             }
@@ -98,18 +103,23 @@ async fn look_at(
     looking.await
 }
 
-/// Takes in what is new in a watched folder. `passed` are files that the shoot has with another date.
+/// Takes in what is new in a watched folder. `passed` are the marks that files had when the shoot last had them.
 async fn take_in(
     shell: &Arc<Shell>,
     watched: &Watched,
     mut files: Vec<Seen>,
     settling: &mut Settling,
-    passed: &mut HashSet<Looks>,
+    passed: &mut HashMap<PathBuf, u64>,
 ) -> Result<Course, Failure> {
     let listed = Listed::of(shell, &watched.shoot).await?;
-    let looks = |file: &Seen| Looks::dated(&file.source, file.modified_ns);
-    files.retain(|file| !listed.has(&looks(file)));
-    *passed = files.extract_if(.., |file| passed.contains(&looks(file))).map(|file| looks(&file)).collect();
+    let mut before = std::mem::take(passed);
+    files.retain(|file| {
+        let by_looks =
+            || listed.has(&Looks::dated(&file.source, file.times.modified_ns)).then_some(file.mark);
+        let mark = before.remove(&file.source.path).or_else(by_looks);
+        passed.extend(mark.map(|mark| (file.source.path.clone(), mark)));
+        mark != Some(file.mark)
+    });
     let (files, mut course) = (settling.settled(files), Course::default());
     if !files.is_empty() {
         let name_template = watched.name_template.clone();
@@ -118,7 +128,9 @@ async fn take_in(
         let sources = files.iter().map(|file| file.source.clone()).collect();
         let is_in =
             course.count(ingest_files(shell, watched.path.as_path(), &watched.shoot, sources, options).await);
-        passed.extend(files.iter().filter(|file| is_in(&file.source)).map(looks));
+        passed.extend(
+            files.iter().filter(|file| is_in(&file.source)).map(|file| (file.source.path.clone(), file.mark)),
+        );
     }
     Ok(course)
 }

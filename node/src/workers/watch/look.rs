@@ -2,15 +2,17 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::commands::ingest::listed::nanoseconds;
 use crate::commands::ingest::survey::{Found, Source, sources};
+use crate::disk::times::Times;
 
 /// A file that has stayed the same for so long is finished.
 pub const SETTLED: Duration = Duration::from_secs(5);
+
+/// Files that are taken in at a time: after a restart no more are read again.
+const AT_A_TIME: usize = 2000;
 
 /// How names of files end that programs have not finished, or keep only while they run.
 const UNFINISHED: [&str; 9] =
@@ -20,9 +22,9 @@ const UNFINISHED: [&str; 9] =
 #[derive(Debug, Clone)]
 pub struct Seen {
     pub source: Source,
-    pub modified_ns: i64,
+    pub times: Times,
     /// Changes with every write, also where the writer sets the file's length and date beforehand.
-    mark: u64,
+    pub mark: u64,
 }
 
 #[derive(Default)]
@@ -41,10 +43,10 @@ pub fn look(folder: &Path) -> Look {
         match found {
             Found::File(source) if is_worth_keeping(folder, &source.name) => {
                 let Ok(meta) = source.path.metadata() else { continue };
-                let modified_ns = meta.modified().map_or(0, nanoseconds);
-                let mark = mark((&source.path, meta.len(), modified_ns, meta.ctime(), meta.ctime_nsec()));
+                let times = Times::of(&meta);
+                let mark = mark((&source.path, meta.len(), times));
                 look.mark = look.mark.wrapping_add(mark);
-                look.files.push(Seen { source, modified_ns, mark });
+                look.files.push(Seen { source, times, mark });
             }
             Found::Failed(path, why) => drop(look.problem.get_or_insert(format!("{path}: {why}"))),
             Found::Nothing(why) => look.problem = Some(why),
@@ -73,26 +75,46 @@ fn is_worth_keeping(folder: &Path, name: &str) -> bool {
 
 /// Files that are waited for. It goes by what was seen here: the clock of whoever writes to a share may be wrong.
 #[derive(Default)]
-pub struct Settling(HashMap<PathBuf, (u64, Instant)>);
+pub struct Settling {
+    files: HashMap<PathBuf, Waiting>,
+    /// Some were given out before, and are still not in.
+    pub has_failures: bool,
+}
+
+struct Waiting {
+    mark: u64,
+    since: Instant,
+    was_given: bool,
+}
 
 impl Settling {
-    /// Those of the `changed` files that have stayed as they are for long enough. The others are waited for.
-    pub fn settled(&mut self, mut changed: Vec<Seen>) -> Vec<Seen> {
-        let before = std::mem::take(&mut self.0);
-        changed.retain(|file| {
-            let same = before.get(&file.source.path).filter(|(mark, _)| *mark == file.mark);
-            let since = same.map_or_else(Instant::now, |(_, since)| *since);
-            let is_settled = since.elapsed() >= SETTLED;
-            if !is_settled {
-                self.0.insert(file.source.path.clone(), (file.mark, since));
-            }
-            is_settled
-        });
-        changed
+    /// Those of the `changed` files that have stayed as they are for long enough, each once. The others are waited for.
+    pub fn settled(&mut self, changed: Vec<Seen>) -> Vec<Seen> {
+        let (mut before, mut settled) = (std::mem::take(self).files, Vec::<Seen>::new());
+        for file in changed {
+            let same = before.remove(&file.source.path).filter(|known| known.mark == file.mark);
+            let mut waiting =
+                same.unwrap_or(Waiting { mark: file.mark, since: Instant::now(), was_given: false });
+            self.has_failures |= waiting.was_given;
+            let has_room = settled.len() < AT_A_TIME
+                || settled
+                    .last()
+                    .is_some_and(|last| last.source.path.file_prefix() == file.source.path.file_prefix());
+            let is_due = has_room && !waiting.was_given && waiting.since.elapsed() >= SETTLED;
+            waiting.was_given |= is_due;
+            self.files.insert(file.source.path.clone(), waiting);
+            settled.extend(is_due.then_some(file));
+        }
+        settled
     }
 
     pub fn waits(&self) -> bool {
-        !self.0.is_empty()
+        self.files.values().any(|file| !file.was_given)
+    }
+
+    /// What has failed is given out once more.
+    pub fn try_again(&mut self) {
+        self.files.values_mut().for_each(|file| file.was_given = false);
     }
 }
 
@@ -119,11 +141,15 @@ mod tests {
         let (mut settling, first) = (Settling::default(), look(dir.path()));
         assert_eq!(look(dir.path()).mark, first.mark);
         assert!(settling.settled(first.files).is_empty());
-        settling.0.values_mut().for_each(|(_, since)| *since -= SETTLED);
+        settling.files.values_mut().for_each(|file| file.since -= SETTLED);
         put("grows.CR3", "photo", SystemTime::UNIX_EPOCH);
         let second = look(dir.path());
         assert_eq!(names(settling.settled(second.files)), ["tomorrow.CR3"]);
         assert!(settling.waits() && second.mark != first.mark);
+        // It is still not in, so it has failed.
+        assert!(settling.settled(look(dir.path()).files).is_empty() && settling.has_failures);
+        settling.try_again();
+        assert_eq!(names(settling.settled(look(dir.path()).files)), ["tomorrow.CR3"]);
     }
 
     #[test]

@@ -18,13 +18,14 @@ use crate::shell::Shell;
 use crate::working::fill::WorkingCopy;
 use crate::working::plan::Wish;
 
-/// Between two looks whether the library has changed, and after a failure.
+/// Between two looks whether the library has changed, and after a failure; the latter doubles up to the third.
 const ROUND: Duration = Duration::from_secs(5);
 const AGAIN: Duration = Duration::from_secs(60);
+const LONGEST: Duration = Duration::from_secs(3600);
 
 /// Fetches the shoots with a photo that was taken within `span`.
 pub async fn keep(shell: &Arc<Shell>, span: Duration) {
-    let (mut done, mut seen) = (HashSet::new(), None);
+    let (mut done, mut seen, mut backoff) = (HashSet::new(), None, AGAIN);
     while let Ok(version) = shell.core.ask(|node| node.manifest().version()).await {
         // An ingest makes its own copy, with the names that it was asked for.
         if seen != Some(version) && !shell.scrubs.is_busy() {
@@ -33,8 +34,9 @@ pub async fn keep(shell: &Arc<Shell>, span: Duration) {
             let problem = outcome.as_ref().err().map(|failure| failure.message.clone());
             shell.watches.note(Subject::Recent, Course { problem, ..Course::default() });
             if outcome.is_err() {
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(backoff).await;
             }
+            backoff = if outcome.is_err() { LONGEST.min(2 * backoff) } else { AGAIN };
         }
         tokio::time::sleep(ROUND).await;
     }

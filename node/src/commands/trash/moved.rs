@@ -1,0 +1,45 @@
+//! Files that were moved to another shoot. Records say that they are deleted in the old one, but nobody has deleted them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use safelight_proto::id::RollId;
+
+use super::readable;
+use crate::commands::failure::Failure;
+use crate::shell::Shell;
+
+/// Their old places, by roll. Rolls that only carry their bytes are there, too.
+pub async fn moved(shell: &Arc<Shell>) -> Result<BTreeMap<RollId, BTreeSet<u32>>, Failure> {
+    let lists = shell.core.ask(|node| {
+        let manifest = node.manifest();
+        let rolls = manifest.rolls().map(|(roll, _)| roll).filter(|roll| roll.data_bytes == 0);
+        rolls.map(|roll| (roll.clone(), manifest.hidden(roll))).collect::<Vec<_>>()
+    });
+    let (mut moved, mut shown, mut passed) =
+        (BTreeMap::<_, BTreeSet<u32>>::new(), BTreeSet::new(), Vec::new());
+    for (list, hidden) in lists.await? {
+        let (id, stands) = (list.roll, (hidden.len() as u64) < list.files);
+        for (at, entry) in
+            (0..).zip(readable(shell, &[list]).await?.into_iter().flat_map(|(_, list)| list.entries))
+        {
+            let Some(origin) = entry.details.moved_from else { continue };
+            if hidden.contains(&at) {
+                passed.push((origin, id, at));
+            } else {
+                shown.insert(origin);
+            }
+            if stands {
+                moved.entry(origin.0).or_default().insert(origin.1);
+                for carrier in entry.extents.iter().filter_map(|extent| extent.roll) {
+                    moved.entry(carrier).or_default();
+                }
+            }
+        }
+    }
+    // Shoots that a file was in between two moves.
+    for (_, roll, at) in passed.into_iter().filter(|(origin, ..)| shown.contains(origin)) {
+        moved.entry(roll).or_default().insert(at);
+    }
+    Ok(moved)
+}
