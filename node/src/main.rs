@@ -47,5 +47,6 @@ fn main() -> std::process::ExitCode {
     if std::env::args_os().nth(1).is_some_and(|word| word == commands::ingest::describe::CHILD) {
         return u8::from(safelight_media::serve().is_err()).into();
     }
+    memory::share_heaps();
     cli::run(std::env::args_os().collect())
 }

@@ -86,7 +86,7 @@ fn edits_follow_their_photo_to_its_new_name() {
         cluster.ingest("studio", &card, camera);
         cluster.ingest("studio", &edit, camera);
     }
-    let before = tree(&cluster.restore_all("studio", "before", &[]));
+    let before = tree(&cluster.restore_all("studio", "before", &["--exclude", "*earlier*"]));
     cluster.ask("studio", &words!["shoot", "merge", "Z6", "--into", "Z8"]).done();
     let merged = cluster.restore_all("studio", "merged", &[]).join("Z8/DCIM");
     assert_eq!(
@@ -94,7 +94,8 @@ fn edits_follow_their_photo_to_its_new_name() {
         [b"Z8", b"Z6"]
     );
     cluster.ask("studio", &words!["shoot", "split", "Z8", "--camera", "z6", "--into", "Z6"]).done();
-    assert_same(&before, &cluster.restore_all("studio", "split", &[]));
+    assert_same(&before, &cluster.restore_all("studio", "split", &["--exclude", "*earlier*"]));
+    assert_eq!(tree(&cluster.restore_all("studio", "all", &[])).len(), 8, "with both earlier edits");
     cluster.ask("studio", &words!["delete", "Z8", "*.JPG"]).done();
     assert_eq!(
         cluster.ask("studio", &words!["undelete", "Z8"]).done()["files"],

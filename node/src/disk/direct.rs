@@ -30,15 +30,22 @@ const GLANCE: Duration = Duration::from_millis(500);
 pub struct Block {
     bytes: Vec<u8>,
     start: usize,
+    len: usize,
 }
 
 impl Block {
     /// A block of zeros.
     pub fn new() -> Self {
-        let bytes = vec![0; BLOCK + ALIGN];
+        Self::for_file(BLOCK as u64)
+    }
+
+    /// One that is no longer than a file of this length needs: what is behind its end is zeroed at each read.
+    fn for_file(bytes: u64) -> Self {
+        let len = (bytes.clamp(1, BLOCK as u64) as usize).next_multiple_of(ALIGN);
+        let bytes = vec![0; len + ALIGN];
         // The vector is never resized, so its memory stays where it is.
         let start = bytes.as_ptr().align_offset(ALIGN).min(ALIGN);
-        Self { bytes, start }
+        Self { bytes, start, len }
     }
 }
 
@@ -46,13 +53,13 @@ impl Deref for Block {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        &self.bytes[self.start..self.start + BLOCK]
+        &self.bytes[self.start..self.start + self.len]
     }
 }
 
 impl DerefMut for Block {
     fn deref_mut(&mut self) -> &mut [u8] {
-        &mut self.bytes[self.start..self.start + BLOCK]
+        &mut self.bytes[self.start..self.start + self.len]
     }
 }
 
@@ -102,7 +109,7 @@ pub fn write_at(file: &File, bytes: &[u8], at: u64) -> io::Result<()> {
 pub fn read_through(file: &File, mut each: impl FnMut(&[u8])) -> io::Result<u64> {
     drop_cache(file)?;
     bypass_cache(file, true)?;
-    let (mut block, mut at) = (Block::new(), 0);
+    let (mut block, mut at) = (Block::for_file(file.metadata()?.len()), 0);
     loop {
         let read = match file.read_at(&mut block, at) {
             Ok(0) => return Ok(at),

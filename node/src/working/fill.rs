@@ -19,10 +19,11 @@ use crate::blobs::blocking;
 use crate::browse::locate::Content;
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
-use crate::commands::reporter::{Progress, Reporter};
+use crate::commands::reporter::Reporter;
 use crate::commands::restore::files::{WantedFile, system_time, wanted_files};
 use crate::commands::restore::filter::Filter;
 use crate::commands::restore::listing::{Listing, shown};
+use crate::commands::restore::tally::Tally;
 use crate::commands::restore::target::Target;
 use crate::commands::restore::title;
 use crate::commands::restore::work::Work;
@@ -41,6 +42,9 @@ use crate::units::bytes;
 
 /// So much of the folder's drive stays free; a fiftieth of a small one.
 const LEFT_FREE_BYTES: u64 = 2_000_000_000;
+/// Files this small on average are read back by several threads, as each mostly waits. Large ones would make a hard disk seek.
+const SMALL_BYTES: u64 = 1 << 20;
+const READERS: usize = 8;
 
 /// What came into the working folder.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -112,8 +116,10 @@ impl WorkingCopy {
         let (lacking, target) = lacking?;
         let mut work = Work::new(shell, target, Vec::new(), reporter, "fetching the working copy");
         (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
-        work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
-        work.files(lacking).await?;
+        if !lacking.is_empty() {
+            work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
+            work.files(lacking).await?;
+        }
         let unfetched =
             work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
         let mut fillings = shell.working.lock().await;
@@ -133,6 +139,9 @@ async fn stops_answering(folder: PathBuf) {
         }
     }
 }
+
+/// Where the copy for a placing lies, if it needs one.
+type Staged = Option<io::Result<PathBuf>>;
 
 /// Blocks.
 struct Job {
@@ -189,13 +198,12 @@ impl Job {
             let file = placing.needs_copy().then(|| placing.file.entry())?;
             Some(self.prepare(file, (!hashes.insert(file.hash)).then_some(number), mode))
         };
-        let staged: Vec<Option<io::Result<PathBuf>>> = placings.iter().enumerate().map(prepare).collect();
-        let bytes_total = Some(placings.iter().map(|placing| placing.file.entry().bytes).sum());
-        let mut progress =
-            Progress { phase: "checking the working copy".into(), bytes_total, ..Progress::default() };
-        self.reporter.progress(progress.clone());
+        let mut staged: Vec<Staged> = placings.iter().enumerate().map(prepare).collect();
+        let tally = Tally::new(self.reporter.clone(), "checking the working copy");
+        tally.expect(placings.len() as u64, placings.iter().map(|placing| placing.file.entry().bytes).sum());
         rustix::fs::syncfs(&folder).map_err(unwritable)?;
-        for (placing, staged) in placings.iter().zip(staged).take_while(|_| !self.reporter.is_cancelled()) {
+        self.read_back(&placings, &mut staged, &tally);
+        for (placing, staged) in placings.iter().zip(staged) {
             let path = self.staging.folder.join(as_path(&placing.path));
             let named = staged.map_or(Ok(()), |staged| {
                 self.make_folders(placing).and_then(|()| self.name(placing, &staged?, &folder))
@@ -218,9 +226,6 @@ impl Job {
                 }
                 Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
             }
-            progress.bytes_done += placing.file.entry().bytes;
-            progress.files_done += 1;
-            self.reporter.progress(progress.clone());
         }
         rustix::fs::syncfs(&folder).map_err(unwritable)?;
         self.shell.store.note_working_files(&noted, &[])?;
@@ -242,17 +247,41 @@ impl Job {
         Ok(path)
     }
 
-    /// Reads a staged copy back from its drive and gives it its name.
-    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd) -> io::Result<()> {
+    /// Reads the staged copies back from their drive. One that is not what it should be becomes an error.
+    fn read_back(&self, placings: &[Placing<'_>], staged: &mut [Staged], tally: &Tally) {
+        let bytes: u64 = placings.iter().map(|placing| placing.file.entry().bytes).sum();
+        let each =
+            placings.len().div_ceil(if bytes < SMALL_BYTES * placings.len() as u64 { READERS } else { 1 });
+        std::thread::scope(|threads| {
+            for (placings, staged) in placings.chunks(each).zip(staged.chunks_mut(each)) {
+                threads.spawn(move || {
+                    for (file, staged) in placings.iter().map(|placing| placing.file.entry()).zip(staged) {
+                        *staged = staged.take().map(|path| self.checked(path?, file));
+                        tally.written(file.bytes);
+                        tally.file();
+                    }
+                });
+            }
+        });
+    }
+
+    fn checked(&self, path: PathBuf, file: &Entry) -> io::Result<PathBuf> {
+        if self.reporter.is_cancelled() {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
         let mut hasher = blake3::Hasher::new();
-        read_through(&File::open(staged)?, |bytes| {
+        read_through(&File::open(&path)?, |bytes| {
             hasher.update(bytes);
         })?;
-        if placing.file.entry().hash != hasher.finalize().into() {
-            return Err(io::Error::other(
-                "it does not read back as it was written; that drive may be failing",
-            ));
+        match file.hash == hasher.finalize().into() {
+            true => Ok(path),
+            false => {
+                Err(io::Error::other("it does not read back as it was written; that drive may be failing"))
+            }
         }
+    }
+
+    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd) -> io::Result<()> {
         let path = self.staging.folder.join(as_path(&placing.path));
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,

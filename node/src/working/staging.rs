@@ -19,7 +19,7 @@ use crate::disk::restore::random_name;
 /// A working folder that takes nothing for this long does not hold up the backup any longer.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 /// Reads, of a MiB at most, that wait to be written.
-const QUEUED: usize = 4;
+const QUEUED: usize = 16;
 /// The library may need three times the room of a card on the same drive, and comes first. With less than this many times
 /// its size, copies are made afterwards, from the pieces.
 const ROOM_FACTOR: u64 = 4;

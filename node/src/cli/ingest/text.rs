@@ -28,11 +28,12 @@ pub fn page(document: &IngestDoc) -> String {
     text.extend(document.working_copy.as_ref().map(copied));
     // Whole folders may be among them.
     text.push_str(&failed(&document.files_failed, |count| format!("Not taken in, {} in all", number(count))));
+    text.push_str(&sources(&document.sources));
     text.push_str(match (document.stored, document.verdict) {
         (false, _) => "NOT STORED. Keep the cards.\n",
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
         (true, Verdict::Safe) if document.sources.iter().any(|source| source.problem.is_some()) => {
-            "Stored, and the shoot is safe. But do NOT format what is marked KEEP:\n"
+            "Stored, and the shoot is safe. But do NOT format what is marked KEEP.\n"
         }
         (true, Verdict::Safe) => {
             "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
@@ -46,7 +47,7 @@ pub fn page(document: &IngestDoc) -> String {
         }
         (true, Verdict::Lost) => "Do NOT format: parts of this shoot are lost.\nNext: safelight status\n",
     });
-    text + &sources(&document.sources)
+    text
 }
 
 /// The two lights of each card; those that have to be kept whatever the verdict come first.

@@ -24,6 +24,7 @@
 //!
 //! A file that the library has is referred to only while its bytes can be read; else it is stored once more.
 
+mod ahead;
 mod batch;
 mod beside;
 pub mod describe;
@@ -267,6 +268,7 @@ async fn ingest_with(
         }
         None => None,
     };
+    tokio::task::spawn_blocking(crate::memory::give_back);
     if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
         reporter
             .notice("Copied and verified here. Keep the cards until the photos are at other places, too.");

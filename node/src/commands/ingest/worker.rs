@@ -9,6 +9,7 @@ use safelight_proto::id::VolumeId;
 use tokio::runtime::Handle;
 
 use crate::commands::failure::Failure;
+use crate::commands::ingest::ahead::read_ahead;
 use crate::commands::ingest::batch::{Batch, Tally};
 use crate::commands::ingest::beside::NamedTogether;
 use crate::commands::ingest::describe::Describer;
@@ -103,7 +104,11 @@ impl Worker {
             }
             None => {
                 self.expected = totals(paths, || self.reporter.is_cancelled());
-                Box::new(sources(paths))
+                if self.settings.listed.is_some() {
+                    Box::new(sources(paths))
+                } else {
+                    Box::new(read_ahead(sources(paths)))
+                }
             }
         };
         self.copier = staging.map(|staging| Copier::start(staging, self.expected.bytes)).unwrap_or_default();
