@@ -17,11 +17,11 @@ use super::date::{Date, millis};
 use super::kind::Kind;
 use super::spelling::spellings;
 use crate::blobs::blocking;
+use crate::browse::groups::groups;
+use crate::browse::listing::{Listed, Listing, shown};
 use crate::commands::failure::Failure;
-use crate::commands::restore::listing::{Listed, Listing, shown};
 use crate::commands::shoots::ShootView;
 use crate::commands::trash::readable;
-use crate::naming::groups::groups;
 use crate::shell::Shell;
 
 const ROW_BYTES: usize = 36;

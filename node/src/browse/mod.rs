@@ -2,8 +2,10 @@
 
 pub mod cache;
 pub mod date;
+pub mod groups;
 pub mod index;
 pub mod kind;
+pub mod listing;
 pub mod locate;
 pub mod spelling;
 pub mod thumbnails;

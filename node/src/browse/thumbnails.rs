@@ -8,8 +8,8 @@ use std::sync::Arc;
 use safelight_proto::id::RollId;
 
 use crate::blobs::blocking;
+use crate::browse::listing::Listed;
 use crate::commands::failure::Failure;
-use crate::commands::restore::listing::Listed;
 use crate::commands::restore::work::Work;
 use crate::shell::Shell;
 

@@ -13,13 +13,14 @@ use serde::{Deserialize, Serialize};
 use crate::blobs::blocking;
 use crate::browse::date::clock;
 use crate::browse::kind::Kind as FileKind;
-use crate::browse::locate::Content;
+use crate::browse::locate::shoots_with;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::describe::examiner;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::typed::RawPath;
+use crate::disk::content::Content;
 use crate::disk::device::removable;
 use crate::disk::times::nanoseconds;
 use crate::disk::walk::{Kind, walk};
@@ -104,7 +105,7 @@ pub async fn card_at(shell: &Arc<Shell>, folder: &Path, reporter: &Reporter) -> 
     })
     .await?;
     if let Some(newest) = newest {
-        card.looks_like = newest.shoots(shell).await.unwrap_or_default().pop().map(|(shoot, _)| shoot);
+        card.looks_like = shoots_with(shell, newest).await.unwrap_or_default().pop().map(|(shoot, _)| shoot);
     }
     Some(card)
 }

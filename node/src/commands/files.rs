@@ -13,7 +13,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::blobs::blocking;
 use crate::browse::date::{Date, written};
+use crate::browse::groups::groups;
 use crate::browse::kind::Kind;
+use crate::browse::listing::{Listed, Listing, Place, shown};
 use crate::browse::spelling::has;
 use crate::catalogs::CatalogError;
 use crate::commands::Action;
@@ -21,10 +23,8 @@ use crate::commands::failure::{Explain, Failure, NodeError};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::error::RestoringError;
-use crate::commands::restore::listing::{Listed, Listing, Place, shown};
 use crate::commands::rights::RightsError;
 use crate::commands::shoots::{ShootView, guess_shoot, shoots_now};
-use crate::naming::groups::groups;
 use crate::shell::Shell;
 use crate::units::rfc3339;
 

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::blobs::blocking;
+use crate::browse::listing::{Listed, shown};
 use crate::browse::thumbnails::sheets;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
@@ -15,7 +16,6 @@ use crate::commands::files::listing_of;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::error::RestoringError;
-use crate::commands::restore::listing::{Listed, shown};
 use crate::commands::restore::target::Target;
 use crate::commands::restore::work::Work;
 use crate::commands::typed::RawPath;

@@ -17,8 +17,8 @@ use crate::settings::working_folder;
 use crate::shell::Shell;
 use crate::store::working::{Presence, WorkingFile};
 use crate::workers::watch::Subject;
-use crate::working::changes::shoots_of;
 use crate::working::fill::{CopiedDoc, WorkingCopy};
+use crate::working::origin::shoots_of;
 use crate::working::plan::Wish;
 
 /// Tells how the working folder stands, after doing what is asked.

@@ -9,6 +9,7 @@
 //! - [`names`]: any path from a catalog made into one that is safe below a folder.
 //! - [`paths`]: what a path leads to, though not all of it is there yet.
 //! - [`check`]: whether the bytes of a file are the file.
+//! - [`content`]: a file by what is in it.
 //! - [`reserve`]: room that is kept for the day on which the disk of the home is full.
 //! - [`rights`]: who may read a file, kept with it.
 //! - [`restore`]: files written back below a target folder, and never outside it.
@@ -18,6 +19,7 @@
 pub mod access;
 pub mod check;
 pub mod clutter;
+pub mod content;
 pub mod device;
 pub mod direct;
 pub mod durable;

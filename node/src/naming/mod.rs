@@ -1,6 +1,5 @@
 //! Names for files in plain folders: the working folder, and restores that ask for them. The library keeps the card's names.
 
-pub mod groups;
 pub mod template;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -10,10 +9,10 @@ use safelight_proto::catalog::Details;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use self::groups::groups;
 use self::template::Template;
+use crate::browse::groups::groups;
+use crate::browse::listing::Listed;
 use crate::browse::spelling::has;
-use crate::commands::restore::listing::Listed;
 use crate::store::{Store, StoreError};
 
 /// Under which the rules stand in the store.

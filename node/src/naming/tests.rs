@@ -3,7 +3,7 @@ use safelight_proto::catalog::{Catalog, Entry, Taken};
 use safelight_proto::id::{RollId, ShootId};
 
 use super::*;
-use crate::commands::restore::listing::Listing;
+use crate::browse::listing::Listing;
 use crate::commands::restore::tests::entry;
 use crate::disk::names::SafePath;
 

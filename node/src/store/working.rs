@@ -4,7 +4,7 @@ use redb::{ReadableTable, TableDefinition, TableError};
 use safelight_proto::id::Hash;
 
 use super::{Result, Store};
-use crate::browse::locate::Content;
+use crate::disk::content::Content;
 use crate::disk::times::Times;
 
 /// Length, head, hash, times, presence, shoot, name.

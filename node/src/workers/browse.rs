@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use safelight_proto::id::RollId;
 
 use crate::blobs::blocking;
+use crate::browse::listing::shown;
 use crate::browse::{index, thumbnails};
 use crate::commands::failure::Failure;
 use crate::commands::reporter::Reporter;
-use crate::commands::restore::listing::shown;
 use crate::commands::restore::target::Target;
 use crate::commands::restore::work::Work;
 use crate::commands::shoots::{ShootView, shoots_now};

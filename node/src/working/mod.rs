@@ -2,14 +2,13 @@
 //!
 //! ```text
 //! an ingest's read, or pieces ─▶ staging ─▶ plan (names) ─▶ fill (fsync, read back, rename) ─▶ the folder
-//! the library ◀─ ingest ◀─ origin (which shoot, which name) ◀─ changes ◀─ people's edits
+//! the library ◀─ ingest ◀─ origin (which shoot, which name) ◀─ workers/watch ◀─ people's edits
 //! ```
 //!
 //! Safelight deletes nothing there. It replaces a file only by a later version, and only while the library has what is in it.
 
-pub mod changes;
 pub mod fill;
-mod origin;
+pub mod origin;
 pub mod plan;
 pub mod staging;
 
@@ -17,6 +16,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
-fn as_path(bytes: &[u8]) -> &Path {
+/// A path as catalogs and the store have it.
+pub fn as_path(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
 }

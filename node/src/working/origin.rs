@@ -1,15 +1,16 @@
 //! To which shoot a file in the working folder belongs, and under which name.
 
-use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use safelight_core::restore::names::split;
 use safelight_proto::id::Hash;
 
 use crate::browse::kind::Kind;
+use crate::browse::listing::{Listing, shown};
+use crate::browse::locate::shoots_with;
 use crate::commands::failure::Failure;
-use crate::commands::restore::listing::{Listing, shown};
 use crate::commands::shoots::shoot_called;
 use crate::shell::Shell;
 use crate::store::working::WorkingFile;
@@ -92,7 +93,7 @@ impl<'a> Origins<'a> {
         if let Some(name) = self.name_in(&file.shoot, file).await? {
             return Ok((file.shoot.clone(), name));
         }
-        for (shoot, _) in file.content.shoots(self.shell).await? {
+        for (shoot, _) in shoots_with(self.shell, file.content).await? {
             if let Some(name) = self.name_in(&shoot, file).await? {
                 return Ok((shoot, name));
             }
@@ -119,6 +120,15 @@ impl<'a> Origins<'a> {
         let known = self.spellings.get(&(shoot.to_owned(), name.to_ascii_lowercase()));
         known.filter(|known| split(known).0 == split(&name).0).cloned().unwrap_or(name)
     }
+}
+
+/// The shoots that have these files now.
+pub async fn shoots_of(shell: &Arc<Shell>, files: &[WorkingFile]) -> Result<HashSet<String>, Failure> {
+    let (mut origins, mut shoots) = (Origins::new(shell, std::iter::empty()), HashSet::new());
+    for file in files {
+        shoots.insert(origins.now(file).await?.0);
+    }
+    Ok(shoots)
 }
 
 /// The folders that a file lies in, the innermost first.

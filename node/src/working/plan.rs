@@ -10,8 +10,8 @@ use safelight_proto::id::Hash;
 
 use super::as_path;
 use crate::browse::kind::Kind;
-use crate::browse::locate::Content;
-use crate::commands::restore::listing::Listed;
+use crate::browse::listing::Listed;
+use crate::disk::content::Content;
 use crate::naming::{NamedGroup, Rules, Stems, caseless};
 use crate::store::working::{Presence, WorkingFile};
 use crate::store::{Store, StoreError};

@@ -9,9 +9,9 @@ use safelight_proto::id::{Hash, RollId};
 use safelight_proto::record::Roll;
 use tokio::runtime::Handle;
 
+use crate::browse::listing::{Listing, Place, shown};
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
-use crate::commands::restore::listing::{Listing, Place, shown};
 use crate::commands::shoots::shoot_called;
 use crate::names::normal_name;
 use crate::shell::Shell;

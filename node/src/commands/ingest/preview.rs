@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::blobs::blocking;
 use crate::browse::date::Date;
+use crate::browse::listing::Listing;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::Ingest;
@@ -19,7 +20,6 @@ use crate::commands::ingest::reading::Reading;
 use crate::commands::ingest::survey::{Found, Source, sources};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::{Progress, Reporter};
-use crate::commands::restore::listing::Listing;
 use crate::naming::Rules;
 use crate::shell::Shell;
 

@@ -7,8 +7,8 @@ use std::time::{Duration, SystemTime};
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::RollId;
 
+use crate::browse::listing::Listed;
 use crate::commands::restore::filter::Filter;
-use crate::commands::restore::listing::Listed;
 use crate::disk::names::tame_name;
 use crate::disk::restore::Wanted;
 use crate::names::normal_name;
@@ -137,7 +137,7 @@ mod tests {
     use safelight_proto::id::{Hash, ShootId};
 
     use super::*;
-    use crate::commands::restore::listing::Listing;
+    use crate::browse::listing::Listing;
 
     fn catalog(roll: u8, ingested_ms: u64, files: &[(&str, u8)]) -> (RollId, Catalog) {
         let entry = |(number, (path, content)): (usize, &(&str, u8))| Entry {

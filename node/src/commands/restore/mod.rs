@@ -4,7 +4,7 @@
 //! catalogs ─▶ wanted files ─▶ passes over rolls ─▶ k feeds, stripe by stripe ─▶ open ─▶ write, check, name
 //! ```
 //!
-//! In the order of the data: [`listing`] what the files are called, [`filter`] which of them are meant, [`files`] where their
+//! In the order of the data: [`filter`] which files of a listing are meant, [`files`] where their
 //! bytes lie, [`together`] where they belong in a folder that has files already, [`passes`] what to read of a roll in one go,
 //! [`sources`] where its shards are and which to take, [`feed`] one shard's units, [`stretch`] k of them made into
 //! plaintext, [`spread`] cut into files, [`writer`] the disk. [`work`] goes from pass to pass: a source that fails
@@ -17,7 +17,6 @@ pub mod error;
 mod feed;
 pub mod files;
 pub mod filter;
-pub mod listing;
 mod open;
 mod outcome;
 pub mod passes;

@@ -8,13 +8,13 @@ use bytes::Bytes;
 use safelight_proto::id::{CodingId, RollId};
 use safelight_proto::vocabulary::Site;
 
+use crate::browse::listing::{Listing, shown};
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::document::{RestoreDoc, SourceDoc};
 use crate::commands::restore::error::RestoringError;
 use crate::commands::restore::files::{WantedFile, named_files};
 use crate::commands::restore::filter::Filter;
-use crate::commands::restore::listing::{Listing, shown};
 use crate::commands::restore::passes::{Job, next_roll, ready, runs};
 use crate::commands::restore::rehearsal::Rehearsal;
 use crate::commands::restore::sources::{RollSources, Source, roll_sources};

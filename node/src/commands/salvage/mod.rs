@@ -18,6 +18,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use walkdir::WalkDir;
 
+use crate::browse::listing::{Listing, Place};
 use crate::commands::failure::{Explain, Failure};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
@@ -25,7 +26,6 @@ use crate::commands::restore::count;
 use crate::commands::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::commands::restore::files::{Folders, WantedFile, named_files};
 use crate::commands::restore::filter::Filter;
-use crate::commands::restore::listing::{Listing, Place};
 use crate::commands::restore::tally::Tally;
 use crate::commands::restore::together::find_places;
 use crate::commands::salvage::files::{Reads, ShardFile};

@@ -16,6 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::blobs::blocking;
 use crate::browse::date::{Date, Period, millis};
+use crate::browse::groups::groups;
+use crate::browse::listing::{Listed, Listing, shown};
 use crate::browse::spelling::has;
 use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
@@ -24,7 +26,6 @@ use crate::commands::ingest::{Shoot, Wait, find_or_name, protect, random};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::filter::Filter;
-use crate::commands::restore::listing::{Listed, Listing, shown};
 use crate::commands::restore::title;
 use crate::commands::rights::studio_only;
 use crate::commands::shoots::{ShootView, find_shoot, shoot_named, shoots_now};
@@ -32,7 +33,6 @@ use crate::commands::trash::choose::Chosen;
 use crate::commands::trash::delete::{delete_all_of, delete_chosen};
 use crate::commands::verdict::Verdict;
 use crate::names::normal_name;
-use crate::naming::groups::groups;
 use crate::shell::Shell;
 use crate::workers::watch::Watching;
 

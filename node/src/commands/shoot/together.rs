@@ -10,8 +10,8 @@ use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, RollId};
 
 use crate::browse::kind::Kind;
+use crate::browse::listing::{Listed, Listing};
 use crate::commands::failure::Failure;
-use crate::commands::restore::listing::{Listed, Listing};
 use crate::commands::shoots::ShootView;
 use crate::shell::Shell;
 

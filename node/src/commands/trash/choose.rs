@@ -6,9 +6,9 @@ use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
 use safelight_proto::record::Roll;
 
+use crate::browse::listing::Listing;
 use crate::commands::failure::Failure;
 use crate::commands::restore::filter::Pattern;
-use crate::commands::restore::listing::Listing;
 use crate::commands::shoots::ShootView;
 use crate::commands::trash::error::TrashError;
 
@@ -122,7 +122,7 @@ mod tests {
     use safelight_proto::vocabulary::Rule;
 
     use super::*;
-    use crate::commands::restore::listing::shown;
+    use crate::browse::listing::shown;
 
     fn roll(n: u8, files: u64, references: &[u8]) -> Roll {
         Roll {

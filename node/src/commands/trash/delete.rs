@@ -9,11 +9,11 @@ use safelight_proto::record::{Body, Trash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::browse::listing::{Listing, shown};
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
-use crate::commands::restore::listing::{Listing, shown};
 use crate::commands::shoots::ShootView;
 use crate::commands::trash::ONE;
 use crate::commands::trash::choose::{Chosen, choose, pieces_of_deleted};

@@ -19,11 +19,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
+use crate::browse::listing::Listing;
 use crate::commands::Action;
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
-use crate::commands::restore::listing::Listing;
 use crate::commands::shoots::shoots_of;
 use crate::commands::trash::contents::TrashContents;
 use crate::commands::trash::document::TrashDoc;

@@ -10,11 +10,11 @@ use safelight_proto::record::{Body, Roll, Trash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::browse::listing::Listing;
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
-use crate::commands::restore::listing::Listing;
 use crate::commands::shoots::{find_shoot, shoots_of};
 use crate::commands::trash::choose::{choose, everything, is_among, pieces_of_taken_back};
 use crate::commands::trash::document::UndeletionDoc;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::events::Events;
 use super::look::{Look, SETTLED, Seen, Settling, look};
-use super::{Course, Subject, Watched};
+use super::{Course, Subject, Watched, edits};
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::listed::{Listed, Looks};
@@ -16,7 +16,7 @@ use crate::commands::working::WorkingError;
 use crate::disk::paths::real;
 use crate::settings::working_folder;
 use crate::shell::Shell;
-use crate::working::{changes, staging};
+use crate::working::staging;
 
 /// Between two looks when the system tells of no change: this, or so many times as long as a look takes.
 const RESCAN: Duration = Duration::from_secs(10);
@@ -51,7 +51,7 @@ pub async fn keep(shell: &Arc<Shell>, subject: Subject, folder: &Path, watched: 
             Ok(Look { files, mark, problem }) => {
                 let course = match watched {
                     Some(watched) => take_in(shell, watched, files, &mut settling, &mut passed).await,
-                    None => changes::take_in(shell, folder, files, &mut settling).await,
+                    None => edits::take_in(shell, folder, files, &mut settling).await,
                 };
                 let mut course = course.unwrap_or_else(|failure| Course::troubled(failure.message));
                 let before = shell.watches.course(&subject).problem.filter(|_| settling.has_failures);

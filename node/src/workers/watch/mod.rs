@@ -3,9 +3,10 @@
 //! Each has a task of its own, so that a share that hangs holds up no other.
 
 mod cards;
+mod edits;
 mod events;
 mod folder;
-pub mod look;
+mod look;
 mod recent;
 
 use std::collections::{BTreeMap, HashSet};

@@ -6,7 +6,7 @@ use safelight_core::restore::names::split;
 
 use crate::browse::date::Date;
 use crate::browse::kind::Kind;
-use crate::commands::restore::listing::Listed;
+use crate::browse::listing::Listed;
 
 /// The numbers of the files, group by group; in each the photo comes first. Groups are ordered by ingest and then by when they
 /// were taken, so that another card changes the number of none.

@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::as_path;
-use super::origin::Origins;
+use super::Course;
+use super::look::{Seen, Settling};
 use crate::blobs::blocking;
 use crate::browse::kind::Kind;
-use crate::browse::locate::Content;
+use crate::browse::locate::shoots_with;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
 use crate::commands::ingest::{Options, ingest_files};
+use crate::disk::content::Content;
 use crate::shell::Shell;
 use crate::store::working::{Presence, WorkingFile};
-use crate::workers::watch::Course;
-use crate::workers::watch::look::{Seen, Settling};
+use crate::working::as_path;
+use crate::working::origin::Origins;
 
 /// From so many files on, or half of a small folder, their going may be a mishap rather than culling.
 const MANY_FILES: usize = 50;
@@ -73,15 +74,6 @@ pub async fn take_in(
     .await
 }
 
-/// The shoots that have these files now.
-pub async fn shoots_of(shell: &Arc<Shell>, files: &[WorkingFile]) -> Result<HashSet<String>, Failure> {
-    let (mut origins, mut shoots) = (Origins::new(shell, std::iter::empty()), HashSet::new());
-    for file in files {
-        shoots.insert(origins.now(file).await?.0);
-    }
-    Ok(shoots)
-}
-
 struct Round<'a> {
     shell: &'a Arc<Shell>,
     /// By path.
@@ -137,7 +129,7 @@ impl<'a> Round<'a> {
                 && content.bytes > 0
                 && !here.contains(&content.hash)
             {
-                let shoots = content.shoots(self.shell).await?.into_iter();
+                let shoots = shoots_with(self.shell, content).await?.into_iter();
                 file.shoot = shoots
                     .filter(|(_, is_readable)| *is_readable)
                     .map(|(shoot, _)| shoot)
