@@ -31,6 +31,8 @@ fn a_renamed_shoot_keeps_its_versions_and_outlives_quarantine_and_studio() {
         column(&cluster.ask("studio", &words!["trash"]).done()["trash"], "shoot").is_empty()
     });
     cluster.until_safe("studio", "Smith");
+    let smith = &cluster.status("studio")["shoots"][0];
+    assert!(smith["stored_bytes"].as_u64() > smith["bytes"].as_u64(), "{smith}");
     assert_same(&before, &cluster.restore_all("studio", "after", &["--without", "studio"]).join("Smith"));
 
     let mut recover = cluster.recover_words("new", &cluster.address("cloud"));

@@ -316,7 +316,7 @@ impl ShootView {
             name: self.name.clone(),
             files: self.files(),
             bytes: self.bytes(),
-            stored_bytes: self.stored_bytes(node),
+            stored_bytes: self.stored_bytes(node) + self.inherited_bytes(node),
             verdict: judgement.verdict.into(),
             rule: ClausesDoc {
                 copies: CopiesDoc {
@@ -341,6 +341,14 @@ impl ShootView {
             safe_without_silent: found.safe_without_silent,
             risk: risks.of(rolls).map(risk::of_shoot),
         }
+    }
+
+    /// Bytes of shards that are kept for it though their own shoot is gone, as after a rename.
+    fn inherited_bytes(&self, node: &Node) -> u64 {
+        let manifest = node.manifest();
+        let referred: BTreeSet<&RollId> = self.rolls.iter().flat_map(|roll| &roll.references).collect();
+        let is_gone = |id: &&RollId| manifest.roll(id).is_some_and(|(roll, _)| manifest.is_trashed(roll));
+        referred.into_iter().filter(is_gone).map(|id| node.stored_bytes(id)).sum()
     }
 
     /// Bytes of shards on all volumes.

@@ -104,7 +104,8 @@ async fn discard(
     (files, bytes): (u64, u64),
 ) -> Result<DeletionDoc, Failure> {
     shell.core.settle(Event::Say(words)).await?;
-    let rolls: Vec<RollId> = found.rolls.iter().map(|roll| roll.roll).collect();
+    let rolls: BTreeSet<RollId> =
+        found.rolls.iter().flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
     let asked = shell.core.ask(move |node| {
         let dead = rolls.iter().filter(|roll| node.is_dead(roll));
         let stored: u64 = dead.map(|roll| node.stored_bytes(roll)).sum();
