@@ -86,12 +86,10 @@ fn what_appears_in_a_watched_folder_is_taken_in() {
     there("what was there is in");
     photos::one(&folder, "later/IMG_9.jpg", 31, 3_000);
     there("what came later is in, too");
-    let listed = cluster.ask("studio", &words!["watch", "list"]).done();
-    let taken = tree(&folder).len();
-    assert_eq!(
-        (&listed["folders"][0]["files"], &listed["folders"][0]["problem"]),
-        (&taken.into(), &Value::Null)
-    );
+    cluster.until("studio", "they are counted", |_| {
+        let listed = &cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0];
+        listed["files"] == tree(&folder).len() && listed["problem"].is_null()
+    });
 
     // What goes away there stays in the library, and people hear that the folder is gone.
     let went = tree(&folder);
