@@ -81,18 +81,24 @@ pub fn invite(args: InviteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let made: InviteDoc = read(made)?;
     let code: Invite =
         made.code.parse().map_err(|error| Failure::new(format!("the code was not understood: {error}")))?;
-    say(&format!(
-        "\nStay here: it comes in only when you say so. Waiting for it until {}; Ctrl-C ends the invite.",
-        moment(&made.expires)
-    ))?;
-    Ok(Shown::new(admit(&client, &Hash::of(&code.secret).to_string())?, newcomer))
+    Ok(Shown::new(admit(&client, &Hash::of(&code.secret).to_string(), &made.expires)?, newcomer))
 }
 
 /// Waits for the studio that comes with an invite, asks about its short code, and waits until it is in.
-fn admit(client: &Client, invite: &str) -> Result<Outcome, Failure> {
+fn admit(client: &Client, invite: &str, expires: &str) -> Result<Outcome, Failure> {
     let wait = |newcomer| InviteWait { invite: invite.to_owned(), newcomer }.into();
     let mut display = Display::new();
-    let came = client.perform(wait(None), |report| display.show(report))?;
+    let mut promise = Some(format!(
+        "\nStay here: it comes in only when you say so. Waiting for it until {}; Ctrl-C ends the invite.",
+        moment(expires)
+    ));
+    let came = client.perform(wait(None), |report| {
+        // The node notices Ctrl-C only once it waits, which its first report shows.
+        if let Some(promise) = promise.take() {
+            tell(&promise);
+        }
+        display.show(report);
+    })?;
     drop(display);
     let newcomer: NewcomerDoc = read(came)?;
     let who = name_of(&newcomer);
