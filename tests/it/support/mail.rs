@@ -29,9 +29,9 @@ pub struct MailServer {
 impl MailServer {
     /// `encrypted`: from the first byte on, else by STARTTLS.
     pub fn start(encrypted: bool) -> Self {
-        let CertifiedKey { cert, key_pair } =
+        let CertifiedKey { cert, signing_key } =
             generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
-        let key = PrivateKeyDer::try_from(key_pair.serialize_der()).expect("a key");
+        let key = PrivateKeyDer::try_from(signing_key.serialize_der()).expect("a key");
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let tls = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
