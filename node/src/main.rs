@@ -25,6 +25,8 @@ mod naming;
 mod net;
 mod notify;
 mod pace;
+mod passwords;
+mod people;
 mod screen;
 mod secrets;
 mod settings;
@@ -34,6 +36,7 @@ mod store;
 mod telemetry;
 mod units;
 mod volumes;
+mod web;
 mod workers;
 mod working;
 

@@ -18,8 +18,10 @@ use crate::names::Names;
 use crate::net::NetHandle;
 use crate::notify::desk::Desk;
 use crate::pace::Pace;
+use crate::people::People;
 use crate::store::Store;
 use crate::volumes::Volumes;
+use crate::web::addresses::Addresses;
 use crate::workers::scrub::Scrubs;
 use crate::workers::watch::Watches;
 
@@ -61,6 +63,10 @@ pub struct Shell {
     pub desk: Desk,
     /// How its watched folders fare.
     pub watches: Watches,
+    /// Who may use its dashboard.
+    pub people: People,
+    /// Where that is found.
+    pub web: Addresses,
     /// Held by whoever changes the working folder, or what is noted of it. Counts how often it was filled.
     pub working: tokio::sync::Mutex<u64>,
 }

@@ -29,6 +29,7 @@ use crate::net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent};
 use crate::notify::desk::Desk;
 use crate::notify::event::Marker;
 use crate::pace::Pace;
+use crate::people::People;
 use crate::settings;
 use crate::shell::Shell;
 use crate::store::{Store, StoreError};
@@ -126,6 +127,8 @@ impl Running {
             scrubs: Scrubs::default(),
             desk,
             watches: Watches::default(),
+            people: People::new(Arc::clone(&kept.store)),
+            web: Default::default(),
             working: Default::default(),
             cache: Cache::new(home.cache(), kept.identity.reading_key.as_ref()),
         });

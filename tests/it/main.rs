@@ -51,4 +51,5 @@ mod surplus;
 mod thief;
 mod tidy;
 mod verdicts;
+mod web;
 mod working;

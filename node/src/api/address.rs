@@ -18,7 +18,7 @@ const MAX_FILE: u64 = 4096;
 
 /// An address that only this machine reaches.
 ///
-/// The API has neither encryption nor a login, so it is served nowhere else: no other type is taken for it.
+/// Plain HTTP is served nowhere else: no other type is taken for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Loopback(SocketAddr);
 
@@ -80,7 +80,6 @@ impl Token {
     }
 
     /// Its text.
-    #[cfg(test)]
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -4,15 +4,35 @@
 //! runs no other reads its memory ([`crate::secrets`]).
 
 use std::io::Write;
+use std::time::Duration;
 
 use axum::Error;
 use axum::body::Body;
+use axum::http::StatusCode;
 use futures::TryStreamExt;
 
+use super::error::ApiError;
+use super::guard::Refusal;
+use super::server::MAX_REQUEST;
+use crate::commands::Request;
 use crate::secrets::SecretBytes;
 
+/// The command in a body.
+pub async fn command(body: Body, time: Duration) -> Result<Request, Refusal> {
+    serde_json::from_slice(&read_within(body, MAX_REQUEST, time).await?).map_err(|error| {
+        (StatusCode::BAD_REQUEST, ApiError::NotACommand { reason: error.to_string() }.into())
+    })
+}
+
+/// A whole body, if it comes within `time`.
+pub async fn read_within(body: Body, most: usize, time: Duration) -> Result<SecretBytes, Refusal> {
+    let read = tokio::time::timeout(time, read(body, most)).await;
+    let read = read.map_err(|_| (StatusCode::REQUEST_TIMEOUT, ApiError::TooSlow.into()))?;
+    read.map_err(|error| (StatusCode::BAD_REQUEST, ApiError::Unread { reason: error.to_string() }.into()))
+}
+
 /// Reads a body to its end, of `most` bytes at most.
-pub async fn read(body: Body, most: usize) -> Result<SecretBytes, Error> {
+async fn read(body: Body, most: usize) -> Result<SecretBytes, Error> {
     let (mut pieces, mut whole) = (body.into_data_stream(), SecretBytes::default());
     while let Some(piece) = pieces.try_next().await? {
         if piece.len() > most - whole.len() {

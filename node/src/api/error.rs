@@ -12,7 +12,7 @@ use crate::commands::outcome::Exit;
 pub enum ApiError {
     #[error("this API answers only to its own address, not to the name in the request")]
     OtherHost,
-    #[error("this API does not answer to pages of other origins |")]
+    #[error("this API does not answer to pages of other origins")]
     OtherOrigin,
     #[error("the request has no token of this Safelight, or that of an earlier run")]
     NoToken,

@@ -4,9 +4,9 @@
 //! carries, `line` how an answer travels, `metrics` what Prometheus gets, `server` the HTTP around it. What can be asked stands in [`crate::commands`].
 
 pub mod address;
-mod body;
+pub mod body;
 pub mod connections;
-mod error;
+pub mod error;
 pub mod guard;
 pub mod line;
 pub mod metrics;

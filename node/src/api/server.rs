@@ -27,7 +27,7 @@ use super::error::ApiError;
 use super::openapi;
 use crate::api::address::{ApiFile, Loopback, Published, Token};
 use crate::api::connections::Limits;
-use crate::api::guard::{Guard, Refusal};
+use crate::api::guard::{Refusal, check_source, check_token};
 use crate::api::line::Line;
 use crate::api::{Operator, body, connections, metrics};
 use crate::commands::failure::{Failure, NodeError};
@@ -38,7 +38,6 @@ use crate::commands::status::document::StatusDoc;
 use crate::commands::{DEFAULT_TIMEOUT, Request};
 use crate::disk::reserve::Reserve;
 use crate::home::Home;
-use crate::secrets::SecretBytes;
 
 /// Port of the API unless told otherwise.
 pub const DEFAULT_PORT: u16 = 3211;
@@ -83,8 +82,8 @@ pub enum ServeError {
 #[derive(Debug)]
 pub struct Server {
     listener: TcpListener,
-    address: SocketAddr,
-    token: Token,
+    pub address: SocketAddr,
+    pub token: Token,
     limits: Limits,
 }
 
@@ -119,7 +118,7 @@ impl Server {
         let _published = self.publish(home).map_err(ServeError::Publish)?;
         let api = Api {
             operator,
-            guard: Guard::new(self.token),
+            token: self.token,
             body_time: self.limits.body,
             room: Arc::new(Semaphore::new(MAX_COMMANDS)),
             stop: stop.clone(),
@@ -128,8 +127,7 @@ impl Server {
             .route("/api/v1/command", post(command))
             .route("/metrics", get(metrics))
             .with_state(Arc::new(api))
-            .route("/health", get(|| async { "up\n" }))
-            .route("/api/v1/openapi.json", get(|| async { axum::Json(openapi::describe()) }))
+            .merge(open_routes())
             .merge(pages);
         let answered = connections::answer(self.listener, router, self.limits, stop.clone());
         let grace = async {
@@ -150,9 +148,16 @@ impl Server {
     }
 }
 
+/// What anybody may ask, on every listener.
+pub fn open_routes() -> Router {
+    Router::new()
+        .route("/health", get(|| async { "up\n" }))
+        .route("/api/v1/openapi.json", get(|| async { axum::Json(openapi::describe()) }))
+}
+
 struct Api {
     operator: Arc<dyn Operator>,
-    guard: Guard,
+    token: Token,
     body_time: Duration,
     room: Arc<Semaphore>,
     stop: CancellationToken,
@@ -175,8 +180,8 @@ async fn metrics(State(api): State<Arc<Api>>, headers: HeaderMap) -> Response {
 impl Api {
     /// The numbers for Prometheus.
     async fn measure(&self, headers: &HeaderMap) -> Result<String, Refusal> {
-        self.guard.check_source(headers)?;
-        self.guard.check_token(headers)?;
+        check_source(headers)?;
+        check_token(headers, &self.token)?;
         let _permit = self.permit()?;
         let (reporter, _reports) = Reporter::under(&self.stop, DEFAULT_TIMEOUT);
         let failed = |failure| (StatusCode::SERVICE_UNAVAILABLE, failure);
@@ -198,8 +203,8 @@ impl Api {
         request: axum::extract::Request,
     ) -> Result<(Request, OwnedSemaphorePermit), Refusal> {
         let (head, body) = request.into_parts();
-        self.guard.check_source(&head.headers)?;
-        self.guard.check_token(&head.headers)?;
+        check_source(&head.headers)?;
+        check_token(&head.headers, &self.token)?;
         let announced =
             head.headers.get(header::CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
         if announced.is_some_and(|length: u64| length > MAX_REQUEST as u64) {
@@ -208,10 +213,7 @@ impl Api {
                 ApiError::TooLarge { most_bytes: MAX_REQUEST }.into(),
             ));
         }
-        let body = read_body(body, self.body_time).await?;
-        let request = serde_json::from_slice(&body)
-            .map_err(|e| (StatusCode::BAD_REQUEST, ApiError::NotACommand { reason: e.to_string() }.into()))?;
-        Ok((request, self.permit()?))
+        Ok((body::command(body, self.body_time).await?, self.permit()?))
     }
 
     /// Performs the command in a task of its own: it is told when the client goes, and never cut off half-way.
@@ -231,15 +233,6 @@ impl Api {
         });
         ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(stream)).into_response()
     }
-}
-
-/// The whole body of a request, if it comes within `time`.
-async fn read_body(body: Body, time: Duration) -> Result<SecretBytes, Refusal> {
-    let whole = body::read(body, MAX_REQUEST);
-    let read = tokio::time::timeout(time, whole)
-        .await
-        .map_err(|_| (StatusCode::REQUEST_TIMEOUT, ApiError::TooSlow.into()))?;
-    read.map_err(|error| (StatusCode::BAD_REQUEST, ApiError::Unread { reason: error.to_string() }.into()))
 }
 
 type Performed = tokio::task::JoinHandle<Result<Outcome, Failure>>;

@@ -23,7 +23,9 @@ use super::manual::{self, CompletionsArgs};
 use super::naming::{self, NamingArgs};
 use super::nodes::{self, NodesArgs};
 use super::notify::{self, NotifyVerb};
+use super::open::{self, OpenArgs};
 use super::output::Shown;
+use super::people::{self, PeopleArgs};
 use super::phrase_check::{self, PhraseVerb};
 use super::plan::{self, PlanVerb};
 use super::previews::{self, PreviewsArgs};
@@ -96,6 +98,8 @@ pub struct GlobalArgs {
 pub enum Verb {
     /// Watch it work: three places on this computer, the studio destroyed, every photo back
     Demo(DemoArgs),
+    /// Open the dashboard in your browser; on a new computer it sets Safelight up
+    Open(OpenArgs),
     /// Set this computer up: asks what it needs, and has Safelight start by itself
     Setup(SetupArgs),
     /// Create a new library on this computer
@@ -187,6 +191,8 @@ pub enum Verb {
     Kit(KitArgs),
     /// Show or change this computer's settings
     Config(ConfigArgs),
+    /// Choose who may sign in to the dashboard from other devices
+    People(PeopleArgs),
     /// Check that you still have the sheet with your 24 words
     #[command(subcommand)]
     Phrase(PhraseVerb),
@@ -206,6 +212,8 @@ impl Verb {
     pub fn perform(self, global: &GlobalArgs) -> Result<Shown, Failure> {
         match self {
             Self::Demo(args) => demo::demo(args, global),
+            Self::Open(args) => open::open(&args, global),
+            Self::People(args) => people::people(args, global),
             Self::Setup(args) => setup::setup(args, global),
             Self::Init(args) => init::init(args, global),
             Self::Run(args) => run::run(&args, global),

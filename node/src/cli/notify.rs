@@ -7,6 +7,7 @@ use clap::{Args, Subcommand, ValueHint};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::secret;
 use super::table::{Align, table};
 use super::values;
 use crate::commands::failure::Failure;
@@ -17,8 +18,6 @@ use crate::notify::ways::{Encryption, How, Secret};
 use crate::units::{moment, plain, quoted};
 
 use Align::{Left, Right};
-
-mod secret;
 
 /// Where mail servers listen, with and without encryption from the first byte on.
 const PORTS: [(Encryption, u16); 2] = [(Encryption::Starttls, 587), (Encryption::Tls, 465)];

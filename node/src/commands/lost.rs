@@ -78,7 +78,7 @@ async fn lost(shell: &Arc<Shell>, what: LostSubject) -> Result<Outcome<LostDoc>,
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum LostError {
-    #[error("this is the computer you are at; it is not lost |")]
+    #[error("this is the computer you are at; it is not lost")]
     ItIsThisOne,
     #[error("{name} is online, so it is not lost")]
     IsOnline { name: String },

@@ -25,7 +25,9 @@ pub mod naming;
 pub mod new_node;
 pub mod nodes;
 pub mod notify;
+pub mod open;
 pub mod outcome;
+pub mod people;
 pub mod phrase;
 pub mod phrase_check;
 pub mod plan;
@@ -171,6 +173,10 @@ commands! {
     RuleSet(rule::RuleSet),
     ConfigGet(config::ConfigGet),
     ConfigSet(config::ConfigSet),
+    Open(open::Open),
+    PeopleAdd(people::PeopleAdd),
+    PeopleList(people::PeopleList),
+    PeopleRemove(people::PeopleRemove),
     Doctor(doctor::Doctor),
     NotifyAdd(notify::NotifyAdd),
     NotifyList(notify::NotifyList),

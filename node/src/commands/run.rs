@@ -7,6 +7,7 @@ mod systemd;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use axum::Extension;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -23,6 +24,8 @@ use crate::net::{Endpoint, NetError, behind_name, everywhere};
 use crate::screen::tell;
 use crate::startup::{End, Running, StartError};
 use crate::store::StoreError;
+use crate::web;
+use crate::web::caller::Caller;
 
 /// Runs the node of `home` and answers commands, until SIGTERM or SIGINT. Others are told `name` beside its addresses.
 pub async fn serve(
@@ -51,7 +54,9 @@ pub async fn serve(
     }
     let stop = CancellationToken::new();
     let operator = Arc::new(NodeOperator(Arc::clone(&running.shell)));
-    let serving = server.serve(home, operator, axum::Router::new(), stop.clone());
+    running.shell.web.set_local(server.address);
+    let pages = web::routes(&running.shell, server.token.clone());
+    let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
     tokio::pin!(serving);
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.shell), home.api()));
     let ended = tokio::select! {
@@ -124,7 +129,7 @@ enum RunError {
     Listen { reason: String },
     #[error("{reason}")]
     KeyMissing { reason: String },
-    #[error("{reason} |")]
+    #[error("{reason}")]
     Start { reason: String },
     #[error("Safelight stopped: {reason}. What was stored stays stored")]
     Stopped { reason: String },

@@ -8,6 +8,8 @@ pub mod disk;
 
 pub mod drive;
 
+pub mod http;
+
 pub mod mail;
 
 pub mod photos;

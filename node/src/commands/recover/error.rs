@@ -19,7 +19,7 @@ pub enum RecoverError {
     #[error("{reason}")]
     BadAddress { reason: String },
     #[error(
-        "the computer at that address does not belong to the library of this phrase, or was removed with it |"
+        "the computer at that address does not belong to the library of this phrase, or was removed with it"
     )]
     OtherLibrary,
     #[error("the surviving computer let this one in, and then fell silent")]

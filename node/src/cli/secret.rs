@@ -1,4 +1,4 @@
-//! Secrets for `notify add`: from a file or standard input, never from the command line, where others would see them.
+//! Passwords and other secrets: from a file or standard input, never from the command line, where others would see them.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 
 use crate::cli::phrase::{INTERRUPT, Silence};
 use crate::commands::failure::Failure;
+use crate::commands::typed::PhraseText;
 use crate::notify::ways::Secret;
 use crate::screen::tell;
 
@@ -17,11 +18,16 @@ const MAX_FILE: u64 = 16 << 10;
 /// Longest line that a terminal gives, in bytes.
 const LINE: usize = 4096;
 
+/// The first line of `source`.
+pub fn password(source: &Path) -> Result<PhraseText, Failure> {
+    Ok(PhraseText::new(read(source, "the password")?[0].as_str()))
+}
+
 /// The lines of `source`, or of standard input where that is `-`; a person at a terminal is asked for `what`.
 pub fn read(source: &Path, what: &str) -> Result<Vec<Secret>, Failure> {
     let wrong = |error: io::Error| {
         Failure::new(format!("{what} cannot be read from {}: {error}", source.display()))
-            .next("write it into a text file, and name that with --secret-file")
+            .next("write it into a text file, and name that file")
     };
     let input = io::stdin();
     let mut bytes = Zeroizing::new(Vec::with_capacity(2 * MAX_FILE as usize));

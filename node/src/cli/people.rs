@@ -1,0 +1,59 @@
+//! `people`: who may sign in to the dashboard.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand, ValueHint};
+
+use super::args::GlobalArgs;
+use super::output::Shown;
+use super::secret;
+use super::table::{Align, table};
+use crate::commands::failure::Failure;
+use crate::commands::people::{PeopleAdd, PeopleDoc, PeopleList, PeopleRemove, Role};
+
+/// `people`
+#[derive(Debug, Args)]
+pub struct PeopleArgs {
+    #[command(subcommand)]
+    verb: Option<PeopleVerb>,
+}
+
+#[derive(Debug, Subcommand)]
+enum PeopleVerb {
+    /// Let a person sign in, or give one a new password
+    Add {
+        /// The name to sign in with
+        name: String,
+        /// What they may do
+        #[arg(long)]
+        role: Role,
+        /// Their password; - asks for it, or reads standard input
+        #[arg(long, value_name = "FILE|-", default_value = "-", value_hint = ValueHint::FilePath)]
+        password_file: PathBuf,
+    },
+    /// Shut a person out, on all their devices
+    Remove {
+        /// Their name
+        name: String,
+    },
+}
+
+/// `people`.
+pub fn people(args: PeopleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    match args.verb {
+        None => global.ask(PeopleList {}, page),
+        Some(PeopleVerb::Add { name, role, password_file }) => {
+            global.ask(PeopleAdd { name, role, password: secret::password(&password_file)? }, page)
+        }
+        Some(PeopleVerb::Remove { name }) => global.ask(PeopleRemove { name }, page),
+    }
+}
+
+fn page(PeopleDoc { people }: &PeopleDoc) -> String {
+    if people.is_empty() {
+        return "Nobody has a password here. Next: safelight people add NAME --role owner\n".into();
+    }
+    let rows: Vec<_> =
+        people.iter().map(|person| vec![person.name.clone(), person.role.word().into()]).collect();
+    table(&[("name", Align::Left), ("role", Align::Left)], &rows)
+}

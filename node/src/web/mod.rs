@@ -1,0 +1,25 @@
+//! What browsers, phones and clients get of a node.
+
+pub mod access;
+pub mod addresses;
+mod assets;
+pub mod caller;
+pub mod error;
+pub mod fields;
+pub mod frame;
+pub mod text;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::middleware::from_fn;
+
+use crate::api::address::Token;
+use crate::shell::Shell;
+
+/// All of it, for a listener that says who calls. Whoever has `token` is the owner.
+pub fn routes(shell: &Arc<Shell>, token: Token) -> Router {
+    let private = Router::new();
+    let public = assets::routes();
+    access::behind_sign_in(private, shell, token).merge(public).layer(from_fn(access::shield::shield))
+}

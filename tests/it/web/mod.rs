@@ -1,0 +1,1 @@
+//! The dashboard, and what phones and clients get.
