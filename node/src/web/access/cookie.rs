@@ -41,7 +41,8 @@ pub fn csrf_token(cookie: &str) -> String {
 pub async fn check_csrf(request: &mut Request, token: &str) -> Result<(), Refusal> {
     // Hashes compare in constant time.
     let is_it = |given: &[u8]| blake3::hash(given) == blake3::hash(token.as_bytes());
-    let header = |name: &str| request.headers().get(name).map_or(&[][..], |value| value.as_bytes());
+    let headers = request.headers();
+    let header = |name: &str| headers.get(name).map_or(&[][..], |value| value.as_bytes());
     let query = Fields::parse(request.uri().query().unwrap_or_default().as_bytes());
     if request.method().is_safe() || is_it(header("x-csrf-token")) || is_it(query.exact("csrf").as_bytes()) {
         return Ok(());
