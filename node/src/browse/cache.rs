@@ -9,6 +9,9 @@ use std::{fs, io};
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
+use crate::browse::album::Albums;
+use crate::browse::thumbnails::OpenSheets;
+use crate::browse::windows::Windows;
 use crate::disk::device::Space;
 
 /// So much of the home's disk is left for what matters more; a tenth of a small one.
@@ -18,6 +21,10 @@ const LEFT_FREE_BYTES: u64 = 5_000_000_000;
 pub struct Cache {
     folder: PathBuf,
     key: Option<LessSafeKey>,
+    // What is being looked at is kept in memory.
+    pub(super) albums: Albums,
+    pub(super) sheets: OpenSheets,
+    pub(super) windows: Windows,
 }
 
 impl Cache {
@@ -27,6 +34,9 @@ impl Cache {
         Self {
             folder,
             key: key.and_then(|key| UnboundKey::new(&AES_256_GCM, &key).ok()).map(LessSafeKey::new),
+            albums: Albums::default(),
+            sheets: OpenSheets::default(),
+            windows: Windows::default(),
         }
     }
 

@@ -1,5 +1,6 @@
 //! Looking through a library without reading its photos: what a studio derives from the catalogs, and keeps at hand.
 
+pub mod album;
 pub mod cache;
 pub mod date;
 pub mod groups;
@@ -7,5 +8,8 @@ pub mod index;
 pub mod kind;
 pub mod listing;
 pub mod locate;
+pub mod recent;
 pub mod spelling;
+pub mod stream;
 pub mod thumbnails;
+mod windows;

@@ -23,7 +23,7 @@ use crate::disk::restore::{RestoreTarget, Wanted};
 use crate::shell::Shell;
 
 /// No camera puts a longer JPEG into a RAW.
-const MAX_EMBEDDED_BYTES: u64 = 64 << 20;
+pub const MAX_EMBEDDED_BYTES: u64 = 64 << 20;
 
 /// Writes a JPEG for each photo of a shoot that has a thumbnail: `IMG_1.CR3.jpg`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

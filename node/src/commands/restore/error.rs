@@ -17,6 +17,8 @@ pub enum RestoringError {
     Target { reason: String },
     #[error("the folder cannot be written to its end: {reason}")]
     NotDurable { reason: String },
+    #[error("this file cannot be read now: {reason}")]
+    NotReadableNow { reason: String },
 }
 
 impl Explain for RestoringError {
@@ -24,6 +26,9 @@ impl Explain for RestoringError {
         Some(match self {
             Self::NoSuchFile { .. } => "`safelight files SHOOT` lists the names".into(),
             Self::Interrupted => "run it again: what is there already is kept".into(),
+            Self::NotReadableNow { .. } => {
+                "`safelight status` says who does not answer, and what is safe".into()
+            }
             Self::Target { .. } => "name another folder with --to".into(),
             Self::NotDurable { .. } => {
                 "check its drive, and run it again: what is there already is kept".into()

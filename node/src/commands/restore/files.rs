@@ -93,7 +93,8 @@ fn wanted_file(roll: RollId, entry: &Entry, (name, path): (&str, &[u8]), folder:
     WantedFile { shown, path, wanted, parts: parts(roll, entry), elsewhere: Vec::new(), beside: 0 }
 }
 
-fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
+/// Where the bytes of a file in the list of `roll` lie.
+pub fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
     let part = |extent: &safelight_proto::catalog::Extent| Part {
         roll: extent.roll.unwrap_or(roll),
         offset: extent.offset,

@@ -22,6 +22,7 @@ mod outcome;
 pub mod passes;
 mod read;
 pub mod rehearsal;
+pub mod slices;
 mod sources;
 mod spread;
 mod stretch;

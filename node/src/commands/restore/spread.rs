@@ -1,9 +1,6 @@
 //! A roll's plaintext, cut and handed to the files that it belongs to.
 
-use bytes::Bytes;
-
 use crate::commands::restore::passes::Piece;
-use crate::commands::restore::writer::Writer;
 
 /// Spreads a roll's plaintext to the files that it belongs to.
 pub struct Spread {
@@ -22,7 +19,12 @@ impl Spread {
     }
 
     /// Hands on what of these bytes belongs to files; `false` when nothing more can be written.
-    pub(super) fn give(&mut self, offset: u64, bytes: &[u8], writer: &Writer) -> bool {
+    pub(super) fn give(
+        &mut self,
+        offset: u64,
+        bytes: &[u8],
+        mut take: impl FnMut(usize, &[u8]) -> bool,
+    ) -> bool {
         let end = offset + bytes.len() as u64;
         for (piece, given) in self.pieces.iter().zip(&mut self.given).skip(self.from) {
             if piece.plain.start >= end {
@@ -32,8 +34,8 @@ impl Spread {
             if start >= stop {
                 continue;
             }
-            let cut = Bytes::copy_from_slice(&bytes[(start - offset) as usize..(stop - offset) as usize]);
-            if !writer.bytes(piece.job, cut) {
+            let cut = &bytes[(start - offset) as usize..(stop - offset) as usize];
+            if !take(piece.job, cut) {
                 return false;
             }
             *given += stop - start;

@@ -195,7 +195,7 @@ impl<'a> Work<'a> {
                 let spread = Arc::clone(spread);
                 let sink: Sink = Box::new(move |offset, bytes| {
                     let mut spread = spread.lock().unwrap_or_else(PoisonError::into_inner);
-                    spread.give(offset, bytes, &hand)
+                    spread.give(offset, bytes, |job, cut| hand.bytes(job, Bytes::copy_from_slice(cut)))
                 });
                 (runs, sink)
             })
