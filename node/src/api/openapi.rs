@@ -6,8 +6,8 @@ use serde_json::{Map, Value, json};
 
 use super::line::Line;
 use crate::commands::{
-    Command, Request, config, drill, failure, files, inbox, ingest, invite, lost, moved, notify, phrase,
-    phrase_check, plan, remove, restore, rights, shoot, trash, verify, volume, watch, who, working,
+    Command, Request, config, drill, failure, files, inbox, ingest, invite, links, lost, moved, notify,
+    phrase, phrase_check, plan, remove, restore, rights, shoot, trash, verify, volume, watch, who, working,
 };
 
 /// The description, as OpenAPI 3.1.
@@ -72,6 +72,7 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         inbox::InboxError,
         ingest::error::IngestError,
         invite::error::InvitingError,
+        links::LinkError,
         lost::LostError,
         moved::MovedError,
         notify::NotifyError,

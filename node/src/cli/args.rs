@@ -18,6 +18,7 @@ use super::invite::{self, InviteArgs};
 use super::invite_answer::{self, AnswerArgs};
 use super::join::{self, JoinArgs};
 use super::kit::{self, KitArgs};
+use super::links::{self, LinksArgs, SendArgs};
 use super::lost::{self, LostArgs};
 use super::manual::{self, CompletionsArgs};
 use super::naming::{self, NamingArgs};
@@ -143,6 +144,10 @@ pub enum Verb {
     Find(FindArgs),
     /// Write small JPEGs of a shoot, to look through it at once
     Previews(PreviewsArgs),
+    /// Make a link with which a client sees and downloads photos
+    Send(SendArgs),
+    /// List the links for clients, or end one
+    Links(LinksArgs),
     /// List the computers of the library, and how they are connected
     Nodes(NodesArgs),
     /// Find out what keeps computers apart, and what to do about it
@@ -230,6 +235,8 @@ impl Verb {
             Self::Versions(args) => files::versions(args, global),
             Self::Find(args) => find::find(args, global),
             Self::Previews(args) => previews::previews(args, global),
+            Self::Send(args) => links::send(args, global),
+            Self::Links(args) => links::links(args, global),
             Self::Shoot(verb) => shoot::shoot(verb, global),
             Self::Working(args) => working::working(args, global),
             Self::Naming(args) => naming::naming(args, global),

@@ -23,6 +23,7 @@ mod invite;
 mod invite_answer;
 mod join;
 mod kit;
+mod links;
 mod lost;
 mod manual;
 mod naming;

@@ -18,6 +18,7 @@ pub mod init;
 pub mod invite;
 pub mod join;
 pub mod kit;
+pub mod links;
 pub mod local;
 pub mod lost;
 pub mod moved;
@@ -141,6 +142,9 @@ commands! {
     Files(files::Files),
     Find(find::Find),
     Previews(previews::Previews),
+    LinkAdd(links::LinkAdd),
+    LinkList(links::LinkList),
+    LinkEnd(links::LinkEnd),
     ShootMove(shoot::ShootMove),
     Working(working::Working),
     NamingShow(naming::NamingShow),

@@ -14,6 +14,7 @@ use safelight_proto::record::{Record, RecordError};
 mod database;
 pub mod files;
 mod identity;
+pub mod links;
 mod rows;
 pub mod scrubs;
 mod trash;

@@ -4,8 +4,10 @@ pub mod access;
 pub mod addresses;
 mod assets;
 pub mod caller;
+mod delivery;
 pub mod error;
 pub mod fields;
+pub mod files;
 pub mod frame;
 pub mod text;
 
@@ -20,6 +22,6 @@ use crate::shell::Shell;
 /// All of it, for a listener that says who calls. Whoever has `token` is the owner.
 pub fn routes(shell: &Arc<Shell>, token: Token) -> Router {
     let private = Router::new();
-    let public = assets::routes();
+    let public = assets::routes().merge(delivery::routes(Arc::clone(shell)));
     access::behind_sign_in(private, shell, token).merge(public).layer(from_fn(access::shield::shield))
 }

@@ -1,1 +1,5 @@
 //! The dashboard, and what phones and clients get.
+
+mod client;
+mod links;
+mod zip;

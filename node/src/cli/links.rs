@@ -1,0 +1,111 @@
+//! `send` and `links`: photos for clients.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand, ValueHint};
+
+use super::args::GlobalArgs;
+use super::output::Shown;
+use super::table::Align::{Left, Right};
+use super::table::table;
+use super::{complete, secret, values};
+use crate::commands::failure::Failure;
+use crate::commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
+use crate::units::{bytes, counted, moment, number, plain};
+use crate::web::addresses::Reach;
+
+/// `send`
+#[derive(Debug, Args)]
+#[command(after_help = "Example: safelight send \"Smith wedding\" \"*.jpg\" --expires 14d")]
+pub struct SendArgs {
+    /// The shoot, by name or id
+    #[arg(value_parser = values::shoot, add = complete::shoots())]
+    shoot: String,
+    /// Names or patterns, as `files` lists them [default: all that the shoot has now]
+    #[arg(value_name = "FILE")]
+    files: Vec<String>,
+    /// How long the link works
+    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = values::duration)]
+    expires: Duration,
+    /// A file with a password that the client has to type; - asks for it
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    password_file: Option<PathBuf>,
+    /// How often the photos can be downloaded [default: without a limit]
+    #[arg(long, value_name = "COUNT")]
+    max_downloads: Option<u64>,
+}
+
+/// `links`
+#[derive(Debug, Args)]
+pub struct LinksArgs {
+    #[command(subcommand)]
+    verb: Option<LinksVerb>,
+}
+
+#[derive(Debug, Subcommand)]
+enum LinksVerb {
+    /// End a link at once; the photos stay in the library
+    End {
+        /// The link, as `links` lists it
+        id: String,
+    },
+}
+
+/// `send`.
+pub fn send(args: SendArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let SendArgs { shoot, files, expires, password_file, max_downloads } = args;
+    let password = password_file.as_deref().map(secret::password).transpose()?;
+    global.ask(LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads }, sent)
+}
+
+/// `links`.
+pub fn links(args: LinksArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    match args.verb {
+        None => global.ask(LinkList {}, list),
+        Some(LinksVerb::End { id }) => {
+            global.ask(LinkEnd { id }, |_: &ClientLinksDoc| "The link does not work any more.\n".into())
+        }
+    }
+}
+
+fn sent(link: &ClientLinkDoc) -> String {
+    let reach = match link.reach {
+        Reach::ThisComputer => {
+            "It opens on this computer only. For clients, see the `web` settings in `safelight config`."
+        }
+        Reach::ThisNetwork => "It opens in this network only, while this computer is on.",
+        Reach::Anywhere => "It opens anywhere, while this computer is on.",
+    };
+    let who = if link.has_password { "this link and its password" } else { "this link" };
+    format!(
+        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{reach}\nTo end it sooner: safelight links end {}\n",
+        plain(&link.url),
+        counted(link.files, "file", "files"),
+        bytes(link.bytes),
+        plain(&link.shoot),
+        moment(&link.expires),
+        plain(&link.id),
+    )
+}
+
+fn list(document: &ClientLinksDoc) -> String {
+    if document.links.is_empty() {
+        return "There are no links. Next: safelight send SHOOT\n".into();
+    }
+    let row = |link: &ClientLinkDoc| {
+        let most = link.max_downloads.map(|most| format!(" of {}", number(most))).unwrap_or_default();
+        let url = link.url.clone() + if link.has_password { " (with password)" } else { "" };
+        let downloads = number(link.downloads) + &most;
+        vec![link.id.clone(), link.shoot.clone(), number(link.files), downloads, moment(&link.expires), url]
+    };
+    let head = [
+        ("id", Left),
+        ("shoot", Left),
+        ("files", Right),
+        ("downloads", Right),
+        ("until", Left),
+        ("link", Left),
+    ];
+    table(&head, &document.links.iter().map(row).collect::<Vec<_>>())
+}

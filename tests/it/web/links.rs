@@ -1,0 +1,185 @@
+//! Links for clients: who sees what, for how long and how often.
+
+use std::fs;
+use std::io::Read;
+
+use super::client::{Client, listed, send};
+use crate::support::Cluster;
+use crate::support::camera::{jpeg, shoot};
+use crate::support::http::Http;
+use crate::support::photos::{one, write};
+use crate::words;
+
+const SHOOT: &str = "Smith <b>wedding";
+const TIME: &str = "2021:11:21 14:30:05";
+
+fn studio() -> Cluster {
+    let cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    shoot(&card, "IMG_1", "Nikon Z8", TIME);
+    shoot(&card, "IMG_2", "Nikon Z8", "2021:11:21 15:00:00");
+    write(&card, "<i>\"é\r\n.html", b"0123456789");
+    cluster.ingest("studio", &card, SHOOT);
+    cluster
+}
+
+#[test]
+fn a_client_looks_and_downloads() {
+    let cluster = studio();
+    let client = Client::open(&cluster, &send(&cluster, &[SHOOT]));
+    let page = client.get("").text();
+    assert!(
+        page.contains("2 photos and 1 other file") && !page.contains("<b>") && !page.contains("<i>"),
+        "{page}"
+    );
+    assert!(client.get(&client.addresses("", "/small")[1]).body.starts_with(b"\xff\xd8"));
+    let view = &client.addresses("", "/view")[0];
+    let files = client.addresses(view, "/file");
+    assert_eq!(files.len(), 3, "JPEG, RAW and sidecar");
+    for file in &files[..2] {
+        assert!(client.get(&file.replace("file", "large")).body == jpeg("Nikon Z8", TIME));
+    }
+    assert_eq!(client.ask("HEAD", "/zip").status, 200);
+    assert_eq!(listed(&cluster)["downloads"], 0, "looking is not counted");
+
+    let text = &client.addresses("", "/file")[0];
+    let whole = client.get(text);
+    assert_eq!(
+        (whole.text().as_str(), whole.header("content-type")),
+        ("0123456789", "application/octet-stream")
+    );
+    let saved = "attachment; filename=\"_i_____.html\"; filename*=UTF-8''_i__%C3%A9__.html";
+    assert_eq!(whole.header("content-disposition"), saved);
+    for (range, status, body) in [
+        ("2-4", 206, "234"),
+        ("-3", 206, "789"),
+        ("8-18446744073709551615", 206, "89"),
+        ("10-", 416, ""),
+        ("5-2", 416, ""),
+        ("0-1,3-4", 200, "0123456789"),
+    ] {
+        let part = client.with("if-range", whole.header("etag")).part(text, range);
+        assert_eq!((part.status, part.text().as_str()), (status, body), "{range}");
+    }
+    assert_eq!(client.with("if-range", "\"another\"").part(text, "2-").status, 200);
+    assert_eq!(client.with("if-match", "\"another\"").part(text, "2-").status, 412);
+    assert_eq!(listed(&cluster)["downloads"], 1);
+}
+
+#[test]
+fn a_link_shows_what_was_chosen_and_nothing_that_comes_later() {
+    let cluster = studio();
+    let all = Client::open(&cluster, &send(&cluster, &[SHOOT]));
+    let some = Client::open(&cluster, &send(&cluster, &[SHOOT, "*img_1.*"]));
+    let other = &all.addresses("", "/view")[1];
+    for kind in ["view", "small", "large", "file"] {
+        assert_eq!(some.get(&other.replace("view", kind)).status, 404, "{kind}");
+        assert_eq!(some.get(&format!("/{kind}/..%2FDCIM%2FIMG_2.JPG")).status, 404);
+    }
+    assert_eq!(Client { cookie: some.cookie.clone(), ..all.clone() }.get("/zip").status, 403);
+
+    let before = all.get("/zip");
+    one(&cluster.place("more"), "private.txt", 1, 100);
+    cluster.ingest("studio", &cluster.place("more"), SHOOT);
+    cluster.ask("studio", &words!["shoot", "rename", SHOOT, "Late payers"]).done();
+    assert!(all.get("/zip").body == before.body && !all.get("").text().contains("Late payers"));
+    assert_eq!(listed(&cluster)["shoot"], "Late payers");
+
+    let files = some.addresses(&some.addresses("", "/view")[0], "/file");
+    write(&cluster.place("edit"), "DCIM/IMG_1.xmp", b"edited");
+    cluster.ingest("studio", &cluster.place("edit"), "Late payers");
+    cluster.ask("studio", &words!["delete", "Late payers", "DCIM/IMG_1.NEF"]).done();
+    assert_eq!(files.iter().map(|file| some.get(file).status).collect::<Vec<_>>(), [200, 404, 404]);
+    assert_eq!(listed(&cluster)["files"], 1);
+    assert_ne!(all.get("/zip").header("etag"), before.header("etag"));
+    cluster.ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"]).refused(&["no link"]);
+    cluster.ask("studio", &words!["send", "payers"]).refused(&["Do you mean"]);
+    cluster.ask("studio", &words!["delete", "Late payers"]).done();
+    assert_eq!(all.get("").status, 410);
+}
+
+#[test]
+fn secret_and_password_are_needed_and_guessing_is_slowed_down() {
+    let cluster = studio();
+    let file = cluster.place("password");
+    fs::write(&file, "rosé garden\n").expect("written");
+    let link = cluster.ask("studio", &words!["send", SHOOT, "--password-file", file]).done();
+    let (mut client, mut stranger) = (Client::new(&cluster, &link), Client::new(&cluster, &link));
+    for answer in
+        [client.get(""), client.http.post(&client.path, &[("link", &client.url)]), client.knock("no")]
+    {
+        assert!(answer.header("set-cookie").is_empty() && !answer.text().contains("Smith"));
+    }
+    assert_eq!(client.knock("rose\u{301} garden ").status, 303);
+    stranger.cookie = format!("gallery=1.{}", client.cookie.split_once('.').expect("signed").1);
+    for rest in ["/in", "/zip", &client.addresses("", "/small")[0], &client.addresses("", "/file")[0]] {
+        assert_eq!(stranger.get(rest).status, 403, "{rest}");
+    }
+    stranger.url.push('x');
+    assert_eq!(stranger.knock("rosé garden").status, 404);
+    assert_eq!(stranger.http.get("/g/0123456789ab").status, 404);
+    assert!((0..100).any(|_| client.clone().knock("wrong").status == 429));
+    assert!((0..100).any(|_| stranger.http.get("/g/0123456789ab").status == 429));
+    assert_eq!(client.get("/zip").status, 200, "who is in stays in");
+
+    let bundle = cluster.place("bundle.json");
+    cluster.ask("studio", &words!["support-bundle", bundle]).done();
+    let told = fs::read_to_string(bundle).expect("a bundle");
+    for private in ["Smith", "argon2", client.url.split_once('#').expect("a secret").1] {
+        assert!(!told.contains(private), "{private}");
+    }
+}
+
+#[test]
+fn a_link_ends_when_it_is_told_to_or_its_time_is_over() {
+    let cluster = Cluster::easily_safe();
+    one(&cluster.place("card"), "film.mov", 2, 64 << 20);
+    cluster.ingest("studio", &cluster.place("card"), SHOOT);
+    let mut late = Client::new(&cluster, &send(&cluster, &[SHOOT, "--expires", "2s"]));
+    late.knock("");
+    let link = send(&cluster, &[SHOOT]);
+    let client = Client::open(&cluster, &link);
+    let (mut line, mut came) = (client.stand_still(), Vec::new());
+    let end = words!["links", "end", link["id"].as_str().expect("an id")];
+    cluster.ask("studio", &end).done();
+    drop(line.read_to_end(&mut came));
+    assert!(came.len() < 64 << 20, "the download under way ends too");
+    cluster.ask("studio", &end).refused(&["no link"]);
+    cluster.until("studio", "the other has expired", |_| listed(&cluster).is_null());
+    for mut client in [client, late] {
+        assert_eq!(
+            (client.get("").status, client.get("/zip").status, client.knock("").status),
+            (404, 404, 404)
+        );
+    }
+}
+
+#[test]
+fn a_limit_holds_and_lets_a_download_go_on() {
+    let mut cluster = studio();
+    let link = send(&cluster, &[SHOOT, "--max-downloads", "1"]);
+    let (mut first, mut second) = (Client::open(&cluster, &link), Client::open(&cluster, &link));
+    let photo = &second.addresses("", "/view")[0];
+    assert_eq!(second.get(&photo.replace("view", "large")).status, 404, "that would be the file itself");
+    let start = first.part("/zip", "0-999");
+    cluster.kill("studio");
+    cluster.start("studio");
+    first.http = Http::of(&cluster, "studio").anonymous();
+    second.http = first.http.clone();
+    for rest in ["/zip", &photo.replace("view", "file")] {
+        assert_eq!((second.get(rest).status, second.part(rest, "1-").status), (410, 410));
+    }
+    assert!(second.get("").text().contains("no downloads left"));
+    let rest = first.with("if-range", start.header("etag")).part("/zip", "1000-");
+    assert_eq!(rest.status, 206);
+    assert!([start.body, rest.body].concat() == first.get("/zip").body);
+    assert_eq!((first.get("/zip").status, first.part("/zip", "0-").status), (410, 410), "a second download");
+    // The answer during which they run out breaks off.
+    let is_refused = |_| {
+        let (head, mut line) = first.begin_zip("Range: bytes=1-\r\n");
+        drop(line.read_to_end(&mut Vec::new()));
+        head.starts_with("HTTP/1.1 410")
+    };
+    assert!((0..300).any(is_refused), "ranges run out too");
+    assert_eq!(listed(&cluster)["downloads"], 1);
+}
