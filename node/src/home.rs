@@ -36,6 +36,8 @@ pub const NOTES: &str = "notified.json";
 const LOCK: &str = "lock";
 /// What a studio can make again.
 const CACHE: &str = "cache";
+/// Files from phones and browsers, until they are taken in.
+const LANDING: &str = "landing";
 /// The catalog blobs of every roll.
 const CATALOGS: &str = "catalogs";
 
@@ -221,6 +223,11 @@ impl Home {
     /// The folder of what a studio can make again: indexes and thumbnails.
     pub fn cache(&self) -> PathBuf {
         self.dir.join(CACHE)
+    }
+
+    /// The folder of received files.
+    pub fn landing(&self) -> PathBuf {
+        self.dir.join(LANDING)
     }
 
     /// The folder of catalog blobs.

@@ -18,6 +18,7 @@ mod home;
 mod home_disk;
 mod hours;
 mod keys;
+mod landing;
 mod memory;
 mod meter;
 mod names;

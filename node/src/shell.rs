@@ -13,6 +13,7 @@ use crate::driver::Core;
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::hours::Gate;
+use crate::landing::Landing;
 use crate::meter::Meter;
 use crate::names::Names;
 use crate::net::NetHandle;
@@ -63,6 +64,8 @@ pub struct Shell {
     pub desk: Desk,
     /// How its watched folders fare.
     pub watches: Watches,
+    /// What phones and browsers have sent.
+    pub landing: Arc<Landing>,
     /// Who may use its dashboard.
     pub people: People,
     /// Where that is found.

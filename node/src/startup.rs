@@ -23,6 +23,7 @@ use crate::hints::Hints;
 use crate::home::Home;
 use crate::home_disk::{self, HomeDisk};
 use crate::hours::Gate;
+use crate::landing::{self, Landing};
 use crate::meter::Meter;
 use crate::names::Names;
 use crate::net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent};
@@ -127,6 +128,7 @@ impl Running {
             scrubs: Scrubs::default(),
             desk,
             watches: Watches::default(),
+            landing: Landing::open(home.landing(), Arc::clone(&kept.store)).await?,
             people: People::new(Arc::clone(&kept.store)),
             web: Default::default(),
             working: Default::default(),
@@ -183,6 +185,7 @@ fn start_workers(tasks: &mut JoinSet<()>, shell: &Arc<Shell>, name: String) {
     tasks.spawn(drill::keep(Arc::clone(shell)));
     tasks.spawn(pack::keep(Arc::clone(shell)));
     tasks.spawn(watching::keep(Arc::clone(shell)));
+    tasks.spawn(landing::worker::keep(Arc::clone(shell)));
     tasks.spawn(notify::keep(Arc::clone(shell), name));
     tasks.spawn(browse::keep(Arc::clone(shell)));
 }

@@ -17,7 +17,7 @@ use crate::words;
 const RESERVE: &str = "node.redb.reserve";
 
 /// A file system in memory, which other files than Safelight's fill.
-struct SmallDisk(PathBuf);
+pub struct SmallDisk(PathBuf);
 
 impl SmallDisk {
     fn mount(at: PathBuf) -> Result<Self, String> {
@@ -37,7 +37,7 @@ impl SmallDisk {
     }
 
     /// Fills it with somebody else's files until only `leave` bytes are free.
-    fn fill(&self, leave: u64) {
+    pub fn fill(&self, leave: u64) {
         let mut file = OpenOptions::new().create(true).append(true).open(self.others()).expect("a file");
         while self.free() > leave {
             let more = vec![1; (self.free() - leave).min(1 << 20) as usize];
@@ -48,7 +48,7 @@ impl SmallDisk {
     }
 
     /// Removes those files again.
-    fn clear(&self) {
+    pub fn clear(&self) {
         fs::remove_file(self.others()).expect("it was there");
     }
 
@@ -65,7 +65,7 @@ impl Drop for SmallDisk {
 }
 
 /// A small disk for the home of a node that is still to be made; or nothing, said loudly.
-fn small_disk(cluster: &Cluster, node: &str) -> Option<SmallDisk> {
+pub fn small_disk(cluster: &Cluster, node: &str) -> Option<SmallDisk> {
     let disk = SmallDisk::mount(cluster.home(node)).inspect_err(|why| {
         // Past the test's own output, which nobody sees when it passes.
         let told = writeln!(std::io::stderr(), "!!! SKIPPED: no small disk can be made here: {why}");

@@ -73,6 +73,8 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         ingest::error::IngestError,
         invite::error::InvitingError,
         links::LinkError,
+        crate::commands::landing::LandingError,
+        crate::landing::error::ReceiveError,
         lost::LostError,
         moved::MovedError,
         notify::NotifyError,

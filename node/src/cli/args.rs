@@ -19,6 +19,7 @@ use super::invite_answer::{self, AnswerArgs};
 use super::join::{self, JoinArgs};
 use super::kit::{self, KitArgs};
 use super::links::{self, LinksArgs, SendArgs};
+use super::landing::{self, LandingArgs};
 use super::lost::{self, LostArgs};
 use super::manual::{self, CompletionsArgs};
 use super::naming::{self, NamingArgs};
@@ -127,6 +128,8 @@ pub enum Verb {
     /// Have memory cards, or whatever appears in a folder, taken in without asking
     #[command(subcommand)]
     Watch(WatchVerb),
+    /// List, make or remove the folders that phones fill by themselves
+    Landing(LandingArgs),
     /// See how the working folder stands, or put shoots there
     Working(WorkingArgs),
     /// Show or change how files are named in the working folder
@@ -230,6 +233,7 @@ impl Verb {
             Self::Ingest(args) => ingest::ingest(args, global),
             Self::Status(args) => status::status(args, global),
             Self::Watch(verb) => watch::watch(verb, global),
+            Self::Landing(args) => landing::landing(args, global),
             Self::Shoots => shoots::shoots(global),
             Self::Files(args) => files::files(args, global),
             Self::Versions(args) => files::versions(args, global),

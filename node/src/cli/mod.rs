@@ -24,6 +24,7 @@ mod invite_answer;
 mod join;
 mod kit;
 mod links;
+mod landing;
 mod lost;
 mod manual;
 mod naming;

@@ -19,6 +19,7 @@ pub mod invite;
 pub mod join;
 pub mod kit;
 pub mod links;
+pub mod landing;
 pub mod local;
 pub mod lost;
 pub mod moved;
@@ -191,6 +192,9 @@ commands! {
     WatchCards(watch::WatchCards),
     WatchList(watch::WatchList),
     WatchRemove(watch::WatchRemove),
+    LandingAdd(landing::LandingAdd),
+    LandingList(landing::LandingList),
+    LandingRemove(landing::LandingRemove),
     PhraseQuestion(phrase_check::PhraseQuestion),
     PhraseCheck(phrase_check::PhraseCheck),
 }

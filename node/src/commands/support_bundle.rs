@@ -51,9 +51,10 @@ impl Action for SupportBundle {
         let ways = ways.ways.iter().map(|way| {
             json!({"kind": way.kind, "arrived": way.arrived, "failing_since": way.failing_since, "waiting": way.waiting})
         });
-        let mut naming_files = shell.watches.warnings();
+        let may_name_files = || [shell.watches.warnings(), shell.landing.warnings()].concat();
+        let mut naming_files = may_name_files();
         let mut status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
-        naming_files.extend(shell.watches.warnings());
+        naming_files.extend(may_name_files());
         status.warnings.retain(|warning| !naming_files.contains(warning));
         let names: Vec<String> = status.shoots.iter().filter_map(|shoot| shoot.name.clone()).collect();
         let broke = |error| Failure::from(NodeError::broke_off("making the bundle", error));

@@ -194,6 +194,7 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
     home.has_written(path)
         || path == home.catalogs()
         || path == home.cache()
+        || path == home.landing()
         || path == home.dir().join(keys::FOLDER)
         || path.as_os_str().as_bytes().starts_with(database.as_os_str().as_bytes())
 }

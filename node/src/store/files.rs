@@ -134,6 +134,23 @@ impl Store {
         })
     }
 
+    /// The rolls that list a file with this content.
+    pub fn rolls_listing(&self, bytes: u64, hash: Hash) -> Result<BTreeSet<RollId>> {
+        let bound = |fill: u8| {
+            let mut key = [fill; 92];
+            key[..8].copy_from_slice(&bytes.to_be_bytes());
+            key
+        };
+        self.db.read(|read| {
+            let mut rolls = BTreeSet::new();
+            for row in read.open_table(FILES)?.range::<&[u8; 92]>(&bound(0)..=&bound(0xff))? {
+                let file = KnownFile::from_key(row?.0.value())?;
+                rolls.extend((file.hash == hash).then_some(file.roll));
+            }
+            Ok(rolls)
+        })
+    }
+
     /// The files that are equal to this one and come after it in the index, so many at most.
     pub fn files_equal_to(&self, file: &KnownFile, most: usize) -> Result<Vec<KnownFile>> {
         let last = KnownFile { roll: RollId([0xff; 32]), place: u32::MAX, ..*file };

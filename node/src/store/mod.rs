@@ -15,6 +15,7 @@ mod database;
 pub mod files;
 mod identity;
 pub mod links;
+pub mod landing;
 mod rows;
 pub mod scrubs;
 mod trash;

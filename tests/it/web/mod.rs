@@ -3,3 +3,6 @@
 mod client;
 mod links;
 mod zip;
+mod dav;
+mod phones;
+mod upload;

@@ -318,13 +318,8 @@ fn outcome(
     Outcome::judged(whole && reached && is_copied, document)
 }
 
-/// The shoot of that name, under an id of its own: vaults need not know which ingests belong together. Only where the shoot is
-/// cared for as a whole it keeps the id that it has, as far as this node can read names.
-pub async fn find_or_name(
-    shell: &Arc<Shell>,
-    name: &str,
-    random: &mut ChaCha20Rng,
-) -> Result<Shoot, Failure> {
+/// A shoot's name as it is kept, if a shoot may be called so.
+pub fn shoot_name(name: &str) -> Result<String, Failure> {
     let name = normal_name(name);
     if name.is_empty() {
         return Err(IngestError::NoShootName.into());
@@ -332,6 +327,17 @@ pub async fn find_or_name(
     if name.len() > SHOOT_NAME_MAX {
         return Err(IngestError::LongShootName { most_bytes: SHOOT_NAME_MAX }.into());
     }
+    Ok(name)
+}
+
+/// The shoot of that name, under an id of its own: vaults need not know which ingests belong together. Only where the shoot is
+/// cared for as a whole it keeps the id that it has, as far as this node can read names.
+pub async fn find_or_name(
+    shell: &Arc<Shell>,
+    name: &str,
+    random: &mut ChaCha20Rng,
+) -> Result<Shoot, Failure> {
+    let name = shoot_name(name)?;
     let (asked, wanted) = (Arc::clone(shell), name.clone());
     let (whole, rule, reader) = shell
         .core

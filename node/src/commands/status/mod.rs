@@ -60,6 +60,8 @@ pub async fn look(
     shell: &Arc<Shell>,
     choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
 ) -> Result<StatusDoc, Failure> {
+    // First, so that a received file which is stored meanwhile is warned of or judged.
+    let landing = shell.landing.warnings();
     files::measure_deleted(shell).await?;
     let worker = Arc::clone(shell);
     let local = local(shell);
@@ -72,6 +74,7 @@ pub async fn look(
     document.warnings.extend(warnings::failed(shell).into_iter().chain(warnings::coming(shell)));
     document.warnings.extend(shell.notice.clone());
     document.warnings.extend(shell.desk.warnings().into_iter().chain(shell.watches.warnings()));
+    document.warnings.extend(landing);
     document.phrase = phrase_check::state(shell).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
     Ok(document)

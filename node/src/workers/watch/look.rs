@@ -15,8 +15,19 @@ pub const SETTLED: Duration = Duration::from_secs(5);
 const AT_A_TIME: usize = 2000;
 
 /// How names of files end that programs have not finished, or keep only while they run.
-const UNFINISHED: [&str; 9] =
-    [".tmp", ".part", ".partial", ".crdownload", ".download", "~", ".lock", ".lrcat-shm", "_exiftool_tmp"];
+const UNFINISHED: [&str; 11] = [
+    ".tmp",
+    ".part",
+    ".partial",
+    ".filepart",
+    ".tacitpart",
+    ".crdownload",
+    ".download",
+    "~",
+    ".lock",
+    ".lrcat-shm",
+    "_exiftool_tmp",
+];
 
 /// A file that may be taken in.
 #[derive(Debug, Clone)]
@@ -63,13 +74,19 @@ fn mark(of: impl Hash) -> u64 {
     hasher.finish()
 }
 
+/// Whether programs call a file so while they write it.
+pub fn is_unfinished(name: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    UNFINISHED.iter().any(|ending| lower.ends_with(ending))
+}
+
 /// Not what is hidden or unfinished, not Lightroom's previews, and not a catalog that Lightroom has open: a copy of that
 /// would not open. Its backups are plain files.
 fn is_worth_keeping(folder: &Path, name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
     let is_open = |at: usize| folder.join(format!("{}.lrcat.lock", &name[..at])).exists();
     !lower.split('/').any(|name| name.starts_with('.') || name.ends_with(".lrdata"))
-        && !UNFINISHED.iter().any(|ending| lower.ends_with(ending))
+        && !is_unfinished(name)
         && !lower.find(".lrcat").is_some_and(is_open)
 }
 

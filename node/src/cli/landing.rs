@@ -1,0 +1,73 @@
+//! `landing`: folders that phones fill over WebDAV.
+
+use clap::{Args, Subcommand};
+
+use super::args::GlobalArgs;
+use super::output::Shown;
+use super::table::Align::Left;
+use super::table::table;
+use super::{complete, values};
+use crate::commands::failure::Failure;
+use crate::commands::landing::{LandingAdd, LandingDoc, LandingList, LandingRemove, LandingsDoc};
+use crate::naming::template::Template;
+use crate::units::{counted, plain};
+
+const EXAMPLE: &str = "Example: safelight landing add anna-phone --shoot \"Anna's phone\"";
+
+/// `landing`
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLE)]
+pub struct LandingArgs {
+    #[command(subcommand)]
+    verb: Option<LandingVerb>,
+}
+
+#[derive(Debug, Subcommand)]
+enum LandingVerb {
+    /// Make a folder that a sync app on a phone can fill, or change where its new files go
+    #[command(after_help = EXAMPLE)]
+    Add {
+        /// Its name below /dav/drop/
+        folder: String,
+        /// The shoot that the files go to [default: the folder's name]
+        #[arg(long, value_name = "NAME", value_parser = values::shoot, add = complete::shoots())]
+        shoot: Option<String>,
+        /// Also copy them into the working folder, named by this; see `safelight naming --help`
+        #[arg(long, value_name = "TEMPLATE")]
+        name_template: Option<Template>,
+    },
+    /// Remove a landing folder; the library keeps what came through it
+    Remove {
+        /// Its name
+        folder: String,
+    },
+}
+
+/// `landing`.
+pub fn landing(args: LandingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    match args.verb {
+        None => global.ask(LandingList {}, page),
+        Some(LandingVerb::Add { folder, shoot, name_template }) => {
+            let shoot = shoot.unwrap_or_else(|| folder.clone());
+            global.ask(LandingAdd { folder, shoot, naming: name_template.map(String::from) }, page)
+        }
+        Some(LandingVerb::Remove { folder }) => global.ask(LandingRemove { folder }, page),
+    }
+}
+
+fn page(document: &LandingsDoc) -> String {
+    let row = |LandingDoc { folder, shoot, naming }: &LandingDoc| {
+        vec![format!("/dav/drop/{}", plain(folder)), plain(shoot), plain(naming.as_deref().unwrap_or("none"))]
+    };
+    let rows: Vec<_> = document.landings.iter().map(row).collect();
+    let mut text = match rows.is_empty() {
+        true => "There is no landing folder. Next: safelight landing add FOLDER --shoot NAME\n".to_owned(),
+        false => table(&[("WebDAV folder", Left), ("shoot", Left), ("working copy", Left)], &rows),
+    };
+    if document.waiting_files > 0 {
+        let files = counted(document.waiting_files, "file is", "files are");
+        text += &format!("{files} received, but not in the library yet.\n");
+    }
+    text.extend(document.trouble.as_deref().map(|trouble| format!("Warning: {}\n", plain(trouble))));
+    text
+}
