@@ -158,6 +158,16 @@ impl Endpoint {
         }
     }
 
+    /// Its name in small letters, or its IP address.
+    pub fn host(&self) -> String {
+        let name = || self.name().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase();
+        ip_of(&self.host).map_or_else(name, |ip| ip.to_string())
+    }
+
+    pub fn port(&self) -> Option<u16> {
+        self.port
+    }
+
     /// The same, as addresses of a node.
     pub fn addresses(&self, node: NodeId) -> [Address; 2] {
         self.places(DEFAULT_PORT).map(|place| Address::new(node, place))

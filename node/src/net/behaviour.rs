@@ -29,6 +29,8 @@ const JOIN_PROTOCOL: StreamProtocol = StreamProtocol::new("/safelight/join/1");
 pub(super) const SHARD_PROTOCOL: StreamProtocol = StreamProtocol::new("/safelight/shard/1");
 /// See [`super::echo`].
 pub(super) const ECHO_PROTOCOL: StreamProtocol = StreamProtocol::new("/safelight/echo/1");
+/// See [`super::passage`].
+pub(super) const PASSAGE_PROTOCOL: StreamProtocol = StreamProtocol::new("/safelight/passage/1");
 const GOSSIP_PREFIX: &str = "/safelight/gossip";
 const IDENTIFY_VERSION: &str = "/safelight/1";
 

@@ -48,6 +48,11 @@ pub const PROGRESS_TIMEOUT: Duration = Duration::from_secs(30);
 pub const ECHO_STREAMS: usize = 128;
 pub const ECHO_IDLE: Duration = Duration::from_secs(30);
 
+/// Passages between two members: what shards and requests leave of a connection's streams.
+pub const PASSAGES_PER_PEER: usize = 28;
+/// How long opening a passage may take, question and answer included.
+pub const PASSAGE_OPENING: Duration = Duration::from_secs(15);
+
 /// Requests to one peer that wait for an answer.
 pub const REQUESTS_PER_PEER: usize = 16;
 /// Requests, in and out, on one member's connection.
@@ -133,6 +138,6 @@ pub(super) struct Patience {
 const _: () = assert!(JOIN_FRAME < MEMBER_FRAME);
 const _: () = assert!(MEMBER_FRAME <= PENDING_EVENT_BYTES);
 const _: () = assert!(MEMBER_FRAME <= u32::MAX as usize);
-const _: () = assert!(SHARD_STREAMS_PER_PEER + REQUEST_STREAMS < STREAMS_PER_CONNECTION);
+const _: () = assert!(SHARD_STREAMS_PER_PEER + REQUEST_STREAMS + PASSAGES_PER_PEER < STREAMS_PER_CONNECTION);
 const _: () = assert!(REQUESTS_PER_PEER * 2 <= REQUEST_STREAMS);
 const _: () = assert!(STRANGER_CONNECTIONS * 4 < CONNECTIONS as usize);

@@ -27,6 +27,7 @@ mod listen;
 mod lookup;
 mod outbox;
 mod own;
+mod passage;
 mod peers;
 mod reach;
 mod relay;
@@ -48,6 +49,7 @@ pub use event::{Channel, NetEvent, ReplyHandle, Verdict, VerdictHandle};
 pub use handle::{NetHandle, RequestError};
 pub use listen::{ListenError, behind_name, everywhere};
 pub use own::{OwnPlace, Reached, Source};
+pub use passage::Passage;
 pub use stream::{OpenError, ShardStream};
 
 use std::net::SocketAddr;

@@ -177,6 +177,11 @@ impl OwnPlace {
         is_public(&self.place)
     }
 
+    /// Its IP address, unless it has a name or leads through another node.
+    pub fn ip(&self) -> Option<std::net::IpAddr> {
+        super::address::ip_of(&self.place).filter(|_| !is_relayed(&self.place))
+    }
+
     fn is_due(&self, now: Instant) -> bool {
         self.asked_at.is_none_or(|asked| now >= asked + TRY_AGAIN)
     }

@@ -256,7 +256,7 @@ impl Streams {
 }
 
 /// Without a connection libp2p-stream would dial, and wait for good.
-fn is_member_connected(node: NodeId, views: &Views) -> Result<(), OpenError> {
+pub(super) fn is_member_connected(node: NodeId, views: &Views) -> Result<(), OpenError> {
     if !views.members.borrow().contains(&node) {
         return Err(OpenError::NotMember);
     }
@@ -294,7 +294,7 @@ pub(super) async fn accept(
     }
 }
 
-fn member(peer: &PeerId, members: &watch::Receiver<Arc<BTreeSet<NodeId>>>) -> Option<NodeId> {
+pub(super) fn member(peer: &PeerId, members: &watch::Receiver<Arc<BTreeSet<NodeId>>>) -> Option<NodeId> {
     // The handlers of strangers do not know the protocol; a member may be removed meanwhile.
     let node = node_id(peer).ok()?;
     members.borrow().contains(&node).then_some(node)
