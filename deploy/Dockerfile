@@ -10,6 +10,8 @@ VOLUME ["/data", "/volumes"]
 WORKDIR /photos
 # Peers, by TCP and QUIC. The API stays on the container's own loopback, where `docker exec` reaches it.
 EXPOSE 3210/tcp 3210/udp
+# The dashboard over TLS, after `config web.listen 0.0.0.0:3212`.
+EXPOSE 3212/tcp
 # Healthy is a node that answers. Whether the library is safe is another question: `safelight status` answers it.
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s --retries=3 \
   CMD ["/bin/safelight", "--timeout", "8s", "nodes", "--json"]

@@ -1,5 +1,6 @@
 //! The node's settings: kept in its store, at work at once.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,17 +15,20 @@ use crate::commands::config::{ConfigDoc, SettingDoc, SettingError};
 use crate::commands::failure::Failure;
 use crate::commands::outcome::Outcome;
 use crate::commands::rights::studio_only;
+use crate::commands::who::node_named;
 use crate::commands::working::WorkingError;
 use crate::hours::{Hours, NotHours};
 use crate::net::Endpoint;
 use crate::notify::pace::Pace;
 use crate::shell::Shell;
 use crate::store::{KEYRING, Store};
+use crate::web::network;
 use crate::workers::drives;
 use crate::working::{fill, staging};
 
 pub mod inbox;
 mod list;
+pub mod web;
 
 use list::{
     ANNOUNCE, BRAKE, GRACE_NODE, GRACE_SITE, HOURS, KEEP_LOCAL, Kind, OFF, ON, PHRASE_PERIOD,
@@ -89,8 +93,13 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
     if key == KEEP_LOCAL && span(value) != Ok(Duration::ZERO) && working_folder(&shell.store).is_none() {
         return Err(WorkingError::NoWorkingFolder.into());
     }
-    if value != RELEASE {
-        let (store, text) = (Arc::clone(&shell.store), value.to_owned());
+    if key != BRAKE || value != RELEASE {
+        let text = if key == web::GATEWAY && value != NONE {
+            gateway_id(shell, value).await?
+        } else {
+            value.to_owned()
+        };
+        let store = Arc::clone(&shell.store);
         blocking(move || store.set(setting.key, &text)).await?;
         apply(shell).await;
         if matches!(key, GRACE_NODE | GRACE_SITE) && shell.reading_key.is_some() {
@@ -103,6 +112,9 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
             shell.core.settle(Event::Say(vec![Body::Grace(grace)])).await?;
         }
     }
+    if web::has(key) {
+        network::apply(shell).await;
+    }
     if key == inbox::KEY {
         // Each volume's record says it.
         drives::round(shell, drives::trust_declared()).await?;
@@ -114,6 +126,17 @@ pub async fn set(shell: &Arc<Shell>, key: &str, value: &str) -> Result<Outcome<C
         shell.core.settle(Event::ReleaseBrake).await?;
     }
     get(shell, Some(key)).await
+}
+
+/// The id of the computer that was named as this studio's gateway.
+async fn gateway_id(shell: &Arc<Shell>, name: &str) -> Result<String, Failure> {
+    studio_only(shell, "send photos to clients")?;
+    let node = node_named(shell, name).await?;
+    if node == shell.me {
+        let reason = format!("'{name}' is this computer; name another one, which has a public address");
+        return Err(SettingError::NotAValue { reason }.into());
+    }
+    Ok(node.to_string())
 }
 
 /// Says how long silent nodes are waited for, where no studio has said it yet: all nodes judge by it.
@@ -214,7 +237,17 @@ fn check(kind: Kind, value: &str) -> Result<(), String> {
         Kind::Rate => rate(value).map(drop),
         Kind::Span => span(value).map(drop),
         Kind::Endpoints => endpoints(value).map(drop),
-        Kind::Folder if value == NONE || value.starts_with('/') => Ok(()),
+        Kind::Endpoint => value.parse::<Endpoint>().map(drop),
+        Kind::Socket if value == NONE || value.parse::<SocketAddr>().is_ok() => Ok(()),
+        Kind::Socket => {
+            Err(format!("'{value}' is no address to listen on; write one such as 0.0.0.0:3212, or none"))
+        }
+        Kind::Acme => web::directory(value).map(drop),
+        Kind::Member => Ok(()),
+        Kind::Folder | Kind::File if value == NONE || value.starts_with('/') => Ok(()),
+        Kind::File => {
+            Err(format!("'{value}' is no whole path; write one such as /etc/ssl/photos.pem, or none"))
+        }
         Kind::Folder => Err(format!("'{value}' is no whole path; write one such as /photos/work, or none")),
         Kind::Switch if matches!(value, ON | OFF) => Ok(()),
         Kind::Switch => Err(format!("'{value}' is neither {ON} nor {OFF}")),

@@ -3,15 +3,21 @@
 //! Time is limited only for what a client has to send. An answer may take hours, and be read as slowly as one likes.
 //! The size of a command is `server`'s to bound.
 
+use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use axum::extract::Request;
+use axum::response::Response;
 use axum::serve::Listener;
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::Service;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -48,10 +54,17 @@ impl Default for Limits {
     }
 }
 
+impl Limits {
+    /// HTTP whose heads keep within them.
+    pub fn http(self) -> http1::Builder {
+        let mut http = http1::Builder::new();
+        http.timer(TokioTimer::new()).header_read_timeout(self.head).max_header_size(MAX_HEAD);
+        http
+    }
+}
+
 /// Answers until `stop`; then takes no more requests, and ends when those under way are answered.
 pub async fn answer(mut listener: TcpListener, router: Router, limits: Limits, stop: CancellationToken) {
-    let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(limits.head).max_header_size(MAX_HEAD);
     let room = Arc::new(Semaphore::new(limits.connections));
     let connections = TaskTracker::new();
     loop {
@@ -64,19 +77,10 @@ pub async fn answer(mut listener: TcpListener, router: Router, limits: Limits, s
             () = stop.cancelled() => break,
         };
         let service = TowerToHyperService::new(router.clone());
-        let connection = http.serve_connection(TokioIo::new(stream), service);
         let stop = stop.clone();
         connections.spawn(async move {
             let _place = place;
-            let mut connection = pin!(connection);
-            let ended = tokio::select! {
-                ended = connection.as_mut() => ended,
-                () = stop.cancelled() => {
-                    connection.as_mut().graceful_shutdown();
-                    connection.await
-                }
-            };
-            if let Err(error) = ended {
+            if let Err(error) = converse(limits.http(), stream, service, &stop).await {
                 tracing::debug!(%error, "a connection to the local API broke off");
             }
         });
@@ -84,4 +88,21 @@ pub async fn answer(mut listener: TcpListener, router: Router, limits: Limits, s
     drop(listener);
     connections.close();
     connections.wait().await;
+}
+
+/// Answers the requests on one connection; after `stop`, only the one under way.
+pub async fn converse(
+    http: http1::Builder,
+    stream: impl AsyncRead + AsyncWrite + Unpin + 'static,
+    service: impl Service<Request<Incoming>, Response = Response, Error = Infallible>,
+    stop: &CancellationToken,
+) -> hyper::Result<()> {
+    let mut connection = pin!(http.serve_connection(TokioIo::new(stream), service));
+    tokio::select! {
+        ended = connection.as_mut() => ended,
+        () = stop.cancelled() => {
+            connection.as_mut().graceful_shutdown();
+            connection.await
+        }
+    }
 }

@@ -56,6 +56,8 @@ pub async fn serve(
     let operator = Arc::new(NodeOperator(Arc::clone(&running.shell)));
     running.shell.web.set_local(server.address);
     let pages = web::routes(&running.shell, server.token.clone());
+    web::network::apply(&running.shell).await;
+    let others = tokio::spawn(web::network::serve(Arc::clone(&running.shell), pages.clone(), stop.clone()));
     let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
     tokio::pin!(serving);
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.shell), home.api()));
@@ -74,6 +76,7 @@ pub async fn serve(
         // Commands under way end in the time that serving gives them.
         let _ = serving.await;
     }
+    let _ = others.await;
     running.stop().await;
     if let Err(failure) = &ended
         && gives_way

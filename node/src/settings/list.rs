@@ -1,6 +1,6 @@
 //! The settings there are.
 
-use super::inbox;
+use super::{inbox, web};
 use crate::store::KEYRING;
 
 pub(super) struct Setting {
@@ -29,6 +29,16 @@ pub(super) enum Kind {
     Switch,
     /// A folder on this computer, or [`NONE`].
     Folder,
+    /// A file on this computer, or [`NONE`].
+    File,
+    /// An IP address and a port to listen on, or [`NONE`].
+    Socket,
+    /// One address of this computer, or [`NONE`].
+    Endpoint,
+    /// [`ON`], [`OFF`], or where certificates are ordered.
+    Acme,
+    /// Another computer of the library, or [`NONE`]. Its id is kept: any member can give itself any name.
+    Member,
 }
 
 /// What stands for "no limit".
@@ -89,6 +99,18 @@ pub(super) const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: "30d",
         about: "how often a studio rehearses the loss of each place with some of the files; 0s never does",
+    },
+    Setting {
+        key: web::GATEWAY_ADDRESS,
+        kind: Kind::Endpoint,
+        default: NONE,
+        about: "where clients find this gateway, if not at its public address and the port it listens on",
+    },
+    Setting {
+        key: web::GATEWAY_LISTEN,
+        kind: Kind::Socket,
+        default: NONE,
+        about: "where this computer takes clients' connections to pass them to a studio, such as 0.0.0.0:443",
     },
     Setting {
         key: GRACE_NODE,
@@ -188,6 +210,48 @@ pub(super) const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: VOLUME_AGE_DEFAULT,
         about: "when `volumes` and `status` tell you to replace a drive",
+    },
+    Setting {
+        key: web::ACME,
+        kind: Kind::Acme,
+        default: OFF,
+        about: "on accepts the terms of Let's Encrypt and gets certificates for web.name there; or another ACME directory",
+    },
+    Setting {
+        key: web::ACME_TRUST,
+        kind: Kind::File,
+        default: NONE,
+        about: "the certificate of an ACME server of your own, as a PEM file",
+    },
+    Setting {
+        key: web::CERTIFICATE,
+        kind: Kind::File,
+        default: NONE,
+        about: "a certificate for web.name with its chain, as a PEM file",
+    },
+    Setting {
+        key: web::GATEWAY,
+        kind: Kind::Member,
+        default: NONE,
+        about: "the computer through which clients anywhere open this studio's links",
+    },
+    Setting {
+        key: web::KEY,
+        kind: Kind::File,
+        default: NONE,
+        about: "the key of web.certificate, if it is in a file of its own",
+    },
+    Setting {
+        key: web::LISTEN,
+        kind: Kind::Socket,
+        default: NONE,
+        about: "where phones and other computers reach the dashboard, such as 0.0.0.0:3212",
+    },
+    Setting {
+        key: web::NAME,
+        kind: Kind::Endpoint,
+        default: NONE,
+        about: "what browsers call this computer, such as photos.example.org",
     },
     Setting {
         key: WORKING_FOLDER,

@@ -6,6 +6,8 @@ use std::sync::OnceLock;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::network::Network;
+
 /// Where the dashboard is found.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct WebDoc {
@@ -15,6 +17,10 @@ pub struct WebDoc {
     pub network: Option<String>,
     /// The page from which devices install the library's certificate.
     pub certificate_page: Option<String>,
+    /// SHA-256 of that certificate, to compare with what a device shows.
+    pub fingerprint: Option<String>,
+    /// The front door for clients: that of this studio's gateway, or this computer's own.
+    pub gateway: Option<String>,
     /// Every browser trusts it as it is.
     pub public_certificate: bool,
     /// What keeps other devices out.
@@ -33,6 +39,7 @@ pub enum Reach {
 #[derive(Default)]
 pub struct Addresses {
     local: OnceLock<String>,
+    pub(super) network: Network,
 }
 
 impl Addresses {
@@ -41,11 +48,24 @@ impl Addresses {
     }
 
     pub fn now(&self) -> WebDoc {
-        WebDoc { local: self.local.get().cloned().unwrap_or_default(), ..WebDoc::default() }
+        let state = self.network.state();
+        let dashboard = state.dashboard.as_ref();
+        let to_install = dashboard.filter(|dashboard| !dashboard.is_public);
+        let welcome = state.behind.as_ref().and_then(|behind| behind.welcome.as_ref());
+        let front = welcome.map(|welcome| &welcome.front).or(state.gateway.as_ref().map(|own| &own.front));
+        WebDoc {
+            local: self.local.get().cloned().unwrap_or_default(),
+            network: dashboard.map(|dashboard| dashboard.origin.to_string()),
+            certificate_page: to_install.map(|dashboard| format!("{}/certificate", dashboard.origin.plain())),
+            fingerprint: to_install.map(|dashboard| dashboard.authority.fingerprint()),
+            gateway: front.map(ToString::to_string),
+            public_certificate: dashboard.is_some_and(|dashboard| dashboard.is_public),
+            trouble: state.troubles.first().map(|trouble| trouble.told()),
+        }
     }
 
     /// The link to `path` that reaches the furthest.
     pub fn for_clients(&self, path: &str) -> (String, Reach) {
-        (self.now().local + path, Reach::ThisComputer)
+        self.network.state().link(path).unwrap_or_else(|| (self.now().local + path, Reach::ThisComputer))
     }
 }

@@ -10,6 +10,7 @@ pub mod error;
 pub mod fields;
 pub mod files;
 pub mod frame;
+pub mod network;
 pub mod text;
 pub mod upload;
 

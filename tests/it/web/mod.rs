@@ -6,3 +6,4 @@ mod zip;
 mod dav;
 mod phones;
 mod upload;
+mod network;

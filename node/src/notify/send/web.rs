@@ -57,7 +57,7 @@ pub async fn send(how: &How, message: &Message) -> Result<(), String> {
 }
 
 /// Over no proxy and to nowhere else than the owner said.
-fn client(certificate: Option<&str>) -> Result<Client, String> {
+pub fn client(certificate: Option<&str>) -> Result<Client, String> {
     let client = Client::builder().no_proxy().redirect(Policy::none()).user_agent("Safelight");
     client.tls_backend_preconfigured(tls::config(certificate)?).build().map_err(|error| explain(&error))
 }
@@ -90,7 +90,7 @@ fn judge(status: StatusCode) -> Result<(), String> {
 }
 
 /// The innermost reason says most.
-fn explain(error: &reqwest::Error) -> String {
+pub fn explain(error: &reqwest::Error) -> String {
     let mut reason: &dyn std::error::Error = error;
     while let Some(source) = reason.source() {
         reason = source;

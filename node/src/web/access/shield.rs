@@ -14,7 +14,7 @@ use crate::web::caller::{Caller, Via};
 use crate::web::frame::Refusal;
 
 /// On every answer that has none of its own.
-const HEADERS: [(&str, &str); 7] = [
+pub const HEADERS: [(&str, &str); 7] = [
     (
         "content-security-policy",
         "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",

@@ -1,0 +1,81 @@
+//! Certificates from an authority: Pebble, started here with a name server that has every name lead to this machine.
+
+use std::process::Command;
+
+use rustls::pki_types::pem::PemObject;
+
+use super::*;
+use crate::support::process::Job;
+
+struct Pebble {
+    ip: String,
+    root: Root,
+    _jobs: [Job; 2],
+}
+
+impl Pebble {
+    /// An authority that takes `port` for port 443.
+    fn start(cluster: &Cluster, port: Port) -> Self {
+        // It cannot tell a port that it chose. So it gets a loopback address that no other test has, as none has `port`.
+        let [high, low] = port.0.port().to_be_bytes();
+        let ip = format!("127.{high}.{low}.2");
+        let (own, dns, file) = (certify(cluster, &ip), format!("{ip}:18053"), cluster.place("pebble.json"));
+        let config = serde_json::json!({"pebble": {
+            "listenAddress": format!("{ip}:14000"),
+            "managementListenAddress": format!("{ip}:15000"),
+            "certificate": cluster.place(&format!("{ip}.pem")),
+            "privateKey": cluster.place(&format!("{ip}.key")),
+            "httpPort": port.0.port(),
+            "tlsPort": port.0.port(),
+        }});
+        std::fs::write(&file, config.to_string()).expect("written");
+        let mut names = Command::new("pebble-challtestsrv");
+        names.args(["-dns01", &dns, "-management", &format!("{ip}:18055")]);
+        names.args(["-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01="]);
+        let mut pebble = Command::new("pebble");
+        pebble.args(["-dnsserver", &dns, "-config"]).arg(file);
+        pebble.env("PEBBLE_VA_NOSLEEP", "1").env("PEBBLE_WFE_NONCEREJECT", "0");
+        let jobs = [names, pebble].map(|command| Job::spawn(&cluster.place("logs"), command));
+        let at = |port: u16| Port(format!("{ip}:{port}").parse().expect("an address"));
+        until("both listen", || at(18053).connect().and(at(14000).connect()).ok());
+        let root = until("its root", || at(15000).get(&ip, Some(&own), "/roots/0").ok());
+        Self { ip, root: Root::from_pem_slice(root.as_bytes()).expect("a certificate"), _jobs: jobs }
+    }
+
+    fn switch_on(&self, cluster: &Cluster, node: &str, name: &str) {
+        set(cluster, node, "web.name", name);
+        set(cluster, node, "web.acme", format!("https://{}:14000/dir", self.ip));
+        until("an unknown server is refused", || troubled(&web(cluster, node), "was issued").then_some(()));
+        set(cluster, node, "web.acme.trust", cluster.place(&format!("{}.pem", self.ip)));
+    }
+}
+
+#[test]
+#[ignore = "needs pebble"]
+fn a_certificate_is_ordered_and_kept() {
+    let (mut cluster, port) = listening();
+    let pebble = Pebble::start(&cluster, port);
+    let root = pebble.root.clone();
+    pebble.switch_on(&cluster, "studio", "photos.test");
+    until("it is issued", || port.serves("photos.test", Some(&root)).then_some(()));
+    set(&cluster, "studio", "web.name", "new.test");
+    until("the account orders again", || port.serves("new.test", Some(&root)).then_some(()));
+    drop(pebble);
+    cluster.kill("studio");
+    cluster.start("studio");
+    assert!(Port::of(&web(&cluster, "studio")["network"]).serves("new.test", Some(&root)));
+}
+
+#[test]
+#[ignore = "needs pebble"]
+fn gateway_and_studio_each_get_their_own_on_one_port() {
+    let (cluster, port, link) = behind_gateway();
+    let pebble = Pebble::start(&cluster, port);
+    for (node, name) in [("cloud", "door.test"), ("studio", "photos.test")] {
+        pebble.switch_on(&cluster, node, name);
+        until("it is issued", || port.serves(name, Some(&pebble.root)).then_some(()));
+    }
+    assert!(
+        port.get("door.test", Some(&pebble.root), &link).expect("an answer").contains("https://photos.test:")
+    );
+}
