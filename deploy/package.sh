@@ -21,6 +21,8 @@ chmod 0755 "$root"
 share=$root/usr/share
 docs=$share/doc/safelight
 install -d "$root"/{DEBIAN,usr/bin} "$share"/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d} "$docs"
+install -D -m 0644 deploy/safelight.desktop "$share/applications/safelight.desktop"
+install -D -m 0644 node/src/web/assets/icon.svg "$share/icons/hicolor/scalable/apps/safelight.svg"
 install -D -m 0644 deploy/safelight.service "$root/usr/lib/systemd/system/safelight.service"
 strip --strip-debug -o "$root/usr/bin/safelight" "$program"
 chmod 0755 "$root/usr/bin/safelight"

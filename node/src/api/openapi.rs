@@ -6,9 +6,11 @@ use serde_json::{Map, Value, json};
 
 use super::line::Line;
 use crate::commands::{
-    Command, Request, config, drill, failure, files, inbox, ingest, invite, links, lost, moved, notify,
-    phrase, phrase_check, plan, remove, restore, rights, shoot, trash, verify, volume, watch, who, working,
+    Command, Request, config, drill, failure, files, inbox, ingest, invite, landing, links, lost, moved,
+    notify, people, phrase, phrase_check, plan, remove, restore, rights, shoot, trash, verify, volume, watch,
+    who, working,
 };
+use crate::web;
 
 /// The description, as OpenAPI 3.1.
 pub fn describe() -> Value {
@@ -22,7 +24,8 @@ pub fn describe() -> Value {
     let documents: Map<String, Value> =
         Command::documents(&mut schemas).into_iter().map(|(name, schema)| (name, schema.into())).collect();
     let errors = errors(&mut schemas);
-    json!({
+    let more = web::openapi::paths(&mut schemas);
+    let mut described = json!({
         "openapi": "3.1.0",
         "info": {
             "title": "Safelight on this computer",
@@ -50,12 +53,15 @@ pub fn describe() -> Value {
             "/health": {"get": {"summary": "Says that Safelight runs", "responses": {"200": {"description": "It does"}}}},
         },
         "components": {
-            "securitySchemes": {"token": {
-                "type": "http", "scheme": "bearer", "description": "It stands in api.json in Safelight's data folder",
-            }},
+            "securitySchemes": {
+                "token": {"type": "http", "scheme": "bearer", "description": "From api.json in the data folder; on this computer only"},
+                "person": {"type": "http", "scheme": "basic", "description": "A name and password of `safelight people`"},
+            },
             "schemas": schemas.take_definitions(true),
         },
-    })
+    });
+    more.into_iter().for_each(|(path, item)| described["paths"][path] = item);
+    described
 }
 
 /// What can go wrong, area by area.
@@ -73,7 +79,7 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         ingest::error::IngestError,
         invite::error::InvitingError,
         links::LinkError,
-        crate::commands::landing::LandingError,
+        landing::LandingError,
         crate::landing::error::ReceiveError,
         lost::LostError,
         moved::MovedError,
@@ -89,6 +95,8 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         verify::error::VerifyError,
         volume::error::VolumeError,
         watch::WatchError,
+        web::error::WebError,
+        people::PeopleError,
         who::NameError,
         working::WorkingError,
     ]

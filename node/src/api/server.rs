@@ -48,9 +48,6 @@ pub const MAX_REQUEST: usize = 4 << 20;
 /// Commands performed at once; one more is refused.
 pub const MAX_COMMANDS: usize = 32;
 
-/// Longest patience a caller may ask for.
-const MAX_PATIENCE: Duration = Duration::from_secs(7 * 24 * 3600);
-
 /// Pause between two progress lines: five a second at most.
 const REPORT_PAUSE: Duration = Duration::from_millis(200);
 
@@ -61,7 +58,7 @@ pub const HEARTBEAT: Duration = Duration::from_secs(5);
 const MAX_LINES: usize = 16;
 
 /// How long commands may take to end when the node stops.
-const STOP_GRACE: Duration = Duration::from_secs(5);
+pub const STOP_GRACE: Duration = Duration::from_secs(5);
 
 /// Why the API cannot be served.
 #[derive(Debug, thiserror::Error)]
@@ -81,7 +78,7 @@ pub enum ServeError {
 /// The API, listening, and not answering yet.
 #[derive(Debug)]
 pub struct Server {
-    listener: TcpListener,
+    pub listener: TcpListener,
     pub address: SocketAddr,
     pub token: Token,
     limits: Limits,
@@ -218,8 +215,7 @@ impl Api {
 
     /// Performs the command in a task of its own: it is told when the client goes, and never cut off half-way.
     fn start(&self, request: Request, permit: OwnedSemaphorePermit) -> Response {
-        let patience = Duration::from_secs(request.timeout_seconds).min(MAX_PATIENCE);
-        let (reporter, reports) = Reporter::under(&self.stop, patience);
+        let (reporter, reports) = Reporter::under(&self.stop, request.patience());
         let operator = Arc::clone(&self.operator);
         let performed = tokio::spawn(async move {
             let _permit = permit;

@@ -133,6 +133,12 @@ impl Album {
         for group in groups(&listed) {
             group.iter().for_each(|at| files[*at].photo = group[0]);
         }
+        for (at, file) in listed.iter().enumerate().filter(|(_, file)| file.is_earlier) {
+            let name = String::from_utf8_lossy(&file.latest_path()).into_owned();
+            if let Ok(latest) = files.binary_search_by(|file| file.name.cmp(&name)) {
+                files[at].photo = files[latest].photo;
+            }
+        }
         Self { shoot, files, sheets: thumbnails::sheets(listed.into_iter()), version: version.into() }
     }
 

@@ -1,16 +1,15 @@
 //! `eject`: memory cards are unmounted. By the person's own command, not the node: whoever mounted a card may unmount it.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use serde::{Deserialize, Serialize};
 
 use super::output::Shown;
 use crate::commands::cards::plugged_in;
+use crate::commands::eject::{Ejected, unmount};
 use crate::commands::failure::Failure;
 use crate::commands::outcome::Outcome;
-use crate::disk::paths::real;
 use crate::units::plain;
 
 /// `eject`
@@ -26,13 +25,6 @@ struct EjectDoc {
     cards: Vec<Ejected>,
 }
 
-#[derive(Serialize, Deserialize)]
-pub struct Ejected {
-    path: String,
-    /// Why it is still mounted.
-    pub problem: Option<String>,
-}
-
 /// `eject`.
 pub fn eject(EjectArgs { mut cards }: EjectArgs) -> Result<Shown, Failure> {
     if cards.is_empty() {
@@ -44,23 +36,6 @@ pub fn eject(EjectArgs { mut cards }: EjectArgs) -> Result<Shown, Failure> {
     let cards: Vec<Ejected> = cards.iter().map(|card| unmount(card)).collect();
     let outcome = Outcome::judged(cards.iter().all(|card| card.problem.is_none()), EjectDoc { cards });
     Ok(Shown::new(outcome.encode(), |done: &EjectDoc| done.cards.iter().map(Ejected::told).collect()))
-}
-
-/// Unmounts a card, and nothing that is none.
-pub fn unmount(card: &Path) -> Ejected {
-    let folder = real(card);
-    // `umount` hands what a desktop has mounted over to that desktop's service.
-    let problem = match plugged_in()
-        .iter()
-        .any(|(at, _)| *at == folder)
-        .then(|| Command::new("umount").arg(&folder).output())
-    {
-        None => Some("no memory card is mounted there".into()),
-        Some(Ok(done)) if done.status.success() => None,
-        Some(Ok(done)) => Some(String::from_utf8_lossy(&done.stderr).trim().to_owned()),
-        Some(Err(error)) => Some(format!("umount cannot be started: {error}")),
-    };
-    Ejected { path: card.display().to_string(), problem }
 }
 
 impl Ejected {

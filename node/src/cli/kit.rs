@@ -2,7 +2,6 @@
 
 use std::fmt::Write;
 use std::io;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,14 +13,13 @@ use super::client::{Client, read};
 use super::output::Shown;
 use super::{phrase, qr};
 use crate::commands::failure::Failure;
-use crate::commands::kit::KitDoc;
+use crate::commands::kit::{KitDoc, to_type};
 use crate::commands::nodes::NodeDoc;
 use crate::commands::outcome::Outcome;
 use crate::commands::status::Status;
 use crate::commands::status::document::StatusDoc;
 use crate::commands::typed::PhraseText;
 use crate::home::Home;
-use crate::net::is_near;
 use crate::store::Store;
 use crate::units::plain;
 
@@ -79,9 +77,6 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 /// Computers whose address is in the picture.
 const PICTURED: usize = 8;
-
-/// It need not be typed.
-const USUAL_PORT: &str = "3210";
 
 /// What a home tells.
 struct Known {
@@ -207,23 +202,6 @@ fn addresses(nodes: &[NodeDoc]) -> String {
         ));
     }
     text
-}
-
-/// An address as people type it, with the port where it is not the usual one, and whether it means something near by only.
-fn to_type(address: &str) -> Option<(String, bool)> {
-    let parts: Vec<&str> = address.split('/').collect();
-    let [_, _, host, "tcp" | "udp", port, ..] = parts[..] else { return None };
-    if address.contains("/p2p-circuit") {
-        return None;
-    }
-    let (host, is_near) = match host.parse::<IpAddr>() {
-        Ok(ip) => {
-            let host = if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() };
-            (host, is_near(ip))
-        }
-        Err(_) => (host.to_owned(), false),
-    };
-    Some((if port == USUAL_PORT { host } else { format!("{host}:{port}") }, is_near))
 }
 
 fn page(document: &KitDoc) -> String {

@@ -77,9 +77,10 @@ fn sent(link: &ClientLinkDoc) -> String {
         Reach::ThisNetwork => "It opens in this network only, while this computer is on.",
         Reach::Anywhere => "It opens anywhere, while this computer is on.",
     };
+    let caveat = link.caveat.as_ref().map(|caveat| plain(caveat) + "\n").unwrap_or_default();
     let who = if link.has_password { "this link and its password" } else { "this link" };
     format!(
-        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{reach}\nTo end it sooner: safelight links end {}\n",
+        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{reach}\n{caveat}To end it sooner: safelight links end {}\n",
         plain(&link.url),
         counted(link.files, "file", "files"),
         bytes(link.bytes),

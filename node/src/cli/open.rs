@@ -7,10 +7,19 @@ use clap::Args;
 
 use super::args::GlobalArgs;
 use super::client::read;
+use super::here::block_on;
 use super::output::Shown;
+use super::run::RunArgs;
+use crate::api::address::Loopback;
+use crate::api::server::Server;
 use crate::commands::failure::Failure;
 use crate::commands::open::{Open, OpenDoc};
+use crate::commands::run::bind;
+use crate::commands::service::{Scope, Service};
+use crate::home::{Home, HomeError};
+use crate::screen::tell;
 use crate::units::plain;
+use crate::web::setup::Setup;
 
 /// `open`
 #[derive(Debug, Args)]
@@ -18,15 +27,49 @@ pub struct OpenArgs {
     /// Only print the link
     #[arg(long)]
     print: bool,
+    /// Where it runs after the setup.
+    #[command(flatten, next_help_heading = "On a new computer")]
+    run: RunArgs,
 }
 
 /// `open`.
 pub fn open(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let is_new = !global.json && matches!(Home::open(&global.home()?), Err(HomeError::HomeMissing { .. }));
+    if is_new { set_up(args, global) } else { show(args, global, "") }
+}
+
+/// A browser that is at the dashboard's address `already` needs no other window.
+fn show(args: &OpenArgs, global: &GlobalArgs, already: &str) -> Result<Shown, Failure> {
     let opened = global.perform(Open {}.into())?;
-    if !args.print && !global.json {
-        start_browser(&read::<OpenDoc>(opened.clone())?.url);
+    let OpenDoc { url, web } = read(opened.clone())?;
+    if !args.print && !global.json && web.local != already {
+        start_browser(&url);
     }
     Ok(Shown::new(opened, page))
+}
+
+/// Serves the first pages. Then Safelight starts: as a service, or else right here.
+fn set_up(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let dir = global.home()?;
+    Home::check_vacant(&dir)?;
+    let service = Service::new(Scope::Session, &dir)?;
+    let setup = Setup::new(&dir, args.run.is_usual() && service.check().is_ok())?;
+    let (address, starts_by_itself) = block_on(async {
+        let Server { listener, address, .. } = bind(args.run.dashboard()?).await?;
+        let url = format!("http://{address}/enter?code={}", setup.code);
+        tell(&format!("Set Safelight up in your browser, and leave this running meanwhile:\n  {url}"));
+        if !args.print {
+            start_browser(&url);
+        }
+        Ok((address, setup.here(listener).await?))
+    })?;
+    if starts_by_itself && service.install().inspect_err(|failure| tell(&failure.told())).is_ok() {
+        return show(args, global, &format!("http://{address}"));
+    }
+    tell(
+        "Safelight runs here until Ctrl-C. To have it start by itself after that: safelight service install",
+    );
+    args.run.serve(&Home::open(&dir)?, Loopback::new(address))
 }
 
 /// The link is printed too, for computers without a browser.

@@ -12,6 +12,7 @@ use safelight_core::seal::phrase::{WORDS, phrase_words};
 use zeroize::Zeroizing;
 
 use crate::commands::failure::Failure;
+use crate::commands::phrase::places_to_ask;
 use crate::commands::typed::PhraseText;
 use crate::screen::tell;
 
@@ -28,9 +29,6 @@ pub const INTERRUPT: u8 = 3;
 
 /// Most that a word takes on the page beyond its letters, in bytes.
 const WIDTH: usize = 16;
-
-/// Words asked for, to see that the phrase was written down.
-const ASKED: usize = 3;
 
 /// The phrase in `source`, or on standard input where that is `-`; a person at a terminal is asked for it.
 pub fn read(source: &Path) -> Result<PhraseText, Failure> {
@@ -231,7 +229,7 @@ fn show(phrase: &PhraseText, input: &mut dyn BufRead, screen: &mut dyn Write) ->
 
 fn check(phrase: &PhraseText, input: &mut dyn BufRead, screen: &mut dyn Write) -> io::Result<bool> {
     let words: Vec<_> = phrase.words().collect();
-    for place in places(words.len())? {
+    for place in places_to_ask(words.len())? {
         write!(screen, "Word {}: ", place + 1)?;
         screen.flush()?;
         if !answer(input)?.trim().eq_ignore_ascii_case(words[place]) {
@@ -247,20 +245,6 @@ fn answer(input: &mut dyn BufRead) -> io::Result<Zeroizing<String>> {
         0 => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the input ended")),
         _ => Ok(line),
     }
-}
-
-/// Three different places, by chance and in order.
-fn places(words: usize) -> io::Result<Vec<usize>> {
-    let mut places: Vec<usize> = Vec::new();
-    while places.len() < ASKED.min(words) {
-        let random = getrandom::u64().map_err(|e| io::Error::other(e.to_string()))?;
-        let place = (random % words as u64) as usize;
-        if !places.contains(&place) {
-            places.push(place);
-        }
-    }
-    places.sort_unstable();
-    Ok(places)
 }
 
 #[cfg(test)]
@@ -375,7 +359,7 @@ mod tests {
     #[test]
     fn three_different_places() {
         for _ in 0..200 {
-            let places = places(24).expect("randomness");
+            let places = places_to_ask(24).expect("randomness");
             assert!(places.len() == 3 && places[0] < places[1] && places[1] < places[2] && places[2] < 24);
         }
     }

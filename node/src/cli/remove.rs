@@ -204,6 +204,7 @@ mod tests {
         };
         let fallen = FallenShootDoc { name: Some("Smith".into()), verdict: Verdict::CatchingUp };
         let mut document = RemovalDoc {
+            needs_phrase: true,
             removed,
             preview: false,
             adopted: 3,

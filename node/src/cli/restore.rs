@@ -34,6 +34,9 @@ pub struct RestoreArgs {
     /// All shoots, each in a folder of its own
     #[arg(long)]
     all: bool,
+    /// With --all: this shoot before the others; may be given several times
+    #[arg(long, value_name = "SHOOT", conflicts_with = "shoot", value_parser = values::shoot, add = complete::shoots())]
+    first: Vec<String>,
     /// The folder to fill; nothing in it is ever overwritten
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     to: PathBuf,
@@ -57,6 +60,7 @@ pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         what: args.shoot.map_or(Selection::All, Selection::Shoot),
         to: absolute(&args.to)?,
         name_template: args.name_template,
+        first: args.first,
         include: args.include,
         exclude: args.exclude,
         without: args.without.iter().map(|site| site.name().to_owned()).collect(),

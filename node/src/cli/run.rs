@@ -30,7 +30,7 @@ pub struct RunArgs {
 /// `run`, until a signal stops it.
 pub fn run(args: &RunArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     // The address first: one that is refused leaves the home untouched.
-    let dashboard = args.dashboard.as_ref().map(loopback).transpose()?;
+    let dashboard = args.dashboard()?;
     let home = match container::is_one() {
         false => Home::open(&global.home()?)?,
         true => match block_on(container::home(&global.home()?, global.timeout))? {
@@ -38,13 +38,28 @@ pub fn run(args: &RunArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
             None => return Ok(Shown::same(String::new())),
         },
     };
-    let _lock = home.lock()?;
-    let listen = args.listen.as_ref().map(resolve).transpose()?;
-    // A name stays a name for the others: its address may change.
-    let name = args.listen.as_ref().filter(|asked| asked.host.parse::<IpAddr>().is_err());
-    let name = name.and_then(|asked| asked.to_string().parse().ok());
-    let outcome = block_on(serve(&home, listen, name, dashboard))?;
-    Ok(Shown::new(outcome, |_: &Value| String::new()))
+    args.serve(&home, dashboard)
+}
+
+impl RunArgs {
+    /// Nothing is asked for that a service would do in another way.
+    pub(super) fn is_usual(&self) -> bool {
+        self.listen.is_none() && self.dashboard.is_none()
+    }
+
+    pub(super) fn dashboard(&self) -> Result<Option<Loopback>, Failure> {
+        self.dashboard.as_ref().map(loopback).transpose()
+    }
+
+    pub(super) fn serve(&self, home: &Home, dashboard: Option<Loopback>) -> Result<Shown, Failure> {
+        let _lock = home.lock()?;
+        let listen = self.listen.as_ref().map(resolve).transpose()?;
+        // A name stays a name for the others: its address may change.
+        let name = self.listen.as_ref().filter(|asked| asked.host.parse::<IpAddr>().is_err());
+        let name = name.and_then(|asked| asked.to_string().parse().ok());
+        let outcome = block_on(serve(home, listen, name, dashboard))?;
+        Ok(Shown::new(outcome, |_: &Value| String::new()))
+    }
 }
 
 /// Where the dashboard was asked to be. An address that other computers reach is refused.
@@ -53,12 +68,13 @@ fn loopback(asked: &HostPort) -> Result<Loopback, Failure> {
     Loopback::new(address).ok_or_else(|| {
         let port = if address.port() == 0 { DEFAULT_PORT } else { address.port() };
         Failure::usage(format!(
-            "other computers would reach the dashboard on {asked}, and it has no password yet. Safelight was not started, and \
+            "other computers would reach the dashboard on {asked} without encryption. Safelight was not started, and \
              your photos are untouched"
         ))
         .next(format!(
             "start it with --dashboard 127.0.0.1:{port}, then on the other computer: \
-             ssh -L {port}:127.0.0.1:{port} HOST, where HOST is this computer"
+             ssh -L {port}:127.0.0.1:{port} HOST, where HOST is this computer. Or let other devices in over TLS: \
+             safelight config web.listen 0.0.0.0:3212"
         ))
     })
 }

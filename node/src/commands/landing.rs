@@ -115,6 +115,19 @@ impl Action for LandingRemove {
     }
 }
 
+/// Landing folders go with their shoot when it is renamed or merged.
+pub async fn follow(shell: &Shell, shoot: &str, into: &str) -> Result<(), Failure> {
+    let (shoot, into) = (normal_name(shoot), into.to_owned());
+    let change = move |folders: &mut Vec<Folder>| {
+        folders
+            .iter_mut()
+            .filter(|folder| folder.shoot == shoot)
+            .for_each(|folder| folder.shoot.clone_from(&into));
+        Ok(())
+    };
+    shell.landing.change_folders(change).await
+}
+
 fn list(shell: &Shell) -> Outcome<LandingsDoc> {
     let document =
         |Folder { name, shoot, naming }| LandingDoc { folder: name, shoot, naming: naming.map(String::from) };

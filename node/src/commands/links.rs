@@ -77,6 +77,8 @@ pub struct ClientLinkDoc {
     pub url: String,
     /// From where that address can be opened.
     pub reach: Reach,
+    /// What keeps the way to the client from being secure.
+    pub caveat: Option<String>,
     /// Files that it shows now.
     pub files: u64,
     /// Their bytes.
@@ -283,6 +285,7 @@ fn document(shell: &Shell, link: &Link) -> ClientLinkDoc {
     ClientLinkDoc {
         id: link.id.clone(),
         shoot: link.shoot.clone(),
+        caveat: shell.web.caveat(&url, reach),
         url,
         reach,
         files: link.size.0,

@@ -9,6 +9,7 @@ pub mod config;
 pub mod demo;
 pub mod doctor;
 pub mod drill;
+pub mod eject;
 pub mod failure;
 pub mod files;
 pub mod find;
@@ -18,8 +19,8 @@ pub mod init;
 pub mod invite;
 pub mod join;
 pub mod kit;
-pub mod links;
 pub mod landing;
+pub mod links;
 pub mod local;
 pub mod lost;
 pub mod moved;
@@ -34,6 +35,7 @@ pub mod phrase;
 pub mod phrase_check;
 pub mod plan;
 pub mod previews;
+pub mod progress;
 pub mod recover;
 pub mod rekey;
 pub mod remove;
@@ -113,7 +115,7 @@ macro_rules! commands {
                 vec![$((kebab(stringify!($name)), schemas.subschema_for::<<$request as Action>::Document>()),)*]
             }
 
-            async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome, Failure> {
+            pub async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome, Failure> {
                 match self {
                     $(Self::$name(request) => {
                         if <$request as Action>::MEMBERS_ONLY {
@@ -137,6 +139,7 @@ commands! {
     Ingest(ingest::Ingest),
     IngestPreview(ingest::preview::IngestPreview),
     Cards(cards::Cards),
+    CardEject(eject::CardEject),
     Archive(archive::Archive),
     Status(status::Status),
     Shoots(shoots::Shoots),
@@ -230,6 +233,15 @@ pub struct Request {
     #[serde(default = "default_timeout_seconds")]
     pub timeout_seconds: u64,
 }
+
+impl Request {
+    pub fn patience(&self) -> Duration {
+        Duration::from_secs(self.timeout_seconds).min(MAX_PATIENCE)
+    }
+}
+
+/// Longest patience a caller may ask for.
+const MAX_PATIENCE: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// How long commands wait for peers unless told otherwise.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);

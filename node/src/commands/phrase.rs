@@ -1,11 +1,14 @@
 //! The recovery phrase, as a command needs it.
 
+use std::io;
+
 use safelight_core::seal::RecoveryPhrase;
 use schemars::JsonSchema;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
 use crate::commands::failure::{Explain, Failure, NodeError};
+use crate::commands::phrase_check::ASKED;
 use crate::commands::typed::PhraseText;
 use crate::shell::Shell;
 
@@ -15,6 +18,20 @@ pub fn new_phrase() -> Result<PhraseText, Failure> {
     getrandom::fill(&mut *entropy)
         .map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
     Ok(PhraseText::new(&RecoveryPhrase::from_entropy(*entropy).words()))
+}
+
+/// Three different places, by chance and in order.
+pub fn places_to_ask(words: usize) -> io::Result<Vec<usize>> {
+    let mut places: Vec<usize> = Vec::new();
+    while places.len() < ASKED.min(words) {
+        let random = getrandom::u64().map_err(|e| io::Error::other(e.to_string()))?;
+        let place = (random % words as u64) as usize;
+        if !places.contains(&place) {
+            places.push(place);
+        }
+    }
+    places.sort_unstable();
+    Ok(places)
 }
 
 /// The phrase in a text; a failure names the word that is wrong.

@@ -31,7 +31,7 @@ use crate::store::Store;
 use crate::units::rfc3339;
 
 /// Words that are asked for at once.
-const ASKED: usize = 3;
+pub const ASKED: usize = 3;
 /// Sets of words that are asked for in turn.
 const SETS: usize = 2;
 /// Rounds that make each guess slow.

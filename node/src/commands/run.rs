@@ -12,9 +12,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use crate::api::address::Loopback;
-use crate::api::server::Server;
+use crate::api::server::{STOP_GRACE, Server, open_routes};
 use crate::commands::NodeOperator;
 use crate::commands::failure::{Explain, Failure, NodeError};
 use crate::commands::outcome::{Exit, Outcome};
@@ -37,9 +38,7 @@ pub async fn serve(
     let refused = |error: std::io::Error| Failure::from(NodeError::System { reason: error.to_string() });
     let mut terminate = signal(SignalKind::terminate()).map_err(refused)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(refused)?;
-    let server = Server::bind(dashboard)
-        .await
-        .map_err(|error| Failure::from(RunError::Api { reason: error.to_string() }))?;
+    let server = bind(dashboard).await?;
     let listen = match listen {
         Some(addresses) if name.is_some() => behind_name(addresses),
         Some(addresses) => addresses,
@@ -52,12 +51,16 @@ pub async fn serve(
     for address in running.shell.net.addresses() {
         tracing::info!("listening on {address}");
     }
-    let stop = CancellationToken::new();
+    let (stop, jobs) = (CancellationToken::new(), TaskTracker::new());
     let operator = Arc::new(NodeOperator(Arc::clone(&running.shell)));
     running.shell.web.set_local(server.address);
-    let pages = web::routes(&running.shell, server.token.clone());
+    let pages = web::routes(&running.shell, server.token.clone(), &stop, &jobs);
     web::network::apply(&running.shell).await;
-    let others = tokio::spawn(web::network::serve(Arc::clone(&running.shell), pages.clone(), stop.clone()));
+    let others = tokio::spawn(web::network::serve(
+        Arc::clone(&running.shell),
+        pages.clone().merge(open_routes()),
+        stop.clone(),
+    ));
     let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
     tokio::pin!(serving);
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.shell), home.api()));
@@ -68,13 +71,14 @@ pub async fn serve(
         _ = interrupt.recv() => Ok(()),
     };
     stop.cancel();
+    jobs.close();
     manager.abort();
     systemd::stopping().await;
     let gives_way = ended.as_ref().is_err_and(|failure| failure.exit == Exit::Elsewhere);
     if ended.is_ok() || gives_way {
         tracing::info!("stopping");
         // Commands under way end in the time that serving gives them.
-        let _ = serving.await;
+        let _ = tokio::join!(serving, tokio::time::timeout(STOP_GRACE, jobs.wait()));
     }
     let _ = others.await;
     running.stop().await;
@@ -91,6 +95,11 @@ pub async fn serve(
         }
     }
     ended.map(|()| Outcome::done(serde_json::json!({})))
+}
+
+/// Takes the port of the dashboard.
+pub async fn bind(dashboard: Option<Loopback>) -> Result<Server, Failure> {
+    Server::bind(dashboard).await.map_err(|error| RunError::Api { reason: error.to_string() }.into())
 }
 
 fn reason(end: End, is_studio: bool) -> Failure {

@@ -64,6 +64,17 @@ impl Addresses {
         }
     }
 
+    /// What keeps the way to such a link from being secure.
+    pub fn caveat(&self, url: &str, reach: Reach) -> Option<String> {
+        let lack = match (reach, self.now().public_certificate) {
+            (Reach::ThisComputer, _) => return None,
+            (_, false) => "This computer has no public certificate, so browsers show a warning",
+            _ if url.starts_with("http:") => "The gateway has no public certificate",
+            _ => return None,
+        };
+        Some(format!("{lack}. Somebody who tampers with your client's connection could see the photos."))
+    }
+
     /// The link to `path` that reaches the furthest.
     pub fn for_clients(&self, path: &str) -> (String, Reach) {
         self.network.state().link(path).unwrap_or_else(|| (self.now().local + path, Reach::ThisComputer))

@@ -1,6 +1,7 @@
 //! What was typed into a form. Passwords and the recovery phrase are among it, so it is wiped after use.
 
 use std::fmt::Display;
+use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use zeroize::Zeroizing;
 use super::error::WebError;
 use super::frame::Refusal;
 use crate::api::body;
-use crate::commands::typed::PhraseText;
+use crate::commands::typed::{PhraseText, RawPath};
 
 /// Largest form of somebody who is not signed in, in bytes.
 const MAX_OPEN_FORM: usize = 16 << 10;
@@ -72,7 +73,40 @@ impl Fields {
         self.optional(name)?.ok_or_else(|| wrong(name, "it is empty"))
     }
 
-    /// A word or a path, read as the API reads it.
+    /// A folder on this computer; `~` is that of the user who runs Safelight.
+    pub fn path(&self, name: &str) -> Result<RawPath, Refusal> {
+        let typed: PathBuf = self.required(name)?;
+        let path = match typed.strip_prefix("~") {
+            Ok(below) => std::env::home_dir().unwrap_or_default().join(below),
+            Err(_) => typed,
+        };
+        if path.is_absolute() { Ok(path.into()) } else { Err(wrong(name, "it has to begin with / or ~/")) }
+    }
+
+    /// A folder with the options of [`super::forms::drive_options`], as commands take a drive.
+    pub fn drive(&self, name: &str) -> Result<String, Refusal> {
+        Ok(self.path(name)?.as_path().display().to_string() + &self.drive_options())
+    }
+
+    pub fn drive_options(&self) -> String {
+        let options =
+            ["media", "capacity"].into_iter().filter_map(|key| Some(format!(",{key}={}", self.text(key)?)));
+        options.collect()
+    }
+
+    /// A link to the same page with one field changed.
+    pub fn with(&self, name: &str, value: &str) -> String {
+        let others = self.0.iter().filter(|(key, _)| key != name).map(|(key, value)| (key, value.as_str()));
+        format!(
+            "?{}",
+            form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(others)
+                .append_pair(name, value)
+                .finish()
+        )
+    }
+
+    /// A word, read as the API reads it.
     pub fn value<T: DeserializeOwned>(&self, name: &str) -> Result<T, Refusal> {
         serde_json::from_value(self.required::<String>(name)?.into()).map_err(|error| wrong(name, error))
     }

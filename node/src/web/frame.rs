@@ -38,7 +38,12 @@ pub fn document(title: &str, head: Markup, bar: Markup, main: Markup, foot: Mark
 
 /// A page without navigation.
 pub fn plain(title: &str, body: Markup) -> Markup {
-    document(title, html! {}, html! { span.name { "Safelight" } }, body, html! {})
+    plain_with(title, html! {}, body)
+}
+
+/// The same, with more in its head.
+pub fn plain_with(title: &str, head: Markup, body: Markup) -> Markup {
+    document(title, head, html! { span.name { "Safelight" } }, body, html! {})
 }
 
 /// What happened, and the next step.
@@ -46,6 +51,16 @@ pub fn explained(failure: &Failure) -> Markup {
     html! {
         p { (sentence(&failure.message)) }
         @if let Some(next) = &failure.next { p { (sentence(next)) } }
+    }
+}
+
+pub fn failed(failure: &Failure) -> Markup {
+    html! {
+        section.verdict.risk.narrow {
+            h1 { "That " em { "did not work" } "." }
+            (explained(failure))
+            button.button data-back { "Go back" }
+        }
     }
 }
 
@@ -74,13 +89,7 @@ impl From<(StatusCode, Failure)> for Refusal {
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
         let Self(status, failure) = self;
-        let body = html! {
-            section.verdict.risk.narrow {
-                h1 { "That " em { "did not work" } "." }
-                (explained(&failure))
-                button.button data-back { "Go back" }
-            }
-        };
+        let body = failed(&failure);
         (status, Extension(failure), plain("That did not work", body)).into_response()
     }
 }

@@ -60,3 +60,16 @@ pub fn column(list: &Value, key: &str) -> Vec<String> {
         .map(|item| item[key].as_str().unwrap_or("null").to_owned())
         .collect()
 }
+
+/// Tries until it works; in the end the last reason fails the test.
+#[track_caller]
+pub fn eventually<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
+    let deadline = std::time::Instant::now() + cluster::DEADLINE;
+    loop {
+        match attempt() {
+            Ok(done) => return done,
+            Err(reason) => assert!(std::time::Instant::now() < deadline, "not in time: {reason}"),
+        }
+        std::thread::sleep(std::time::Duration::from_millis(150));
+    }
+}

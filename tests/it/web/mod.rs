@@ -1,9 +1,12 @@
 //! The dashboard, and what phones and clients get.
 
+mod access;
+mod browser;
 mod client;
-mod links;
-mod zip;
 mod dav;
+mod links;
+mod network;
+mod pages;
 mod phones;
 mod upload;
-mod network;
+mod zip;

@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
 use super::client::read;
-use super::eject::{Ejected, unmount};
 use super::home::absolute;
 use super::output::Shown;
 use super::{complete, values};
+use crate::commands::eject::{Ejected, unmount};
 use crate::commands::failure::Failure;
 use crate::commands::ingest::document::IngestDoc;
 use crate::commands::ingest::preview::IngestPreview;

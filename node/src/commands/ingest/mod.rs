@@ -149,6 +149,11 @@ impl Action for Ingest {
     }
 }
 
+/// The notice that turns the first light on, and the phase that leads to the second.
+pub const COPIED: &str =
+    "Copied and verified here. Keep the cards until the photos are at other places, too.";
+pub const PROTECTING: &str = "protecting";
+
 /// When an ingest ends.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
@@ -270,8 +275,7 @@ async fn ingest_with(
     };
     tokio::task::spawn_blocking(crate::memory::give_back);
     if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
-        reporter
-            .notice("Copied and verified here. Keep the cards until the photos are at other places, too.");
+        reporter.notice(COPIED);
     }
     let verdict = protect::verdict(shell, &ids, stored, request.wait, reporter).await?;
     let may_format = !request.by_listing && may_format(shell, ids).await?;

@@ -131,7 +131,7 @@ fn progress(now: &Standing, most: u64, opens_at: Option<String>) -> Progress {
         (!now.waiting.is_empty()).then(|| format!("on the way to {}{hours}", now.waiting.join(", ")));
     let notes: Vec<String> = on_the_way.into_iter().chain(waits_for(&now.absent)).collect();
     Progress {
-        phase: "protecting".into(),
+        phase: super::PROTECTING.into(),
         bytes_done: most - now.pending,
         // Nobody knows when somebody comes back: without a total no time is worked out.
         bytes_total: now.absent.is_empty().then_some(most),

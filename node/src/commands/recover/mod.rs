@@ -28,8 +28,8 @@ use crate::commands::recover::error::RecoverError;
 use crate::commands::recover::survivor::{knock, survivors};
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::restore;
+use crate::commands::restore::Restore;
 use crate::commands::restore::document::RestoreDoc;
-use crate::commands::restore::{Restore, Selection};
 use crate::commands::trash::moved::moved;
 use crate::naming::template::Template;
 use crate::shell::Shell;
@@ -143,13 +143,7 @@ async fn gather_and_restore(
     let (restored, complete) = match to {
         Some(to) => {
             let restored = restore_all(shell, to, name_template, reporter).await?;
-            let moved = moved(shell).await?;
-            let deleted = shell
-                .core
-                .ask(move |node| {
-                    deleted(node, |roll| moved.get(roll).map_or(0, |places| places.len() as u64))
-                })
-                .await?;
+            let deleted = much_deleted(shell).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
                 reporter.notice(after_a_thief(deleted));
@@ -168,6 +162,15 @@ async fn gather_and_restore(
         ));
     }
     Ok((restored, complete, silent, as_of))
+}
+
+/// See [`deleted`].
+pub async fn much_deleted(shell: &Arc<Shell>) -> Result<Option<u64>, Failure> {
+    let moved = moved(shell).await?;
+    Ok(shell
+        .core
+        .ask(move |node| deleted(node, |roll| moved.get(roll).map_or(0, |places| places.len() as u64)))
+        .await?)
 }
 
 /// Files that were deleted and can still be rebuilt, where that is much of the library. Those `moved` to another shoot are not.
@@ -255,21 +258,12 @@ async fn restore_all(
     name_template: Option<Template>,
     reporter: &Reporter,
 ) -> Result<RestoreDoc, Failure> {
-    let request = Restore {
-        what: Selection::All,
-        to: std::path::absolute(to)
-            .map_err(|error| {
-                Failure::from(RecoverError::Target {
-                    path: to.display().to_string(),
-                    reason: error.to_string(),
-                })
-            })?
-            .into(),
-        include: Vec::new(),
-        exclude: Vec::new(),
-        without: Vec::new(),
-        name_template,
+    let unusable = |error: std::io::Error| RecoverError::Target {
+        path: to.display().to_string(),
+        reason: error.to_string(),
     };
+    let request =
+        Restore { name_template, ..Restore::all(std::path::absolute(to).map_err(unusable)?.into()) };
     restore::restore_files(shell, request, reporter).await
 }
 

@@ -65,6 +65,7 @@ pub fn describe(
     let (can, cannot) = plainly(role, shards, bytes);
     Ok(RemovalDoc {
         removed,
+        needs_phrase: false,
         preview: false,
         adopted: legacy.len() as u64,
         shards,

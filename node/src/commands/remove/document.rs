@@ -14,6 +14,9 @@ pub struct RemovalDoc {
     /// Nothing was changed: this is what it would mean.
     #[serde(default)]
     pub preview: bool,
+    /// Only the recovery phrase removes it.
+    #[serde(default)]
+    pub needs_phrase: bool,
     /// Records of its own and of others before it that stay, because this node adopts them: its rolls above all.
     pub adopted: u64,
     /// Shards on its volumes, which count no longer.

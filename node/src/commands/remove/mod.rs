@@ -87,6 +87,7 @@ pub async fn remove(shell: &Arc<Shell>, asked: Remove) -> Result<Outcome<Removal
     });
     let (mut document, confirmed) = described.await??;
     document.preview = preview;
+    document.needs_phrase = needs_phrase || !delegate;
     if !preview {
         shell.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
         document.removed.state = NodeState::Removed;

@@ -44,6 +44,7 @@ pub use crate::commands::restore::outcome::count;
 pub use crate::commands::restore::sources::Source;
 pub use crate::commands::restore::sources::roll_sources;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -87,6 +88,17 @@ pub struct Restore {
     /// Names files and their folders by this; else they have the paths that they had on the card.
     #[serde(default)]
     pub name_template: Option<Template>,
+    /// These shoots come first, in this order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first: Vec<String>,
+}
+
+impl Restore {
+    /// Every file of every shoot.
+    pub fn all(to: RawPath) -> Self {
+        let (include, exclude, without, first) = Default::default();
+        Self { what: Selection::All, to, include, exclude, without, name_template: None, first }
+    }
 }
 
 impl Action for Restore {
@@ -118,24 +130,29 @@ pub async fn restore_files(
         return Err(Failure { exit: Exit::Usage, ..unknown });
     }
     let chosen = chosen(shell, &request.what, reporter).await?;
+    let order = in_order(&chosen, &request.first)?;
     let _reading = shell.volumes.begin("a restore");
     let folder = to.clone();
     let (is_new, target) = work::blocking(move || (!folder.exists(), Target::folder(&folder))).await?;
     let target = target.map_err(|error| RestoringError::Target { reason: error.to_string() })?;
     let mut work = Work::new(shell, target, without, reporter, "restoring");
-    if !filter.is_empty() {
+    if filter.is_empty() {
+        // So that the time left is that of all shoots, from the start.
+        work.tally
+            .expect(chosen.iter().map(ShootView::files).sum(), chosen.iter().map(ShootView::bytes).sum());
+    } else {
         // A name in one shoot is no pattern in another.
         for shoot in &chosen {
             work.look(shoot, &mut filter).await?;
         }
     }
-    let mut folders = Folders::default();
-    for shoot in &chosen {
-        let folder = match &request.what {
-            Selection::All => Some(folders.name(&title(shoot))),
-            Selection::Shoot(_) => None,
-        };
-        work.shoot(shoot, folder.as_deref(), request.name_template.as_ref(), &mut filter).await?;
+    for (shoot, folder) in order {
+        let (folder, failed) =
+            ((request.what == Selection::All).then_some(&*folder), work.doc.files_failed.len());
+        work.shoot(shoot, folder, request.name_template.as_ref(), &mut filter).await?;
+        if !request.first.is_empty() && work.doc.files_failed.len() == failed {
+            reporter.notice(format!("{} is back.", title(shoot)));
+        }
     }
     if filter.found_nothing() && work.doc.files_failed.is_empty() {
         if is_new {
@@ -148,6 +165,21 @@ pub async fn restore_files(
         work.fail(text, "there is no such file: none has this name, and none matches it as a pattern");
     }
     work.finish(began).await
+}
+
+/// The shoots with their folders, whose names do not depend on the order.
+fn in_order<'a>(shoots: &'a [ShootView], first: &[String]) -> Result<Vec<(&'a ShootView, String)>, Failure> {
+    let mut ranks: BTreeMap<String, usize> = shoots.iter().map(|shoot| (title(shoot), first.len())).collect();
+    for (rank, typed) in first.iter().enumerate().rev() {
+        ranks.insert(
+            if ranks.contains_key(typed) { typed.clone() } else { title(&guess_shoot(shoots, typed)?) },
+            rank,
+        );
+    }
+    let mut folders = Folders::default();
+    let mut all: Vec<_> = shoots.iter().map(|shoot| (shoot, folders.name(&title(shoot)))).collect();
+    all.sort_by_cached_key(|(shoot, _)| ranks[&title(shoot)]);
+    Ok(all)
 }
 
 fn no_such_file<'a>(what: &Selection, asked: impl Iterator<Item = &'a str>) -> Failure {

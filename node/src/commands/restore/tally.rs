@@ -28,6 +28,14 @@ impl Tally {
         });
     }
 
+    /// Takes an estimate back, once the real amount is expected.
+    pub fn withdraw(&self, files: u64, bytes: u64) {
+        self.change(|progress| {
+            progress.files_total = progress.files_total.map(|total| total.saturating_sub(files))
+        });
+        self.correct(bytes, 0);
+    }
+
     /// Of the bytes that are expected so many turned out to be so many.
     pub fn correct(&self, expected: u64, really: u64) {
         self.change(|progress| {

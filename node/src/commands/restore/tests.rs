@@ -216,6 +216,7 @@ impl Studio {
 
     async fn restore(&self, what: Selection) -> RestoreDoc {
         self.restore_with(Restore {
+            first: Vec::new(),
             what,
             to: self.to().into(),
             include: vec![],
@@ -276,6 +277,7 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
     assert!(again.sources[0].bytes < 1_200_000, "{:?}", again.sources);
 
     let all = Restore {
+        first: Vec::new(),
         what: Selection::All,
         to: studio.dir.path().join("all").into(),
         include: vec!["*/1.nef".into(), "*/3.*".into()],
@@ -294,6 +296,7 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
     assert_eq!(
         studio
             .restore_with(Restore {
+                first: Vec::new(),
                 name_template: None,
                 what: one("Nobody"),
                 to: studio.to().into(),
@@ -350,6 +353,7 @@ async fn what_cannot_be_rebuilt_is_listed_and_the_rest_comes_back() {
     }
     let (reporter, _reports) = Reporter::new(Duration::from_millis(100));
     let request = Restore {
+        first: Vec::new(),
         what: one("Smith"),
         to: studio.to().into(),
         include: vec![],
@@ -371,6 +375,7 @@ async fn sites_left_out_are_not_touched() {
     let studio = Studio::new().await;
     studio.files(1, "Smith", 2, &photos()).await;
     let request = |without: &str| Restore {
+        first: Vec::new(),
         what: one("Smith"),
         to: studio.to().into(),
         include: vec![],

@@ -121,6 +121,9 @@ impl<'a> Work<'a> {
             named_files(listing.files(shown(shoot)), (&super::title(shoot), template), folder, filter);
         drop(listing);
         self.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
+        if filter.is_empty() {
+            self.tally.withdraw(shoot.files(), shoot.bytes());
+        }
         self.files(files).await.map(drop)
     }
 

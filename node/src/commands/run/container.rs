@@ -20,12 +20,15 @@ use crate::commands::new_node::make::NodePlan;
 use crate::commands::reporter::Reporter;
 use crate::home::{Home, HomeError};
 use crate::screen::tell;
+use crate::web::setup::Setup;
 
 /// The image sets it.
 const MARK: &str = "SAFELIGHT_CONTAINER";
 const CODE: &str = "SAFELIGHT_CODE";
 const NAME: &str = "SAFELIGHT_NAME";
 const PLACE: &str = "SAFELIGHT_PLACE";
+/// Where a container without a code serves its first pages. The image sets it.
+const SETUP: &str = "SAFELIGHT_SETUP";
 /// More drives have more behind it: `SAFELIGHT_DRIVE_2`.
 const DRIVE: &str = "SAFELIGHT_DRIVE";
 
@@ -74,6 +77,17 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
                  change them in its settings, and start it again."
             ));
             told = text;
+        }
+        if let Some(address) =
+            env::var(SETUP).ok().filter(|address| !address.is_empty() && trouble.code == "missing")
+        {
+            tokio::select! {
+                made = Setup::new(dir, false)?.remotely(&address) => match made {
+                    Ok(()) => continue,
+                    Err(failure) => tell(&failure.told()),
+                },
+                () = stopped(&mut terminate, &mut interrupt) => return Ok(None),
+            }
         }
         // A code that was refused stays refused. A computer that is off may come back.
         let is_off = ["not-reached", "no-answer"].contains(&trouble.code.as_str());

@@ -23,6 +23,7 @@ use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
 use crate::commands::files::catalogs;
 use crate::commands::ingest::{Shoot, Wait, find_or_name, protect, random};
+use crate::commands::landing;
 use crate::commands::links;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
@@ -122,6 +123,7 @@ impl Action for ShootMove {
             delete_chosen(shell, from, &chosen).await?;
         } else {
             follow_in_watches(shell, &done).await?;
+            landing::follow(shell, &done.shoot, &done.into).await?;
             links::follow(shell, &done.shoot, &done.into).await?;
             delete_all_of(shell, from, (done.files, done.bytes)).await?;
         }

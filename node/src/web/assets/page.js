@@ -3,6 +3,8 @@
 
 const LOOK_MS = 5000;
 const PATIENCE_MS = 20000;
+/** The live parts as they came, before anybody unfolded something or typed there. */
+const asSent = new Map([...document.querySelectorAll("[data-live]")].map((part) => [part, part.innerHTML]));
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Loads the page again, and replaces the parts marked `data-live` that have changed. */
@@ -16,7 +18,9 @@ async function refresh() {
     const next = fresh.getElementById(part.id);
     if (!next) return location.reload();
     part.toggleAttribute("data-live", next.hasAttribute("data-live"));
-    if (part.innerHTML !== next.innerHTML) replace(part, next);
+    if (asSent.get(part) === next.innerHTML) continue;
+    asSent.set(part, next.innerHTML);
+    replace(part, next);
   }
 }
 
@@ -41,14 +45,17 @@ async function keepFresh() {
     events.onerror = () => (events.close(), wake());
   }
   document.addEventListener("visibilitychange", () => wake());
-  let misses = 0;
+  let [misses, heard] = [0, Date.now()];
   while (document.querySelector("[data-live]")) {
-    await Promise.race([sleep(misses || source ? 1000 : LOOK_MS), new Promise((resolve) => (wake = resolve))]);
+    await Promise.race([sleep(misses || source !== undefined ? 1000 : LOOK_MS), new Promise((resolve) => (wake = resolve))]);
     if (document.hidden) {
       document.title = "Safelight";
       continue;
     }
+    // After a night in a pocket, nothing is shown until it is known to hold.
+    document.body.classList.toggle("stale", Date.now() - heard > PATIENCE_MS);
     misses = await refresh().then(() => 0, () => misses + 1);
+    if (!misses) (heard = Date.now()), document.body.classList.remove("stale");
     document.body.classList.toggle("unreached", misses > 1);
     if (misses > 1) document.title = "Safelight does not answer";
   }

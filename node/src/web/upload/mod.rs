@@ -1,6 +1,6 @@
 //! Photos from a browser: by a script that speaks tus, or by a plain form.
 
-mod openapi;
+pub mod openapi;
 mod plain;
 mod tus;
 
@@ -12,7 +12,6 @@ use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use maud::{Markup, html};
-pub use openapi::paths;
 
 use super::access::Visitor;
 use super::frame::Refusal;

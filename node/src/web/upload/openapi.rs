@@ -3,6 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::tus::PIECE;
+use crate::web::openapi::{operation, with_body};
 
 /// Their entries in the `paths` of OpenAPI.
 pub fn paths() -> Map<String, Value> {
@@ -13,20 +14,6 @@ pub fn paths() -> Map<String, Value> {
         ("/dav/{path}", dav()),
     ];
     all.into_iter().map(|(path, item)| (path.to_owned(), item)).collect()
-}
-
-fn operation(summary: &str, parameters: &[Value], status: &str, answer: &str) -> Value {
-    json!({
-        "summary": summary,
-        "security": [{"token": []}],
-        "parameters": parameters,
-        "responses": {status: {"description": answer}, "default": {"description": "Refused"}},
-    })
-}
-
-fn with_body(mut operation: Value, media_type: &str, schema: Value) -> Value {
-    operation["requestBody"] = json!({"required": true, "content": {media_type: {"schema": schema}}});
-    operation
 }
 
 fn parameter(place: &str, name: &str, description: &str) -> Value {

@@ -1,0 +1,120 @@
+//! The jobs that people have begun since the node started.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use data_encoding::HEXLOWER;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::page::Page;
+use super::rights;
+use super::task::{Task, View, Work};
+use crate::api::error::ApiError;
+use crate::api::server::MAX_COMMANDS;
+use crate::commands::failure::Failure;
+use crate::commands::new_node::random;
+use crate::commands::outcome::Outcome;
+use crate::commands::people::Role;
+use crate::commands::reporter::Reporter;
+use crate::driver::wall_millis;
+use crate::shell::Shell;
+use crate::web::access::Visitor;
+use crate::web::error::WebError;
+use crate::web::frame::Refusal;
+use crate::web::job::Job;
+
+/// Jobs of one person that are remembered after their end, and the JSON of their documents. Both are applied when
+/// that person begins another.
+const MAX_ENDED: usize = 32;
+const MAX_ENDED_BYTES: usize = 2 << 20;
+
+pub struct Begun {
+    pub id: String,
+    pub title: String,
+    pub back: String,
+    pub view: View,
+    pub by: Visitor,
+    pub at_ms: u64,
+    pub job: Job,
+}
+
+impl Begun {
+    pub fn url(&self) -> String {
+        format!("/jobs/{}", self.id)
+    }
+
+    /// The page that it belongs to, with a line that says that it is done.
+    pub fn way_back(&self) -> String {
+        format!("{}?done={}", self.back, self.id)
+    }
+}
+
+pub struct Jobs {
+    /// The latest first.
+    all: Mutex<Vec<Arc<Begun>>>,
+    stop: CancellationToken,
+    running: TaskTracker,
+}
+
+impl Jobs {
+    pub fn new(stop: &CancellationToken, running: &TaskTracker) -> Self {
+        Self { all: Mutex::default(), stop: stop.clone(), running: running.clone() }
+    }
+
+    /// Begins a task, if the visitor may.
+    pub async fn start(&self, page: &Page, task: Task, patience: Duration) -> Result<Arc<Begun>, Refusal> {
+        let (Task { title, back, work, view }, by) = (task, page.visitor.clone());
+        match &work {
+            Work::One(command) => rights::check(&by, command).await?,
+            Work::Each(_) => by.must_be(Role::Owner)?,
+        }
+        let (id, shell) = (HEXLOWER.encode(&random::<8>()?), Arc::clone(page.shell()));
+        let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let (mut running, mut ended, mut bytes) = (0, 0, 0);
+        all.retain(|begun| {
+            if begun.by.name != by.name || begun.job.exit().is_none() {
+                running += usize::from(begun.by.name == by.name);
+                return true;
+            }
+            (ended, bytes) = (ended + 1, bytes + begun.job.document_bytes());
+            ended <= MAX_ENDED && bytes <= MAX_ENDED_BYTES
+        });
+        if running >= MAX_COMMANDS {
+            return Err(Failure::from(ApiError::Busy { most: MAX_COMMANDS }).into());
+        }
+        let job = Job::start(&self.stop, patience, |reporter| {
+            self.running.track_future(perform(work, shell, reporter))
+        });
+        all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job }));
+        Ok(Arc::clone(&all[0]))
+    }
+
+    /// Owners see all jobs, others their own: a job may have made an invite or a link.
+    pub fn seen_by(&self, visitor: &Visitor) -> Vec<Arc<Begun>> {
+        let may_see = |by: &Visitor| {
+            visitor.role == Role::Owner || (by.name == visitor.name && by.role <= visitor.role)
+        };
+        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter().filter(|begun| may_see(&begun.by)).cloned().collect()
+    }
+
+    pub fn find(&self, visitor: &Visitor, id: &str) -> Result<Arc<Begun>, Refusal> {
+        Ok(self.seen_by(visitor).into_iter().find(|begun| begun.id == id).ok_or(WebError::NoSuchJob)?)
+    }
+}
+
+async fn perform(work: Work, shell: Arc<Shell>, reporter: Reporter) -> Result<Outcome, Failure> {
+    let commands = match work {
+        Work::One(command) => return command.perform(&shell, &reporter).await,
+        Work::Each(commands) => commands,
+    };
+    let (count, mut all) = (commands.len(), Outcome::done(Vec::new()));
+    for command in commands {
+        let one = command.perform(&shell, &reporter).await?;
+        all.exit = all.exit.max(one.exit);
+        all.document.push(one.document);
+        reporter.notice(format!("{} of {count} done", all.document.len()));
+    }
+    Ok(all.encode())
+}

@@ -1,0 +1,133 @@
+//! A card on its way in, with its two lights: copied and verified here, and safe to format.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use crate::commands::failure::Failure;
+use crate::commands::ingest::document::IngestDoc;
+use crate::commands::ingest::{COPIED, PROTECTING, may_format};
+use crate::commands::restore::document::FailedFileDoc;
+use crate::commands::shoots::{ids_named, rolls_named};
+use crate::units::{about, bytes, counted, moment, number, rfc3339};
+use crate::web::dashboard::jobs::Begun;
+use crate::web::dashboard::page::{Page, Shown};
+use crate::web::dashboard::task::Card;
+use crate::web::frame::explained;
+use crate::web::job::JobDoc;
+use crate::web::text::{in_url, sentence};
+use crate::web::widgets::{Tone, answer, how_far, item, list};
+
+#[derive(Clone, Copy, PartialEq)]
+enum Light {
+    Off,
+    Waiting,
+    On,
+}
+
+pub fn is_first_light(notice: &str) -> bool {
+    notice == COPIED
+}
+
+pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Shown {
+    let request = &card.request;
+    let paths: Vec<_> = request.paths.iter().map(|path| path.as_path().display().to_string()).collect();
+    let which =
+        format!("From {} into {}, begun {}.", paths.join(", "), request.shoot, moment(&rfc3339(begun.at_ms)));
+    if !now.has_ended() {
+        return Ok(under_way(&which, now));
+    }
+    if card.was_swapped().await {
+        let about = html! { "This page was about the card before it. " a href="/add" { "Add the one in the reader" } "." };
+        return Ok(answer(Tone::Risk, "A card was put in since.", "Keep it", about));
+    }
+    let again = page.button("Read it again", "/add/again", &[("job", &begun.id)]);
+    let Some(done) = now.done.as_ref().and_then(|done| IngestDoc::deserialize(&done.document).ok()) else {
+        return Ok(html! {
+            (answer(Tone::Risk, "This did not finish.", "Keep the card", which))
+            section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure)) } (again) }
+        });
+    };
+    let is_safe = done.safe_to_format && is_still_safe(page, begun, &done.shoot).await?;
+    Ok(ended(&which, &done, is_safe, again))
+}
+
+/// People format a card long after its job has ended, so the green light is checked whenever it is shown.
+async fn is_still_safe(page: &Page, begun: &Begun, shoot: &str) -> Result<bool, Failure> {
+    let (shell, name, since_ms) = (Arc::clone(page.shell()), shoot.to_owned(), begun.at_ms);
+    let found = page.shell().core.ask(move |node| {
+        let lost_files = rolls_named(node, &shell, &name)
+            .filter_map(|roll| node.manifest().deletion(&roll.roll))
+            .any(|deletion| deletion.at.millis() >= since_ms);
+        (ids_named(node, &shell, &name), lost_files)
+    });
+    let (ids, lost_files) = found.await?;
+    Ok(!lost_files && may_format(page.shell(), ids).await?)
+}
+
+fn under_way(which: &str, now: &JobDoc) -> Markup {
+    let is_copied = now.notices.iter().any(|notice| is_first_light(notice));
+    let is_read = now.progress.as_ref().is_some_and(|progress| progress.phase == PROTECTING);
+    let left = now.seconds_left.filter(|_| is_read).map(|seconds| about(Duration::from_secs(seconds)));
+    let (tone, state, first, second) = match (is_copied, is_read) {
+        (true, _) => {
+            let state = left.map_or("Copying to other places".into(), |left| format!("Safe in {left}"));
+            (Tone::Busy, state, Light::On, Light::Waiting)
+        }
+        (false, true) => (Tone::Risk, "Some files could not be read".into(), Light::Off, Light::Off),
+        (false, false) => (Tone::Busy, "It is being read".into(), Light::Waiting, Light::Off),
+    };
+    html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
+}
+
+fn ended(which: &str, done: &IngestDoc, is_safe: bool, again: Markup) -> Markup {
+    let problems: Vec<&String> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
+    let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
+    let light = |is_on| if is_on { Light::On } else { Light::Off };
+    let about = html! {
+        (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
+        @if done.files_known > 0 { " Known already, and not stored twice: " (number(done.files_known)) "." }
+    };
+    html! {
+        @match (is_whole, is_safe) {
+            (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
+            (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
+            (false, _) => (answer(Tone::Risk, "Not all of it is in.", "Keep the card", about)),
+        }
+        section.card.stack {
+            (lights(light(is_whole), light(is_whole && is_safe)))
+            @for problem in problems { p { (sentence(problem)) } }
+            @if is_whole && !is_safe { p { "The shoot's page says what is missing. Once it is safe, read the card again." } }
+            @if let Some(copy) = &done.working_copy {
+                @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
+                @if let Some(problem) = &copy.problem { p { "The working folder: " (problem) } }
+            }
+            div.row {
+                @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
+                @if !(is_whole && is_safe) { (again) }
+            }
+        }
+        (failed_files("Not taken in. Try another card reader", &done.files_failed))
+    }
+}
+
+pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
+    list(title, files, |file| item(&file.path, sentence(&file.error)))
+}
+
+fn lights(first: Light, second: Light) -> Markup {
+    let lights = [
+        (first, "Copied and verified here", "Every file is read back from the drives."),
+        (second, "Safe to format the card", "As soon as the shoot is kept as your rule asks."),
+    ];
+    html! {
+        @for (light, name, about) in lights {
+            div.light.on[light == Light::On].wait[light == Light::Waiting] {
+                i {}
+                (item(html! { (name) ": " @if light == Light::On { "yes" } @else { "not yet" } }, about))
+            }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! One module for each page, with its forms and what they lead to.
+
+mod activity;
+mod add;
+mod card;
+mod job;
+mod links;
+mod overview;
+mod places;
+mod recover;
+mod settings;
+mod shoot;
+mod shoots;
+mod to_do;
+mod trash;
+
+use axum::Router;
+use axum::routing::get;
+
+use super::Routes;
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/", get(overview::overview))
+        .route("/shoots", get(shoots::shoots))
+        .route("/activity", get(activity::activity))
+        .merge(shoot::routes())
+        .merge(add::routes())
+        .merge(places::routes())
+        .merge(links::routes())
+        .merge(recover::routes())
+        .merge(trash::routes())
+        .merge(settings::routes())
+        .merge(job::routes())
+}

@@ -1,0 +1,96 @@
+//! What there is to do, each thing with its button.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+
+use crate::commands::status::document::{SilentDoc, SilentKind};
+use crate::commands::verdict::Verdict;
+use crate::units::{counted, moment, number};
+use crate::web::dashboard::glance::{Glance, Shoot};
+use crate::web::dashboard::page::Page;
+use crate::web::text::sentence;
+use crate::web::widgets::{item, list};
+
+/// Different remedies that are shown.
+const MAX_REMEDIES: usize = 5;
+
+/// Advice names a command or what is lacking. The first of these that it has gives its button.
+const BUTTONS: [(&str, &str, &str); 16] = [
+    ("safelight invite-answer", "Answer it", "/places/add"),
+    ("safelight inbox", "Review the photos", "/add"),
+    ("safelight phrase", "Check the words", "/settings/phrase"),
+    ("safelight notify", "See your alerts", "/settings/alerts"),
+    ("safelight doctor", "Check the connections", "/places#connections"),
+    ("safelight config brake", "See the trash", "/trash"),
+    ("safelight working", "See the folders", "/settings/folders"),
+    ("safelight watch", "See the folders", "/settings/folders"),
+    ("safelight invite", "Add a place", "/places/add"),
+    ("safelight volume add", "Add a drive", "/places#drive"),
+    ("safelight rule", "Change the rule", "/settings/rule"),
+    ("safelight config", "Change the setting", "/settings/all"),
+    ("at another place", "Add a place", "/places/add"),
+    ("place", "See your places", "/places"),
+    ("drive", "See your drives", "/places"),
+    ("computer", "See your places", "/places"),
+];
+
+pub fn to_do(page: &Page, glance: &Glance) -> Markup {
+    let status = &glance.status;
+    let mut troubled: BTreeMap<_, Vec<&Shoot>> = BTreeMap::new();
+    for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict >= Verdict::AtRisk && !page.is_vault())
+    {
+        troubled.entry((Reverse(shoot.doc.verdict), &shoot.doc.remedy)).or_default().push(shoot);
+    }
+    let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
+    let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
+    let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
+    html! {
+        @for alike in troubled.values().take(MAX_REMEDIES) {
+            section.card.stack.risk {
+                h2 { (alike[0].name()) @if alike.len() > 1 { " and " (number(alike.len() as u64 - 1)) " more" } }
+                (why_and_remedy(page, &alike[0].doc.reason, &alike[0].doc.remedy))
+            }
+        }
+        @for drill in failed {
+            section.card.stack.risk {
+                h2 { "The last drill without " (drill.without) " failed" }
+                p.soft { (counted(drill.failed, "file or piece was", "files or pieces were")) " bad. Another drill shows whether that is repaired." }
+                @if page.is_owner() { (page.button("Drill again", "/recover/drill", &[("place", &drill.without)])) }
+            }
+        }
+        @if !status.silent.is_empty() {
+            section.card.stack.hint {
+                ul.list { @for one in &status.silent { li { (silent(page, one)) } } }
+                @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
+            }
+        }
+        (list("Good to know", &status.warnings, |warning| html! { p.soft { (warning) } (button(page, warning, false)) }))
+    }
+}
+
+pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<String>) -> Markup {
+    html! {
+        @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
+        @if let Some(remedy) = remedy { p { (sentence(remedy)) } (button(page, remedy, true)) }
+    }
+}
+
+fn button(page: &Page, advice: &str, is_urgent: bool) -> Markup {
+    let found = BUTTONS.iter().find(|(words, ..)| page.may_decide() && advice.contains(words));
+    html! { @if let Some((_, label, path)) = found { a.button.main[is_urgent] href=(path) { (label) } } }
+}
+
+fn silent(page: &Page, silent: &SilentDoc) -> Markup {
+    let (kind, advice) = match silent.kind {
+        SilentKind::Node => ("computer", "Check that it is on and connected."),
+        SilentKind::Volume => ("drive", "Check that it is plugged in."),
+    };
+    let since =
+        silent.since.as_deref().map(|at| format!("Silent since {}. ", moment(at))).unwrap_or_default();
+    html! {
+        (item(format!("{} does not answer", silent.name), since + advice))
+        @if page.may_decide() { a.button href={ "/places/" (kind) "/" (silent.id) } { "What can I do?" } }
+    }
+}

@@ -1,0 +1,96 @@
+//! Trash: what is deleted, and the way to take it back.
+
+use std::time::Duration;
+
+use axum::Router;
+use axum::routing::get;
+use maud::{Markup, html};
+
+use super::shoots::paged;
+use crate::commands::config::ConfigSet;
+use crate::commands::trash::ListTrash;
+use crate::commands::trash::document::{DeletedDoc, UndeletionDoc};
+use crate::commands::trash::undelete::Undelete;
+use crate::units::{about, counted, moment};
+use crate::web::dashboard::Routes;
+use crate::web::dashboard::page::{Page, Shown};
+use crate::web::dashboard::task::{Asked, Task, act};
+use crate::web::fields::Fields;
+use crate::web::text::sentence;
+use crate::web::widgets::{Tone, answer, heading, item};
+
+const LINES_ON_A_PAGE: usize = 100;
+
+pub fn routes() -> Routes {
+    let release = act(|_| {
+        Ok(Task::new(
+            "Releasing the brake",
+            "/trash",
+            ConfigSet { key: "brake".into(), value: "release".into() },
+        ))
+    });
+    Router::new()
+        .route("/trash", get(trash))
+        .route("/trash/back", act(take_back))
+        .route("/trash/release", release)
+}
+
+async fn trash(page: Page) -> Shown {
+    let trash = page.ask(ListTrash {}).await?;
+    let (shown, pager) = paged(&page, &trash.trash, LINES_ON_A_PAGE);
+    let title = if shown.is_empty() { "The trash is empty" } else { "Trash" };
+    let time = about(Duration::from_secs(trash.quarantine_seconds));
+    let body = html! {
+        (heading(title, format!("What you delete can be taken back for {time}.")))
+        @if trash.braked {
+            section.card.stack.risk {
+                h2 { "Much was deleted at once" }
+                p.soft { "This computer erases nothing until you confirm it. Take back first what you did not mean." }
+                (page.button("I meant to delete all this", "/trash/release", &[]))
+            }
+        }
+        @if !shown.is_empty() { section.card { ul.list { @for deleted in shown { li { (line(&page, deleted)) } } } } }
+        (pager)
+    };
+    page.show("Trash", body)
+}
+
+fn line(page: &Page, deleted: &DeletedDoc) -> Markup {
+    let shoot = deleted.shoot.as_ref().unwrap_or(&deleted.id);
+    let about = html! {
+        @if deleted.path.is_some() { "From " (shoot) } @else { (counted(deleted.files, "file", "files")) }
+        ", deleted " (moment(&deleted.deleted)) ". "
+        @if let Some(seconds) = deleted.running_seconds_left { "Erased here in " (about(Duration::from_secs(seconds))) "." }
+        @if let Some(why) = &deleted.stays { (sentence(why)) }
+    };
+    html! {
+        (item(deleted.path.as_ref().unwrap_or(shoot), about))
+        @if let Some(path) = &deleted.path {
+            (page.button("Take back", "/trash/back", &[("shoot", shoot), ("file", path)]))
+        }
+        (page.button("Take back the whole shoot", "/trash/back", &[("shoot", shoot)]))
+    }
+}
+
+fn take_back(fields: &Fields) -> Asked {
+    let request = Undelete { shoot: fields.required("shoot")?, paths: fields.all("file") };
+    Ok(Task::shown(format!("Taking back photos of {}", request.shoot), "/trash", request, taken_back))
+}
+
+fn taken_back(back: &UndeletionDoc, _: &Page) -> Markup {
+    let lead = counted(back.files, "file is", "files are");
+    match back.gone_files {
+        0 => answer(
+            Tone::Safe,
+            &lead,
+            "back",
+            html! { "Find them among your " a href="/shoots" { "shoots" } "." },
+        ),
+        gone => answer(
+            Tone::Risk,
+            &lead,
+            "back",
+            format!("{} gone for good.", counted(gone, "file is", "files are")),
+        ),
+    }
+}

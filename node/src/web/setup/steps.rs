@@ -1,0 +1,165 @@
+//! What the forms of the first pages do.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::extract::State;
+use axum::response::Redirect;
+use safelight_proto::vocabulary::Site;
+use serde_json::Value;
+use tokio::runtime::Handle;
+
+use super::{RECOVERING, Setup, WORKING};
+use crate::blobs::blocking;
+use crate::commands::DEFAULT_TIMEOUT;
+use crate::commands::failure::{Failure, NodeError};
+use crate::commands::init::{check_founding, found};
+use crate::commands::join::Joining;
+use crate::commands::join::short::open;
+use crate::commands::new_node::make::NodePlan;
+use crate::commands::outcome::Outcome;
+use crate::commands::people::{PeopleAdd, Role};
+use crate::commands::phrase::{new_phrase, parse_phrase, places_to_ask};
+use crate::commands::recover::{self, Recovery};
+use crate::commands::reporter::Reporter;
+use crate::commands::typed::PhraseText;
+use crate::home::Home;
+use crate::people::Person;
+use crate::web::caller::{Caller, Via};
+use crate::web::error::WebError;
+use crate::web::fields::{Fields, wrong};
+use crate::web::frame::Refusal;
+use crate::web::job::Job;
+
+/// Somebody may have to do something at the inviting computer.
+const JOIN_PATIENCE: Duration = Duration::from_secs(600);
+
+type Next = Result<Redirect, Refusal>;
+
+/// A library that is made once its words are on paper.
+#[derive(Clone)]
+pub struct Draft {
+    plan: NodePlan,
+    wishes: Wishes,
+    pub phrase: PhraseText,
+    /// The words that are asked for, from 0.
+    pub asked: Vec<usize>,
+}
+
+/// What is done once the home stands.
+#[derive(Clone, Default)]
+pub struct Wishes {
+    pub starts_by_itself: bool,
+    /// Who signs in from another computer.
+    pub owner: Option<Person>,
+    pub is_recovery: bool,
+    pub has_made_home: bool,
+}
+
+async fn read(fields: &Fields, caller: Caller) -> Result<(NodePlan, Wishes), Refusal> {
+    let site = Site::new(fields.exact("place")).ok_or_else(|| wrong("place", "it is empty or too long"))?;
+    let mut drives: Vec<_> =
+        fields.all("drive").into_iter().map(|folder| folder + &fields.drive_options()).collect();
+    drives.extend(fields.has("folder").then(|| fields.drive("folder")).transpose()?);
+    if drives.is_empty() {
+        return Err(wrong("drives", "tick one, or type a folder"));
+    }
+    let plan =
+        NodePlan { seeding: fields.has("seeding"), ..NodePlan::parse(fields.exact("name"), &site, &drives)? };
+    let owner = PeopleAdd {
+        name: fields.exact("owner").into(),
+        role: Role::Owner,
+        password: fields.secret("password"),
+    };
+    let owner = if caller.via == Via::Loopback { None } else { Some(owner.person().await?) };
+    Ok((plan, Wishes { starts_by_itself: fields.has("start"), owner, ..Wishes::default() }))
+}
+
+/// Begins the work, unless a first click has done so.
+fn begin<T, F>(
+    setup: &Arc<Setup>,
+    wishes: Wishes,
+    patience: Duration,
+    work: impl FnOnce(Reporter) -> F + Send + 'static,
+) where
+    F: Future<Output = Result<T, Failure>>,
+{
+    let (mut course, worker) = (setup.course(), Arc::clone(setup));
+    if course.is_working() || Home::open(&setup.dir).is_ok() {
+        return;
+    }
+    course.job = Some(Job::start(&setup.stop, patience, |reporter| {
+        // Making a home blocks on the disk in between.
+        blocking(move || {
+            let done =
+                Handle::current().block_on(Box::pin(work(reporter))).map(|_| Outcome::done(Value::Null));
+            // A recovery that breaks off late leaves a good home, whose node learns the rest.
+            worker.course().wishes = Wishes { has_made_home: Home::open(&worker.dir).is_ok(), ..wishes };
+            done
+        })
+    }));
+}
+
+pub async fn draft(
+    State(setup): State<Arc<Setup>>,
+    Extension(caller): Extension<Caller>,
+    fields: Fields,
+) -> Next {
+    let ((plan, wishes), dir) = (read(&fields, caller).await?, setup.dir.clone());
+    let plan = blocking(move || check_founding(&dir, &plan).map(|()| plan)).await?;
+    let mut course = setup.course();
+    // Whoever goes back to change a folder may have written the words down already.
+    let phrase = course.draft.take().map_or_else(new_phrase, |draft| Ok(draft.phrase))?;
+    let asked = places_to_ask(phrase.words().count());
+    let asked = asked.map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
+    course.draft = Some(Draft { plan, wishes, phrase, asked });
+    Ok(Redirect::to("/setup/words"))
+}
+
+pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
+    let Draft { plan, wishes, phrase, asked } = setup.course().draft.clone().ok_or(WebError::StaleForm)?;
+    for (at, word) in phrase.words().enumerate().filter(|(at, _)| asked.contains(at)) {
+        if !fields.exact(&format!("word_{}", at + 1)).trim().eq_ignore_ascii_case(word) {
+            return Err(wrong("words on your sheet", format!("number {} is not right", at + 1)));
+        }
+    }
+    let (phrase, dir) = (parse_phrase(&phrase)?, setup.dir.clone());
+    begin(&setup, wishes, DEFAULT_TIMEOUT, |_| async move { found(&dir, &plan, &phrase).await });
+    Ok(Redirect::to(WORKING))
+}
+
+pub async fn join(
+    State(setup): State<Arc<Setup>>,
+    Extension(caller): Extension<Caller>,
+    fields: Fields,
+) -> Next {
+    let ((plan, wishes), dir) = (read(&fields, caller).await?, setup.dir.clone());
+    begin(&setup, wishes, JOIN_PATIENCE, |reporter| async move {
+        let joining = Joining::begin(dir, plan, open(fields.exact("code").trim(), &reporter).await?)?;
+        if let Some(compare) = joining.knock(&reporter).await? {
+            reporter.notice(format!("Tell these six digits to the person who invited you: {}", compare.code));
+        }
+        joining.finish(&reporter).await
+    });
+    Ok(Redirect::to(WORKING))
+}
+
+pub async fn recover(
+    State(setup): State<Arc<Setup>>,
+    Extension(caller): Extension<Caller>,
+    fields: Fields,
+) -> Next {
+    let (plan, wishes) = read(&fields, caller).await?;
+    let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
+    let recovery = Recovery { home: setup.dir.clone(), plan, peers, to: None, name_template: None };
+    begin(&setup, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
+        recover::recover(recovery, &phrase, &reporter).await
+    });
+    Ok(Redirect::to(RECOVERING))
+}
+
+pub async fn give_up(State(setup): State<Arc<Setup>>) -> Redirect {
+    setup.course().job.iter().for_each(Job::stop);
+    Redirect::to(WORKING)
+}

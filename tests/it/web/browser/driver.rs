@@ -1,0 +1,183 @@
+//! Headless Chromium, driven as a person would: by the words on the page.
+
+use std::path::Path;
+use std::process::Command;
+use std::{env, fs};
+
+use data_encoding::BASE64;
+use serde_json::{Value, json};
+
+use crate::support::http::Http;
+use crate::support::process::Job;
+use crate::support::{Cluster, eventually};
+use crate::web::access::between;
+
+pub const PHONE: u32 = 390;
+pub const DESKTOP: u32 = 1280;
+
+/// The first visible control with these words; one that has no others goes before one that only begins with them.
+const FIND: &str = "const [selector, words] = arguments, text = (one) => one.ariaLabel ?? (one.querySelector('img')?.alt || one.innerText.trim());
+    const all = [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility());
+    const found = all.find((one) => text(one) === words) ?? all.find((one) => text(one).startsWith(words));
+    found?.scrollIntoView({ block: 'center' });
+    return selector === 'label' ? found?.control : found";
+
+pub struct Browser {
+    session: Http,
+    width: u32,
+    has_script: bool,
+    _driver: Job,
+}
+
+impl Browser {
+    pub fn start(cluster: &Cluster, width: u32, has_script: bool) -> Self {
+        let mut command = Command::new("sh");
+        command.args(["-c", "exec chromedriver --port=0 >&2"]);
+        let driver = Job::spawn(&cluster.place("logs"), command);
+        let said = eventually(|| {
+            Some(driver.said()).filter(|said| said.contains("successfully on port")).ok_or(driver.said())
+        });
+        let session =
+            Http::at(&format!("http://127.0.0.1:{}/session", between(&said, "successfully on port ", ".")));
+        let mut browser = Self { session, width, has_script, _driver: driver };
+        let options = json!({
+            "args": ["--headless", "--no-sandbox", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+            "prefs": {"profile.managed_default_content_settings.javascript": if has_script { 1 } else { 2 }},
+        });
+        let wishes = json!({"acceptInsecureCerts": true, "goog:chromeOptions": options, "timeouts": {"script": 100_000}});
+        let made = browser.call("", json!({"capabilities": {"alwaysMatch": wishes}})).unwrap();
+        browser.session.base += &format!("/{}", made["sessionId"].as_str().unwrap());
+        browser.screen(width, 844, "light");
+        browser
+    }
+
+    fn call(&self, path: &str, body: Value) -> Result<Value, String> {
+        let answer = self.session.send("POST", path, body.to_string().as_bytes());
+        let value = serde_json::from_slice::<Value>(&answer.body).unwrap()["value"].take();
+        if answer.status == 200 { Ok(value) } else { Err(value["message"].to_string()) }
+    }
+
+    pub fn devtools(&self, command: &str, parameters: Value) -> Value {
+        eventually(|| self.call("/goog/cdp/execute", json!({"cmd": command, "params": parameters})))
+    }
+
+    fn screen(&self, width: u32, height: u64, scheme: &str) {
+        self.devtools(
+            "Emulation.setDeviceMetricsOverride",
+            json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false}),
+        );
+        self.prefer("prefers-color-scheme", scheme);
+    }
+
+    pub fn prefer(&self, name: &str, value: &str) {
+        self.devtools("Emulation.setEmulatedMedia", json!({"features": [{"name": name, "value": value}]}));
+    }
+
+    #[track_caller]
+    pub fn run(&self, script: &str) -> Value {
+        eventually(|| self.call("/execute/sync", json!({"script": script, "args": []})))
+    }
+
+    pub fn text(&self, selector: &str) -> String {
+        self.run(&format!("return document.querySelector('{selector}').innerText"))
+            .as_str()
+            .unwrap()
+            .to_owned()
+    }
+
+    pub fn go(&self, url: &str) -> &Self {
+        self.call("/url", json!({"url": url})).unwrap();
+        self
+    }
+
+    #[track_caller]
+    pub fn see(&self, words: &str) -> &Self {
+        eventually(|| Some(self.text("body")).filter(|text| !text.contains(words)).map_or(Ok(self), Err))
+    }
+
+    #[track_caller]
+    fn with(&self, selector: &str, words: &str, act: impl Fn(&str) -> Result<Value, String>) -> &Self {
+        eventually(|| {
+            let found = self.call("/execute/sync", json!({"script": FIND, "args": [selector, words]}))?;
+            let id = found.as_object().and_then(|found| found.values().next()?.as_str());
+            act(&format!("/element/{}", id.ok_or_else(|| format!("no '{words}' in {}", self.text("body")))?))
+        });
+        self
+    }
+
+    /// Follows a link or sends a form, and waits until the next page is there.
+    #[track_caller]
+    pub fn click(&self, words: &str) -> &Self {
+        self.with("a, button", words, |element| {
+            self.run("document.wasLeft = true");
+            self.call(&format!("{element}/click"), json!({}))
+        });
+        let is_next = || self.run("return !document.wasLeft && document.readyState === 'complete'") == true;
+        eventually(|| is_next().then_some(self).ok_or(format!("'{words}' leads nowhere")))
+    }
+
+    /// Unfolds, ticks or presses something that stays on the page.
+    #[track_caller]
+    pub fn tap(&self, words: &str) -> &Self {
+        self.with("summary, label, button", words, |element| {
+            self.call(&format!("{element}/click"), json!({}))
+        })
+    }
+
+    #[track_caller]
+    pub fn fill(&self, label: &str, text: impl AsRef<Path>) -> &Self {
+        self.with("label", label, |element| {
+            // A list to choose from cannot be cleared.
+            drop(self.call(&format!("{element}/clear"), json!({})));
+            self.call(&format!("{element}/value"), json!({"text": text.as_ref()}))
+        })
+    }
+
+    pub fn press(&self, keys: &str) -> &Self {
+        let strokes: Vec<_> = keys
+            .chars()
+            .flat_map(|key| ["keyDown", "keyUp"].map(|kind| json!({"type": kind, "value": key})))
+            .collect();
+        self.call("/actions", json!({"actions": [{"type": "key", "id": "keys", "actions": strokes}]}))
+            .unwrap();
+        self
+    }
+
+    /// Keeps screenshots, and checks the page as a dark phone and a light desktop show it: axe-core finds nothing, its pictures
+    /// load, and nothing sticks out at the side, even with text of twice the size.
+    #[track_caller]
+    pub fn look(&self, name: &str) -> &Self {
+        if !self.has_script {
+            return self;
+        }
+        let setting = |name| env::var(name).expect("tests/web/run sets it");
+        self.run(&format!(
+            "if (!window.axe) {{ {} }}",
+            fs::read_to_string(setting("SAFELIGHT_AXE")).unwrap()
+        ));
+        for (width, scheme) in [(PHONE, "dark"), (DESKTOP, "light")] {
+            self.screen(width, 700, scheme);
+            self.screen(
+                width,
+                self.run("return document.body.scrollHeight").as_u64().unwrap().clamp(700, 2400),
+                scheme,
+            );
+            let findings = self.run(include_str!("audit.js"));
+            let picture = self.devtools("Page.captureScreenshot", json!({}));
+            let picture = BASE64.decode(picture["data"].as_str().unwrap().as_bytes()).unwrap();
+            fs::write(format!("{}/{name}-{width}.png", setting("SAFELIGHT_SCREENSHOTS")), picture).unwrap();
+            assert_eq!(findings, json!([]), "{name} at {width} pixels");
+        }
+        let log = self.call("/se/log", json!({"type": "browser"})).unwrap().to_string();
+        assert!(!log.contains("Content Security Policy") && !log.contains("Uncaught"), "{name}: {log}");
+        self.screen(self.width, 844, "light");
+        self
+    }
+}
+
+impl Drop for Browser {
+    fn drop(&mut self) {
+        self.session.send("DELETE", "", &[]);
+    }
+}

@@ -1,0 +1,165 @@
+//! The three jobs without a terminal: a new library, a place for it, a card, a fire, and every photo back.
+
+use super::card;
+use super::driver::{Browser, DESKTOP, PHONE};
+use crate::support::process::{Job, command};
+use crate::support::{Cluster, assert_same, eventually, tree};
+use crate::web::access::{PASSWORD, between};
+
+const LOOPBACK: [&str; 4] = ["--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"];
+
+fn said(job: &Job, words: &str) -> String {
+    eventually(|| {
+        Some(job.said()).filter(|said| said.contains(words) && said.ends_with('\n')).ok_or(job.said())
+    })
+}
+
+/// `safelight open` on a new computer, and the browser at its first page.
+fn new_computer(cluster: &Cluster, browser: &Browser, name: &str) -> Job {
+    let job = Job::spawn(
+        &cluster.place("logs"),
+        command(Some(&cluster.home(name)), &[&["open", "--print"], &LOOPBACK[..]].concat()),
+    );
+    let said = said(&job, "/enter?code=");
+    browser
+        .go(between(&said, ":\n  ", "?"))
+        .fill("One-time code", between(&said, "code=", "\n"))
+        .click("Continue");
+    job
+}
+
+fn describe(cluster: &Cluster, browser: &Browser, name: &str, kind: &str) {
+    browser.fill("Name of this computer", name).fill("Place", name);
+    browser.fill("A folder of your choice", cluster.volume(name, kind)).fill("Kind of drive", kind);
+}
+
+/// Gives the recovery phrase.
+fn write_the_words_down(browser: &Browser) -> String {
+    let phrase = browser.click("Continue").look("setup-words").text("ol");
+    let asked = browser.click("I have them on paper").look("setup-check").text("form");
+    for (at, word) in phrase.split_whitespace().enumerate() {
+        if let Some(label) = asked.lines().find(|line| line.trim() == format!("Word {}", at + 1)) {
+            browser.fill(label.trim(), word);
+        }
+    }
+    browser.click("Create the library").see("No photos yet");
+    phrase
+}
+
+fn three_jobs(width: u32, has_script: bool) {
+    let mut cluster = Cluster::new();
+    let browser = Browser::start(&cluster, width, has_script);
+    let studio = new_computer(&cluster, &browser, "studio");
+    browser.look("setup").click("Create a library").look("setup-create");
+    describe(&cluster, &browser, "studio", "SSD");
+    let phrase = write_the_words_down(&browser);
+    browser.look("overview-empty").click("Places").tap("Add a drive to this computer");
+    browser
+        .fill("A folder on it", cluster.volume("studio", "hdd"))
+        .fill("Kind of drive", "Hard")
+        .click("Add the drive");
+    let add = |day, shoot| {
+        browser
+            .click("Add photos")
+            .tap("A folder on the studio computer")
+            .fill("Folder", card(&cluster, day));
+        browser.fill("Into the shoot", shoot).click("Add this folder")
+    };
+    browser.see("Hard disk of studio");
+    add(18, "Miller family").see("Not safe yet").look("card-keep");
+    browser
+        .click("Overview")
+        .see("1 shoot is at risk")
+        .tap("studio")
+        .see("would be missing")
+        .look("overview-risk");
+
+    browser
+        .click("Add a place")
+        .look("place-add")
+        .click("Invite a vault")
+        .see("Waiting for")
+        .look("place-invite");
+    let (code, invite) = (browser.text("code"), browser.run("return location.href"));
+    let _friend = new_computer(&cluster, &browser, "friend");
+    browser.click("Join a library").fill("Code", code).look("setup-join");
+    describe(&cluster, &browser, "friend", "NAS");
+    browser.click("Join").see("This vault");
+    cluster.until_safe("studio", "Miller family");
+    browser.click("Overview").see("is healthy").look("vault");
+    browser.go(invite.as_str().unwrap()).see("friend has joined");
+    add(21, "Smith wedding").see("The card is safe to format").look("card-safe");
+
+    studio.kill();
+    if has_script {
+        assert!(!browser.see("Safelight does not answer").text("body").contains("safe to format"));
+    }
+    cluster.burn("studio");
+    recover(&cluster, &browser, &phrase);
+}
+
+fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
+    let _new = new_computer(cluster, browser, "attic");
+    browser.click("Recover a library").look("setup-recover").fill("Your 24 words", phrase);
+    browser.fill("Address of a computer", cluster.address("friend"));
+    describe(cluster, browser, "attic", "SSD");
+    browser.click("Find my library").see("What do you need first?");
+    cluster.until("attic", "the friend answers", |status| {
+        (0..2).all(|at| status["shoots"][at]["readable_now"] == true)
+    });
+    browser.click("Shoots").click("Smith wedding").look("shoot-before-it-is-back");
+    browser
+        .click("Recover")
+        .click("I need my photos back")
+        .see("Every shoot can come back")
+        .look("recover-photos");
+    browser
+        .fill("First", "Miller family")
+        .fill("Into the folder", cluster.place("back"))
+        .click("Bring everything back");
+    let told = browser.see("Your photos are back").look("recover-done").text("main");
+    assert!(between(&told, "Miller family is back", "Close").contains("Smith wedding is back"), "{told}");
+    assert_same(&tree(&card(cluster, 21)), &cluster.place("back/Smith wedding"));
+    browser.click("Recover").click("I need my photos back").click("It is gone").click("It is gone for good");
+    browser.click("Yes, it is gone").see("No longer in use");
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_three_jobs_on_a_phone() {
+    three_jobs(PHONE, true);
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_three_jobs_on_a_desktop_without_a_script() {
+    three_jobs(DESKTOP, false);
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn a_container_is_set_up_with_the_code_from_its_log() {
+    let cluster = Cluster::new();
+    let mut run = command(Some(&cluster.home("nas")), &[&["run"], &LOOPBACK[..]].concat());
+    run.env("SAFELIGHT_CONTAINER", "1")
+        .env("SAFELIGHT_SETUP", "127.0.0.1:0")
+        .env("PUID", "0")
+        .env("PGID", "0");
+    let (container, browser) =
+        (Job::spawn(&cluster.place("logs"), run), Browser::start(&cluster, PHONE, false));
+    let log = said(&container, "One-time code");
+    let url = format!("https://127.0.0.1:{}", between(&log, "THIS-MACHINE:", "\n"));
+    let enter = |code| browser.go(&format!("{url}/enter")).fill("One-time code", code).click("Continue");
+    browser.go(&format!("{url}/setup/create")).see("One-time code");
+    enter("0123456789abcdef").see("This code is wrong");
+    enter(between(&log, "One-time code: ", " ")).see("Create a library");
+    enter(between(&log, "One-time code: ", " ")).see("This code is wrong");
+    describe(&cluster, browser.go(&url).click("Create a library"), "nas", "NAS");
+    write_the_words_down(browser.fill("Your name", "Ada").fill("Your password", PASSWORD));
+    browser
+        .click("Sign out")
+        .fill("Name", "ada")
+        .fill("Password", PASSWORD)
+        .click("Sign in")
+        .see("No photos yet");
+}
