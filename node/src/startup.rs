@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
+use crate::blobs::blocking;
 use crate::browse::cache::Cache;
 use crate::catalogs::{CatalogError, Catalogs};
 use crate::commands::drill;
@@ -164,6 +165,9 @@ impl Running {
     pub async fn stop(self) {
         let Self { shell, mut tasks, mut ended, .. } = self;
         in_time("its work", tasks.shutdown()).await;
+        // Else what was told in the last moment would be told again after the next start.
+        let keeper = Arc::clone(&shell);
+        in_time("its notes", blocking(move || drop(keeper.desk.keep_notes()))).await;
         in_time("the network", shell.net.shutdown()).await;
         in_time("the core", async {
             shell.core.stop().await;

@@ -2,25 +2,17 @@
 
 use std::fs;
 
+use crate::drill::a_spread_wedding;
 use crate::support::cluster::failures;
 use crate::support::photos::wedding;
-use crate::support::{Cluster, Tree, assert_same, disk, tree};
+use crate::support::{Cluster, assert_same, disk, tree};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";
 
-fn a_safe_wedding(seed: u64) -> (Cluster, Tree) {
-    let cluster = Cluster::three_sites();
-    let card = cluster.place("card");
-    let went = wedding(&card, seed);
-    cluster.ingest("studio", &card, SHOOT);
-    cluster.until_safe("studio", SHOOT);
-    (cluster, went)
-}
-
 #[test]
 fn flipped_and_truncated_shards_are_read_from_elsewhere() {
-    let (mut cluster, went) = a_safe_wedding(70);
+    let (mut cluster, went) = a_spread_wedding(70);
     let flipped = disk::shards(&cluster.volume("studio", "ssd"));
     let truncated = disk::shards(&cluster.volume("studio", "hdd"));
     assert!(!flipped.is_empty() && !truncated.is_empty());
@@ -39,7 +31,7 @@ fn flipped_and_truncated_shards_are_read_from_elsewhere() {
 
 #[test]
 fn a_vault_with_bad_shards_does_no_harm() {
-    let (cluster, went) = a_safe_wedding(71);
+    let (cluster, went) = a_spread_wedding(71);
     disk::shards(&cluster.volume("friend", "nas")).iter().for_each(|shard| disk::flip(shard));
     let back = cluster.restore_all("studio", "back", &[]);
     assert_same(&went, &back.join(SHOOT));
@@ -58,7 +50,7 @@ fn a_vault_with_bad_shards_does_no_harm() {
 
 #[test]
 fn deleted_shards_are_missed_and_never_counted() {
-    let (mut cluster, went) = a_safe_wedding(72);
+    let (mut cluster, went) = a_spread_wedding(72);
     cluster.stop("studio");
     for shard in disk::shards(&cluster.volume("studio", "ssd")) {
         fs::remove_file(shard).expect("deleted");
@@ -77,7 +69,7 @@ fn deleted_shards_are_missed_and_never_counted() {
 
 #[test]
 fn a_lost_index_and_unfinished_leftovers_are_no_matter() {
-    let (mut cluster, went) = a_safe_wedding(73);
+    let (mut cluster, went) = a_spread_wedding(73);
     cluster.kill("studio");
     let volume = cluster.volume("studio", "hdd").join("safelight");
     fs::remove_dir_all(volume.join("store")).expect("an index, to be made anew");

@@ -17,7 +17,7 @@ const DRIVES: [(&str, &str); 4] =
     [("studio", "ssd"), ("studio", "hdd"), ("friend", "nas"), ("cloud", "cloud")];
 
 /// A shoot that is safe, and of which nothing is staged any more: each drive has its own shards only.
-fn a_spread_wedding(seed: u64) -> (Cluster, Tree) {
+pub fn a_spread_wedding(seed: u64) -> (Cluster, Tree) {
     let cluster = Cluster::three_sites();
     let card = cluster.place("card");
     let went = wedding(&card, seed);
@@ -52,7 +52,9 @@ fn certificate<'a>(status: &'a Value, site: &str) -> Option<&'a Value> {
 fn paths(cluster: &Cluster) -> BTreeSet<PathBuf> {
     let mut roots: Vec<PathBuf> = ["studio", "friend", "cloud"].map(|node| cluster.home(node)).into();
     roots.extend(DRIVES.map(|(node, media)| cluster.volume(node, media)));
-    roots.iter().flat_map(|root| disk::files(root)).collect()
+    // The cache fills by itself.
+    let cache = cluster.home("studio").join("cache");
+    roots.iter().flat_map(|root| disk::files(root)).filter(|path| !path.starts_with(&cache)).collect()
 }
 
 #[test]
@@ -60,8 +62,12 @@ fn a_drill_rebuilds_from_the_other_sites_and_everybody_knows() {
     let (cluster, went) = a_spread_wedding(500);
     assert!(list(&cluster.status("studio"), "drills").is_empty());
     // The roll is safe before its list of files has come to everybody.
-    let catalogs =
-        || paths(&cluster).iter().filter(|path| path.to_string_lossy().contains("/catalogs/")).count();
+    let catalogs = || {
+        paths(&cluster)
+            .iter()
+            .filter(|path| path.to_string_lossy().contains("/catalogs/") && path.extension().is_none())
+            .count()
+    };
     cluster.until("studio", "every node keeps the list of files", |_| catalogs() == 3);
     let before = paths(&cluster);
     let files = went.len() as u64;

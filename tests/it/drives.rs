@@ -133,6 +133,12 @@ fn of_a_drive_and_its_copy_on_two_nodes_the_first_stays_in_use() {
     let away = cluster.place("away");
     fs::rename(&drive, &away).expect("unplugged");
     cluster.ask("cloud", &words!["volume", "add", copy]).done();
+    cluster.until("friend", "it knows that the cloud has it", |status| {
+        let mut all = status["volumes"].as_array().into_iter().flatten();
+        all.any(|volume| {
+            volume["media"] == "nas" && volume["node_name"] == "cloud" && volume["state"] == "ok"
+        })
+    });
     fs::rename(&away, &drive).expect("plugged in");
     add("friend", &drive).refused(&["copy", "cloud"]);
     assert!(is_ok(&cluster.status("cloud"), text(&copy)));

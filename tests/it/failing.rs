@@ -35,8 +35,9 @@ fn a_drive_that_died_counts_no_longer_and_is_made_good() {
     drive.die();
     // Its folder still answers. Whoever reads the drive finds out.
     cluster.ask("studio", &words!["verify", "--volume", at, "--timeout", "5s"]);
-    let status =
-        cluster.until("studio", "the shoot is not called safe", |status| status["verdict"] != "safe");
+    let status = cluster.until("studio", "the shoot is not called safe", |status| {
+        status["verdict"] != "safe" && crate::support::warns(status, "volume lost")
+    });
     let warnings = status["warnings"].to_string();
     let named = warnings.contains(at.to_str().expect("UTF-8")) && warnings.contains("volume lost");
     assert!(named, "the drive is named, and what to do: {warnings}");

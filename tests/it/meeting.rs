@@ -78,6 +78,9 @@ fn two_that_lost_each_other_are_brought_together_by_a_persons_word() {
     cluster.ask("studio", &words!["nodes", "address", "studio", "127.0.0.1"]).failed(2);
     cluster.ask("studio", &words!["nodes", "address", "friend", endpoint(&cluster, "friend")]).done();
     cluster.until_online("studio", 2);
+    cluster.until("studio", "its version is known", |status| {
+        (0..2).all(|at| status["nodes"][at]["version"].is_string())
+    });
     let nodes = cluster.ask("studio", &words!["nodes"]).done();
     let friend =
         nodes["nodes"].as_array().expect("nodes").iter().find(|node| node["name"] == "friend").cloned();

@@ -116,6 +116,9 @@ fn a_studio_tells_of_shoots_drives_and_cards_once_and_remembers_it() {
 
     cluster.ask("studio", &words!["config", "volume.age", "1s"]).done();
     until_told(&hook, "drive-old", "begins");
+    cluster.until("studio", "it knows that it arrived", |_| {
+        cluster.ask("studio", &words!["notify", "list"]).done()["ways"][0]["waiting"] == 0
+    });
     // What was told survives a restart.
     cluster.stop("studio");
     cluster.start("studio");

@@ -198,6 +198,7 @@ fn a_roll_is_packed_although_a_drive_is_bad_throughout() {
     configure(&cluster, "brake", "0%");
     let (went, old) = ingested(&cluster, "Baker", |card| large(card, 320));
     let drive = cluster.volume("studio", "ssd");
+    until("what was staged is freed", || disk::shards(&drive).len() == 1);
     let spoilt = disk::shards(&drive);
     assert!(!spoilt.is_empty());
     spoilt.iter().for_each(|shard| disk::flip(shard));

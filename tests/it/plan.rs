@@ -18,6 +18,11 @@ fn picture(cluster: &Cluster, node: &str) -> Value {
     let mut status = cluster.status(node);
     // Others write to this disk, too.
     (status["transfers"], status["home"]) = (Value::Null, Value::Null);
+    status["volumes"]
+        .as_array_mut()
+        .expect("a list")
+        .iter_mut()
+        .for_each(|volume| volume["capacity_bytes"] = Value::Null);
     status
 }
 
@@ -53,7 +58,10 @@ fn a_retirement_goes_as_planned_and_asking_changes_nothing() {
 
     // A vault that sees the same nodes foresees the same, and reads no names.
     cluster.until_online("cloud", 4);
-    let blind = cluster.ask("cloud", &words!["plan", "retire", "friend"]).done();
+    let blind = crate::support::eventually(|| {
+        let blind = cluster.ask("cloud", &words!["plan", "retire", "friend"]).done();
+        if blind["links"] == plan["links"] { Ok(blind) } else { Err(format!("{blind:#}\n{plan:#}")) }
+    });
     assert_eq!((&blind["links"], &blind["shoots"][0]["name"]), (&plan["links"], &Value::Null), "{blind:#}");
     assert_eq!(picture(&cluster, "studio"), before, "nothing has changed");
 

@@ -40,6 +40,7 @@ fn with_two_sites_left_the_rule_is_met_on_three_drives() {
     cluster.ingest("friend", &card, "Taken in by a vault");
     cluster.until_safe("studio", "Taken in by a vault");
     cluster.burn("friend");
+    cluster.until_away("studio", "friend");
     cluster.ask("studio", &words!["lost", "--site", "friend"]).done();
     cluster.until_safe("studio", "Taken in by a vault");
     let back = cluster.place("back");
@@ -85,6 +86,7 @@ fn a_power_cut_during_repair_only_costs_time() {
     cluster.ingest("studio", &card, "Wedding");
     cluster.until_safe("studio", "Wedding");
     cluster.burn("cloud");
+    cluster.until_away("studio", "cloud");
     cluster.ask("studio", &words!["lost", "cloud"]).done();
     for seed in 0..4 {
         let mut chance = Seeded::new(seed);

@@ -66,7 +66,7 @@ fn a_power_cut_during_an_ingest_loses_nothing_acknowledged() {
 #[test]
 fn power_cuts_during_transfers_only_delay_them() {
     let mut cluster = Cluster::three_sites();
-    cluster.ask("studio", &words!["config", "limit.up", "2MB"]).done();
+    cluster.ask("studio", &words!["config", "limit.up", "300KB"]).done();
     let card = cluster.place("card");
     let went = wedding(&card, 110);
     cluster.ingest("studio", &card, "Smith");
@@ -75,6 +75,13 @@ fn power_cuts_during_transfers_only_delay_them() {
         power_cut_within(&mut chance, 900);
         cluster.kill(node);
         cluster.start(node);
+        // Each start takes a new port, and here nobody finds a node but by a known one.
+        let address = cluster.address("friend");
+        for other in ["studio", "cloud"] {
+            cluster.until(other, "it knows the friend's port", |status| {
+                status["nodes"].to_string().contains(&address)
+            });
+        }
     }
     cluster.ask("studio", &words!["config", "limit.up", "1GB"]).done();
     cluster.until_online("studio", 3);

@@ -8,23 +8,14 @@ use std::time::{Duration, Instant};
 use safelight_proto::shard::{BLOCK, ShardId};
 use serde_json::{Value, json};
 
+use crate::drill::a_spread_wedding;
 use crate::support::cluster::DEADLINE;
-use crate::support::photos::wedding;
-use crate::support::{Cluster, Seeded, Tree, assert_same, disk};
+use crate::support::{Cluster, Seeded, assert_same, disk};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";
 /// Between two looks.
 const PAUSE: Duration = Duration::from_millis(200);
-
-fn a_safe_wedding(seed: u64) -> (Cluster, Tree) {
-    let cluster = Cluster::three_sites();
-    let card = cluster.place("card");
-    let went = wedding(&card, seed);
-    cluster.ingest("studio", &card, SHOOT);
-    cluster.until_safe("studio", SHOOT);
-    (cluster, went)
-}
 
 /// The finished shards of a volume, without those moved aside.
 fn held(volume: &Path) -> Vec<PathBuf> {
@@ -67,7 +58,7 @@ fn until(what: &str, mut wanted: impl FnMut() -> bool) {
 
 #[test]
 fn everything_is_read_and_said_to_be_right() {
-    let (cluster, _) = a_safe_wedding(300);
+    let (cluster, _) = a_spread_wedding(300);
     for (node, media) in [("studio", vec!["ssd", "hdd"]), ("friend", vec!["nas"])] {
         let volumes: Vec<PathBuf> = media.iter().map(|media| cluster.volume(node, media)).collect();
         let files: Vec<PathBuf> = volumes.iter().flat_map(|volume| held(volume)).collect();
@@ -86,7 +77,7 @@ fn everything_is_read_and_said_to_be_right() {
 
 #[test]
 fn a_flipped_byte_is_found_on_a_studio_and_on_a_vault_and_repaired() {
-    let (cluster, went) = a_safe_wedding(301);
+    let (cluster, went) = a_spread_wedding(301);
     for (node, media) in [("studio", "hdd"), ("friend", "nas")] {
         let volume = cluster.volume(node, media);
         let shard = held(&volume).swap_remove(0);
@@ -109,7 +100,7 @@ fn a_flipped_byte_is_found_on_a_studio_and_on_a_vault_and_repaired() {
 
 #[test]
 fn truncated_and_missing_shards_are_found_too() {
-    let (cluster, went) = a_safe_wedding(302);
+    let (cluster, went) = a_spread_wedding(302);
     let (ssd, hdd) = (cluster.volume("studio", "ssd"), cluster.volume("studio", "hdd"));
     let (cut, gone) = (held(&ssd).swap_remove(0), held(&hdd).swap_remove(0));
     let names = [name_of(&cut), name_of(&gone)];
@@ -129,7 +120,7 @@ fn truncated_and_missing_shards_are_found_too() {
 
 #[test]
 fn one_volume_is_named_by_its_folder_or_by_its_id() {
-    let (cluster, _) = a_safe_wedding(303);
+    let (cluster, _) = a_spread_wedding(303);
     let (ssd, nas) = (cluster.volume("studio", "ssd"), cluster.volume("friend", "nas"));
     let shards = held(&ssd).len() as u64;
     let id = entry(&cluster, "studio", &ssd)["id"].as_str().expect("an id").to_owned();
@@ -146,7 +137,7 @@ fn one_volume_is_named_by_its_folder_or_by_its_id() {
 
 #[test]
 fn a_drive_that_is_not_there_is_not_damaged() {
-    let (cluster, went) = a_safe_wedding(304);
+    let (cluster, went) = a_spread_wedding(304);
     let (hdd, drawer) = (cluster.volume("studio", "hdd"), cluster.place("a drawer"));
     fs::rename(&hdd, &drawer).expect("unplugged");
     let said = cluster.ask("studio", &words!["verify", "--timeout", "1s"]).exit(3);
@@ -166,7 +157,7 @@ fn a_drive_that_is_not_there_is_not_damaged() {
 
 #[test]
 fn the_rounds_find_it_by_themselves() {
-    let (cluster, went) = a_safe_wedding(305);
+    let (cluster, went) = a_spread_wedding(305);
     for (node, media) in [("studio", "ssd"), ("cloud", "cloud")] {
         let volume = cluster.volume(node, media);
         disk::flip(&held(&volume)[0]);
@@ -183,7 +174,7 @@ fn the_rounds_find_it_by_themselves() {
 #[test]
 fn making_a_shard_anew_keeps_to_the_limit_and_a_restore_does_not() {
     const A_SECOND: u64 = 200_000;
-    let (cluster, went) = a_safe_wedding(309);
+    let (cluster, went) = a_spread_wedding(309);
     cluster.ask("studio", &words!["config", "limit.down", A_SECOND.to_string()]).done();
     let shard = held(&cluster.volume("studio", "ssd")).swap_remove(0);
     let bytes = fs::metadata(&shard).expect("a shard").len();
@@ -193,15 +184,15 @@ fn making_a_shard_anew_keeps_to_the_limit_and_a_restore_does_not() {
     until("it is repaired", || cluster.ask("studio", &words!["verify"]).json()["missing"] == 0);
     let at_least = Duration::from_millis(bytes * 1000 / A_SECOND).saturating_sub(Duration::from_millis(500));
     assert!(begun.elapsed() >= at_least, "{bytes} bytes came within {:?}", begun.elapsed());
-    let begun = Instant::now();
+    // A restore that kept to this would take hours.
+    cluster.ask("studio", &words!["config", "limit.down", "1KB"]).done();
     let back = cluster.restore_all("studio", "back", &["--without", "studio"]);
     assert_same(&went, &back.join(SHOOT));
-    assert!(begun.elapsed() < 2 * at_least, "two shards came within {:?}", begun.elapsed());
 }
 
 #[test]
 fn while_the_other_copies_are_away_that_is_said_and_mended_when_they_are_back() {
-    let (mut cluster, went) = a_safe_wedding(306);
+    let (mut cluster, went) = a_spread_wedding(306);
     let studio = ["ssd", "hdd"].map(|media| cluster.volume("studio", media));
     until("what was staged for the others is freed", || {
         studio.iter().map(|volume| held(volume).len()).sum::<usize>() == 2
@@ -235,7 +226,7 @@ fn while_the_other_copies_are_away_that_is_said_and_mended_when_they_are_back() 
 
 #[test]
 fn power_cuts_during_a_verification_do_no_harm() {
-    let (mut cluster, went) = a_safe_wedding(307);
+    let (mut cluster, went) = a_spread_wedding(307);
     let volume = cluster.volume("studio", "ssd");
     let shard = held(&volume).swap_remove(0);
     disk::flip(&shard);
@@ -252,7 +243,8 @@ fn power_cuts_during_a_verification_do_no_harm() {
     assert!(matches!(reply.code, Some(0 | 3)), "{reply:#?}");
     // What was moved aside goes as soon as a restart finds a good one in its place.
     let found = cluster.said("studio").matches("a shard is bad; it is moved aside").count();
-    assert!(found == 1 && aside(&volume).len() <= 1, "found once, by whichever run came so far: {found}");
+    // A run that is killed between saying so and moving it leaves it to the next.
+    assert!(found >= 1 && aside(&volume).len() <= 1, "found by whichever run came so far: {found}");
     until("it is repaired", || cluster.ask("studio", &words!["verify"]).done()["missing"] == 0);
     cluster.until_safe("studio", SHOOT);
     let back = cluster.restore_all("studio", "back", &["--without", "friend", "--without", "cloud"]);
@@ -261,7 +253,7 @@ fn power_cuts_during_a_verification_do_no_harm() {
 
 #[test]
 fn a_vault_that_lost_its_shards_stops_counting() {
-    let (cluster, went) = a_safe_wedding(308);
+    let (cluster, went) = a_spread_wedding(308);
     for shard in held(&cluster.volume("friend", "nas")) {
         fs::remove_file(shard).expect("deleted");
     }

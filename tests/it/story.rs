@@ -182,11 +182,12 @@ fn a_site_is_lost_while_its_shards_are_on_the_way_and_nothing_acknowledged_is_lo
     for number in 0..8 {
         second.extend(photos::one(&cluster.place("second"), &format!("big {number}.CR3"), number, 1_500_000));
     }
-    cluster.ask("studio", &words!["config", "limit.up", "1MB"]).done();
+    cluster.ask("studio", &words!["config", "limit.up", "100KB"]).done();
     cluster.ingest("studio", &first, "first");
     cluster.ingest("studio", &cluster.place("second"), "second");
     // Transfers are under way, slowly; the friend's house burns down in the middle of them.
     cluster.burn("friend");
+    cluster.until_away("studio", "friend");
     cluster.ask("studio", &words!["lost", "friend"]).done();
 
     let status = cluster.status("studio");

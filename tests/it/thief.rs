@@ -38,6 +38,7 @@ fn silence(cluster: &mut Cluster) {
     let new = format!("{},media=hdd", cluster.volume("studio", "new").display());
     cluster.ask("studio", &words!["volume", "add", new]).done();
     for gone in ["friend", "cloud"] {
+        cluster.until_away("studio", gone);
         cluster.ask("studio", &words!["lost", gone]).done();
     }
     for old in ["ssd", "hdd"] {

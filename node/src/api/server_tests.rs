@@ -235,7 +235,7 @@ async fn commands_at_once_are_bounded() {
 async fn stopping_ends_commands_and_takes_the_address_back() {
     let rig = rig().await;
     let mut stream = rig.send(&rig.good(r#"{"command":"status"}"#)).await;
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    assert_eq!(status(&mut stream).await, "HTTP/1.1 200");
     rig.stop.cancel();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await.expect("read");

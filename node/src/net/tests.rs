@@ -209,11 +209,18 @@ async fn members_exchange_requests_gossip_and_streams() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_families_share_one_port() {
-    let free = std::net::TcpListener::bind("[::]:0").or_else(|_| std::net::TcpListener::bind("0.0.0.0:0"));
-    let port = free.and_then(|free| free.local_addr()).expect("a free port").port();
-    let everywhere = ["0.0.0.0", "::"].map(|ip| SocketAddr::new(ip.parse().expect("an address"), port));
-    let config = NetConfig { listen: everywhere.to_vec(), ..config(1, 0) };
-    TestNode::start_with(config).await.expect("listens everywhere");
+    // Another test may take the port in between.
+    for _ in 0..10 {
+        let free =
+            std::net::TcpListener::bind("[::]:0").or_else(|_| std::net::TcpListener::bind("0.0.0.0:0"));
+        let port = free.and_then(|free| free.local_addr()).expect("a free port").port();
+        let everywhere = ["0.0.0.0", "::"].map(|ip| SocketAddr::new(ip.parse().expect("an address"), port));
+        let config = NetConfig { listen: everywhere.to_vec(), ..config(1, 0) };
+        if TestNode::start_with(config).await.is_ok() {
+            return;
+        }
+    }
+    panic!("it never listens everywhere");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

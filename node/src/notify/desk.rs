@@ -174,6 +174,7 @@ impl Desk {
 
     /// Writes down what was told, if that is news. Blocks.
     pub fn keep_notes(&self) -> io::Result<()> {
+        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
         let notes = self.papers().notes.clone();
         let text = serde_json::to_vec(&notes)?;
         if text == self.papers().kept {

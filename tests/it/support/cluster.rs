@@ -289,6 +289,15 @@ impl Cluster {
         self.until(node, &format!("{count} nodes are online"), online);
     }
 
+    /// Waits until a node misses another. A connection over QUIC outlives a crash by some seconds.
+    #[track_caller]
+    pub fn until_away(&self, node: &str, other: &str) {
+        let is_away = |one: &Value| one["name"] == other && one["state"] != "online";
+        self.until(node, "it is away", |status| {
+            status["nodes"].as_array().expect("a list").iter().any(is_away)
+        });
+    }
+
     /// Waits until the status of a node is as wanted.
     #[track_caller]
     pub fn until(&self, node: &str, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {

@@ -101,7 +101,9 @@ impl Terminal {
         loop {
             if let Some(status) = self.child.try_wait().expect("our child") {
                 // What it said last may still be on its way to the screen.
-                thread::sleep(5 * LOOK_PAUSE);
+                while Arc::strong_count(&self.screen) > 1 && Instant::now() < deadline {
+                    thread::sleep(LOOK_PAUSE);
+                }
                 return (status.code(), self.screen());
             }
             assert!(Instant::now() < deadline, "not within {PATIENCE:?}; its screen:\n{}", self.screen());
