@@ -68,6 +68,7 @@ pub struct Cli {
 const AFTER_HELP: &str = "\
 Start here:
   safelight demo                              see a studio burn down and every photo come back
+  safelight open                              do all of this in your browser
   safelight setup                             set this computer up: it asks what it needs
   safelight ingest /media/card --shoot Smith  take photos in
   safelight status                            is everything safe?

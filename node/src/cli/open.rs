@@ -8,7 +8,7 @@ use clap::Args;
 use super::args::GlobalArgs;
 use super::client::read;
 use super::here::block_on;
-use super::output::Shown;
+use super::output::{self, Shown};
 use super::run::RunArgs;
 use crate::api::address::Loopback;
 use crate::api::server::Server;
@@ -21,21 +21,32 @@ use crate::screen::tell;
 use crate::units::plain;
 use crate::web::setup::Setup;
 
+const RUNS_HERE: &str =
+    "Safelight runs here until Ctrl-C. To have it start by itself after that: safelight service install";
+
 /// `open`
 #[derive(Debug, Args)]
 pub struct OpenArgs {
     /// Only print the link
     #[arg(long)]
     print: bool,
-    /// Where it runs after the setup.
-    #[command(flatten, next_help_heading = "On a new computer")]
+    /// As for `run`.
+    #[command(flatten, next_help_heading = "If Safelight is not running yet")]
     run: RunArgs,
 }
 
 /// `open`.
 pub fn open(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let is_new = !global.json && matches!(Home::open(&global.home()?), Err(HomeError::HomeMissing { .. }));
-    if is_new { set_up(args, global) } else { show(args, global, "") }
+    match Home::open(&global.home()?) {
+        Err(HomeError::HomeMissing { .. }) if !global.json => set_up(args, global),
+        Ok(home) if !global.json && !args.print && global.client().is_err() => std::thread::scope(|scope| {
+            // Its client waits for the node that starts here.
+            scope.spawn(|| show(args, global, "").and_then(|shown| output::show(shown, false)).is_ok());
+            tell(RUNS_HERE);
+            args.run.serve(&home, args.run.dashboard()?)
+        }),
+        _ => show(args, global, ""),
+    }
 }
 
 /// A browser that is at the dashboard's address `already` needs no other window.
@@ -66,9 +77,7 @@ fn set_up(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     if starts_by_itself && service.install().inspect_err(|failure| tell(&failure.told())).is_ok() {
         return show(args, global, &format!("http://{address}"));
     }
-    tell(
-        "Safelight runs here until Ctrl-C. To have it start by itself after that: safelight service install",
-    );
+    tell(RUNS_HERE);
     args.run.serve(&Home::open(&dir)?, Loopback::new(address))
 }
 

@@ -66,7 +66,7 @@ impl Addresses {
 
     /// What keeps the way to such a link from being secure.
     pub fn caveat(&self, url: &str, reach: Reach) -> Option<String> {
-        let lack = match (reach, self.now().public_certificate) {
+        let lack = match (reach, self.network.state().public.is_some()) {
             (Reach::ThisComputer, _) => return None,
             (_, false) => "This computer has no public certificate, so browsers show a warning",
             _ if url.starts_with("http:") => "The gateway has no public certificate",

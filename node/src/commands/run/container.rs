@@ -30,7 +30,7 @@ const PLACE: &str = "SAFELIGHT_PLACE";
 /// Where a container without a code serves its first pages. The image sets it.
 const SETUP: &str = "SAFELIGHT_SETUP";
 /// More drives have more behind it: `SAFELIGHT_DRIVE_2`.
-const DRIVE: &str = "SAFELIGHT_DRIVE";
+pub const DRIVE: &str = "SAFELIGHT_DRIVE";
 
 /// Between two looks whether somebody made a home by hand.
 const LOOK: Duration = Duration::from_secs(3);

@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use super::{Setup, WORKING};
 use crate::blobs::blocking;
 use crate::commands::people::MIN_PASSWORD_CHARS;
+use crate::commands::run::container;
 use crate::commands::setup::drives;
 use crate::units::bytes;
 use crate::web::caller::{Caller, Via};
@@ -40,6 +41,7 @@ fn step(title: &str, about: &str, body: Markup) -> Markup {
 /// The questions that all three ways ask.
 async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
     let mut choices = blocking(|| drives(&std::env::home_dir().unwrap_or_default())).await;
+    let named = std::env::var(container::DRIVE).unwrap_or_default();
     choices.retain(|drive| !drive.folder.starts_with(&setup.dir));
     html! {
         (input("Name of this computer", "name").value(rustix::system::uname().nodename().to_string_lossy()))
@@ -50,7 +52,8 @@ async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
                 @let folder = drive.folder.display().to_string();
                 (checkbox(item(&folder, format!("{} free", bytes(drive.space.free))), "drive", &folder, false))
             }
-            (input("A folder of your choice", "folder").optional().hint("Safelight fills it and touches nothing else."))
+            (input("A folder of your choice", "folder").value(named.split(',').next().unwrap_or_default()).optional()
+                .hint("Safelight fills it and touches nothing else."))
             (drive_options())
         }
         @if setup.can_start { (checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
