@@ -94,6 +94,13 @@ impl Client {
                 Line::Progress { progress } => hear(Report::Progress(progress)),
                 Line::Notice { notice } => hear(Report::Notice(notice)),
                 Line::Done { done } => return Ok(done),
+                Line::Error { error, .. }
+                    if error.message.starts_with("this is no command: unknown variant") =>
+                {
+                    let older =
+                        "the Safelight that runs here is older than this command; nothing was changed";
+                    return Err(Failure::usage(older).next("restart it with this version"));
+                }
                 Line::Error { error, exit } => {
                     return Err(error.failure(exit));
                 }

@@ -2,6 +2,8 @@
 
 use maud::{Markup, Render, html};
 
+use super::fields::Fields;
+
 /// A form that changes something.
 pub fn form(csrf: &str, action: &str, body: Markup) -> Markup {
     html! { form.stack method="post" action=(action) { (hidden("csrf", csrf)) (body) } }
@@ -34,6 +36,11 @@ impl<'a> Input<'a> {
 
     pub fn value(self, value: impl ToString) -> Self {
         Self { value: value.to_string(), ..self }
+    }
+
+    /// What was typed the last time goes before its value.
+    pub fn typed(self, typed: &Fields) -> Self {
+        Self { value: typed.text(self.name).unwrap_or(self.value), ..self }
     }
 
     pub fn hint(self, hint: &'a str) -> Self {
@@ -83,20 +90,20 @@ pub fn checkbox(label: impl Render, name: &str, value: &str, is_checked: bool) -
 }
 
 /// Browsers are told neither to remember the words nor to send them to a spell checker.
-pub fn phrase() -> Markup {
+pub fn phrase(typed: &str) -> Markup {
     html! {
         label.field {
             "Your 24 words"
-            textarea name="phrase" rows="4" required autocomplete="off" autocapitalize="none" spellcheck="false" {}
+            textarea name="phrase" rows="4" required autocomplete="off" autocapitalize="none" spellcheck="false" { (typed) }
             small { "In their order, with spaces between them. They are not stored." }
         }
     }
 }
 
-/// What kind of drive it is, and how much of it may be used; read by [`super::fields::Fields::drive`].
-pub fn drive_options() -> Markup {
+/// What kind of drive it is, and how much of it may be used; read by [`Fields::drive`].
+pub fn drive_options(typed: &Fields) -> Markup {
     let kinds = [
-        ("", "Find out for me"),
+        ("", "Automatic"),
         ("ssd", "SSD"),
         ("hdd", "Hard disk"),
         ("usb", "USB drive"),
@@ -104,6 +111,9 @@ pub fn drive_options() -> Markup {
         ("cloud", "Cloud disk"),
     ];
     html! {
-        div.row { (select("Kind of drive", "media", &kinds, "")) (input("Limit, such as 2TB", "capacity").optional()) }
+        div.row {
+            (select("Kind of drive", "media", &kinds, typed.exact("media")))
+            (input("Limit, such as 2TB", "capacity").optional().typed(typed))
+        }
     }
 }

@@ -53,6 +53,8 @@ pub enum View {
 /// An ingest, and the very cards that it reads. All cards of one camera are mounted under the same name.
 pub struct Card {
     pub request: Ingest,
+    /// Whole cards are read, not folders.
+    pub is_whole: bool,
     marks: BTreeSet<String>,
 }
 
@@ -60,7 +62,9 @@ impl Card {
     pub async fn of(request: Ingest) -> Self {
         let mut mounted = blocking(removable).await;
         mounted.retain(|(mount, _)| request.paths.iter().any(|path| path.as_path().starts_with(mount)));
-        Self { request, marks: mounted.into_iter().map(|(_, mark)| mark).collect() }
+        let is_whole =
+            request.paths.iter().all(|path| mounted.iter().any(|(mount, _)| mount == path.as_path()));
+        Self { request, is_whole, marks: mounted.into_iter().map(|(_, mark)| mark).collect() }
     }
 
     /// Whether a card was put in since, where this one was.

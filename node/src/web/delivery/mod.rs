@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Extension, Path, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
@@ -21,15 +20,13 @@ use crate::commands::links;
 use crate::shell::Shell;
 use crate::store::links::Link;
 use crate::web::access::attempts::Attempts;
+use crate::web::assets::{CSS, SCRIPT, asset};
 use crate::web::caller::Caller;
 use crate::web::files;
 use crate::web::frame::Refusal;
 use gallery::{Galleries, Gallery};
 
 pub fn routes(shell: Arc<Shell>) -> Router {
-    let asset = |kind: &'static str, text: &'static str| {
-        get(move || async move { ([(CONTENT_TYPE, kind), (CACHE_CONTROL, "max-age=600")], text) })
-    };
     let delivery = Delivery {
         shell,
         attempts: Attempts::default(),
@@ -37,8 +34,8 @@ pub fn routes(shell: Arc<Shell>) -> Router {
         accounts: downloads::Accounts::default(),
     };
     Router::new()
-        .route("/g/gallery.css", asset("text/css; charset=utf-8", include_str!("gallery.css")))
-        .route("/g/gallery.js", asset("text/javascript; charset=utf-8", include_str!("gallery.js")))
+        .route("/g/gallery.css", asset(CSS, include_str!("gallery.css")))
+        .route("/g/gallery.js", asset(SCRIPT, include_str!("gallery.js")))
         .route("/g/{id}", get(front).post(door::open))
         .route("/g/{id}/in", get(door::enter))
         .route("/g/{id}/zip", get(downloads::all))

@@ -64,6 +64,8 @@ pub struct Setup {
 #[derive(Default)]
 struct Course {
     is_code_used: bool,
+    /// The last form, so that one wrong word does not cost all 24.
+    typed: Fields,
     draft: Option<Draft>,
     job: Option<Job>,
     wishes: Wishes,

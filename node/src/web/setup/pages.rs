@@ -41,24 +41,25 @@ fn step(title: &str, about: &str, body: Markup) -> Markup {
 /// The questions that all three ways ask.
 async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
     let mut choices = blocking(|| drives(&std::env::home_dir().unwrap_or_default())).await;
+    let typed = setup.course().typed.clone();
     let named = std::env::var(container::DRIVE).unwrap_or_default();
     choices.retain(|drive| !drive.folder.starts_with(&setup.dir));
     html! {
-        (input("Name of this computer", "name").value(rustix::system::uname().nodename().to_string_lossy()))
-        (input("Place", "place").value(place).hint("Such as studio, home or a friend's name. One building is one place."))
+        (input("Name of this computer", "name").value(rustix::system::uname().nodename().to_string_lossy()).typed(&typed))
+        (input("Place", "place").value(place).typed(&typed).hint("Such as studio, home or a friend's name. One building is one place."))
         fieldset.stack {
             legend { "Drives that keep the photos" }
             @for drive in choices {
                 @let folder = drive.folder.display().to_string();
-                (checkbox(item(&folder, format!("{} free", bytes(drive.space.free))), "drive", &folder, false))
+                (checkbox(item(&folder, format!("{} free", bytes(drive.space.free))), "drive", &folder, typed.all("drive").contains(&folder)))
             }
-            (input("A folder of your choice", "folder").value(named.split(',').next().unwrap_or_default()).optional()
+            (input("A folder of your choice", "folder").value(named.split(',').next().unwrap_or_default()).typed(&typed).optional()
                 .hint("Safelight fills it and touches nothing else."))
-            (drive_options())
+            (drive_options(&typed))
         }
         @if setup.can_start { (checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
         @if caller.via != Via::Loopback {
-            (input("Your name, to sign in with", "owner"))
+            (input("Your name, to sign in with", "owner").typed(&typed))
             (input("Your password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
         }
     }
@@ -90,10 +91,11 @@ pub async fn check(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
 }
 
 pub async fn join(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let typed = setup.course().typed.clone();
     let fields = html! {
-        (input("Code", "code").hint("It begins with SAFELIGHT-"))
+        (input("Code", "code").typed(&typed).hint("It begins with SAFELIGHT-"))
         (this_computer(&setup, caller, "").await)
-        (checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", false))
+        (checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", typed.has("seeding")))
         button.button.main { "Join" }
     };
     step(
@@ -104,9 +106,10 @@ pub async fn join(State(setup): State<Arc<Setup>>, Extension(caller): Extension<
 }
 
 pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let typed = setup.course().typed.clone();
     let fields = html! {
-        (phrase())
-        (input("Address of a computer that is left", "address").optional()
+        (phrase(typed.exact("phrase")))
+        (input("Address of a computer that is left", "address").typed(&typed).optional()
             .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
         (this_computer(&setup, caller, "studio").await)
         button.button.main { "Find my library" }

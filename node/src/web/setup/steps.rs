@@ -57,7 +57,8 @@ pub struct Wishes {
     pub has_made_home: bool,
 }
 
-async fn read(fields: &Fields, caller: Caller) -> Result<(NodePlan, Wishes), Refusal> {
+async fn read(setup: &Setup, fields: &Fields, caller: Caller) -> Result<(NodePlan, Wishes), Refusal> {
+    setup.course().typed = fields.clone();
     let site = Site::new(fields.exact("place")).ok_or_else(|| wrong("place", "it is empty or too long"))?;
     let mut drives: Vec<_> =
         fields.all("drive").into_iter().map(|folder| folder + &fields.drive_options()).collect();
@@ -106,7 +107,7 @@ pub async fn draft(
     Extension(caller): Extension<Caller>,
     fields: Fields,
 ) -> Next {
-    let ((plan, wishes), dir) = (read(&fields, caller).await?, setup.dir.clone());
+    let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
     let plan = blocking(move || check_founding(&dir, &plan).map(|()| plan)).await?;
     let mut course = setup.course();
     // Whoever goes back to change a folder may have written the words down already.
@@ -134,7 +135,7 @@ pub async fn join(
     Extension(caller): Extension<Caller>,
     fields: Fields,
 ) -> Next {
-    let ((plan, wishes), dir) = (read(&fields, caller).await?, setup.dir.clone());
+    let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
     begin(&setup, wishes, JOIN_PATIENCE, |reporter| async move {
         let joining = Joining::begin(dir, plan, open(fields.exact("code").trim(), &reporter).await?)?;
         if let Some(compare) = joining.knock(&reporter).await? {
@@ -150,7 +151,7 @@ pub async fn recover(
     Extension(caller): Extension<Caller>,
     fields: Fields,
 ) -> Next {
-    let (plan, wishes) = read(&fields, caller).await?;
+    let (plan, wishes) = read(&setup, &fields, caller).await?;
     let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
     let recovery = Recovery { home: setup.dir.clone(), plan, peers, to: None, name_template: None };
     begin(&setup, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {

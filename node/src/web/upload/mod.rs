@@ -8,9 +8,8 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
-use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, StatusCode};
-use axum::routing::{get, post};
+use axum::routing::post;
 use maud::{Markup, html};
 
 use super::access::Visitor;
@@ -22,6 +21,7 @@ use crate::commands::people::Role;
 use crate::commands::rights::{members_only, studio_only};
 use crate::shell::Shell;
 use crate::store::landing::{Origin, Route};
+use crate::web::assets::{SCRIPT, asset};
 
 /// In a block, so that its names are its own.
 const PAGE_SCRIPT: &str = concat!("'use strict';{\n", include_str!("queue.js"), include_str!("page.js"), "}");
@@ -46,11 +46,10 @@ const NOTES: [(&str, &str); 4] = [
 ];
 
 pub fn routes(shell: Arc<Shell>) -> Router {
-    let script = |text: &'static str| get(([(CONTENT_TYPE, "text/javascript; charset=utf-8")], text));
     tus::routes()
         .route("/upload", post(plain::receive).layer(DefaultBodyLimit::disable()))
-        .route("/upload/page.js", script(PAGE_SCRIPT))
-        .route("/upload/worker.js", script(WORKER_SCRIPT))
+        .route("/upload/page.js", asset(SCRIPT, PAGE_SCRIPT))
+        .route("/upload/worker.js", asset(SCRIPT, WORKER_SCRIPT))
         .with_state(shell)
 }
 

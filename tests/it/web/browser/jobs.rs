@@ -88,11 +88,11 @@ fn three_jobs(width: u32, has_script: bool) {
     cluster.until_safe("studio", "Miller family");
     browser.click("Overview").see("is healthy").look("vault");
     browser.go(invite.as_str().unwrap()).see("friend has joined");
-    add(21, "Smith wedding").see("The card is safe to format").look("card-safe");
+    add(21, "Smith wedding").see("This folder is safe").look("card-safe");
 
     studio.kill();
     if has_script {
-        assert!(!browser.see("Safelight does not answer").text("body").contains("safe to format"));
+        assert!(!browser.see("Safelight does not answer").text("body").contains("is safe"));
     }
     cluster.burn("studio");
     recover(&cluster, &browser, &phrase);
@@ -100,10 +100,17 @@ fn three_jobs(width: u32, has_script: bool) {
 
 fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
     let _new = new_computer(cluster, browser, "attic");
-    browser.click("Recover a library").look("setup-recover").fill("Your 24 words", phrase);
+    browser.click("Recover a library").look("setup-recover").fill("Your 24 words", "a slip of the pen");
     browser.fill("Address of a computer", cluster.address("friend"));
     describe(cluster, browser, "attic", "SSD");
-    browser.click("Find my library").see("What do you need first?");
+    let form = browser.run("return location.href");
+    browser.click("Find my library").see("did not work").go(form.as_str().unwrap());
+    assert_eq!(
+        browser.run("return document.forms[0].phrase.value"),
+        "a slip of the pen",
+        "nothing is typed twice"
+    );
+    browser.fill("Your 24 words", phrase).click("Find my library").see("What do you need first?");
     cluster.until("attic", "the friend answers", |status| {
         (0..2).all(|at| status["shoots"][at]["readable_now"] == true)
     });
@@ -120,7 +127,7 @@ fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
     let told = browser.see("Your photos are back").look("recover-done").text("main");
     assert!(between(&told, "Miller family is back", "Close").contains("Smith wedding is back"), "{told}");
     assert_same(&tree(&card(cluster, 21)), &cluster.place("back/Smith wedding"));
-    browser.click("Recover").click("I need my photos back").click("It is gone").click("It is gone for good");
+    browser.click("Recover").click("I need my photos back").click("It is gone").click("Report it lost");
     browser.click("Yes, it is gone").see("No longer in use");
 }
 

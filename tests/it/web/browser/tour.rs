@@ -29,7 +29,7 @@ fn smith(browser: &Browser) -> &Browser {
 }
 
 fn choose<'a>(browser: &'a Browser, photo: &str) -> &'a Browser {
-    smith(browser).click("Choose photos").tap(photo)
+    smith(browser).click("Choose").tap(photo)
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn organize(browser: &Browser) {
         .click("Move to the trash")
         .see("DSC_3.NEF")
         .look("trash");
-    browser.click("Take back the whole shoot").see("3 files are back");
+    browser.click("Take back all").see("3 files are back");
     choose(browser, "DSC_4")
         .click("Move or delete")
         .tap("Move to another")
@@ -168,7 +168,7 @@ fn places_are_checked_added_retired_and_shut_out() {
     cluster.stop("friend");
     browser.click("Overview").see("friend does not answer").look("overview-silent");
     manage("computer", "nodes", "name", "friend")
-        .click("It was stolen")
+        .click("Report it stolen")
         .look("stolen")
         .click("Shut it out")
         .see("friend is shut out");

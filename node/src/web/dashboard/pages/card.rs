@@ -51,7 +51,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
         });
     };
     let is_safe = done.safe_to_format && is_still_safe(page, begun, &done.shoot).await?;
-    Ok(ended(&which, &done, is_safe, again))
+    Ok(ended(&which, card, &done, is_safe, again))
 }
 
 /// People format a card long after its job has ended, so the green light is checked whenever it is shown.
@@ -73,7 +73,7 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
     let left = now.seconds_left.filter(|_| is_read).map(|seconds| about(Duration::from_secs(seconds)));
     let (tone, state, first, second) = match (is_copied, is_read) {
         (true, _) => {
-            let state = left.map_or("Copying to other places".into(), |left| format!("Safe in {left}"));
+            let state = left.map_or("Copying to other places".into(), |left| format!("Wait {left}"));
             (Tone::Busy, state, Light::On, Light::Waiting)
         }
         (false, true) => (Tone::Risk, "Some files could not be read".into(), Light::Off, Light::Off),
@@ -82,7 +82,7 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
     html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
 }
 
-fn ended(which: &str, done: &IngestDoc, is_safe: bool, again: Markup) -> Markup {
+fn ended(which: &str, card: &Card, done: &IngestDoc, is_safe: bool, again: Markup) -> Markup {
     let problems: Vec<&String> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
     let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
@@ -92,6 +92,9 @@ fn ended(which: &str, done: &IngestDoc, is_safe: bool, again: Markup) -> Markup 
     };
     html! {
         @match (is_whole, is_safe) {
+            (true, true) if !card.is_whole => (answer(Tone::Safe, "This folder is", "safe", html! {
+                (about) " " strong { "If it is on a card, format that only if nothing else is on it." }
+            })),
             (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
             (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
             (false, _) => (answer(Tone::Risk, "Not all of it is in.", "Keep the card", about)),

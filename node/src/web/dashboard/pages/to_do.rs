@@ -7,7 +7,7 @@ use maud::{Markup, html};
 
 use crate::commands::status::document::{SilentDoc, SilentKind};
 use crate::commands::verdict::Verdict;
-use crate::units::{counted, moment, number};
+use crate::units::{counted, moment, number, short};
 use crate::web::dashboard::glance::{Glance, Shoot};
 use crate::web::dashboard::page::Page;
 use crate::web::text::sentence;
@@ -89,8 +89,14 @@ fn silent(page: &Page, silent: &SilentDoc) -> Markup {
     };
     let since =
         silent.since.as_deref().map(|at| format!("Silent since {}. ", moment(at))).unwrap_or_default();
+    // One that has never run has no name but its id.
+    let name = if silent.name == short(&silent.id) {
+        format!("The computer at {}", silent.site)
+    } else {
+        silent.name.clone()
+    };
     html! {
-        (item(format!("{} does not answer", silent.name), since + advice))
+        (item(format!("{name} does not answer"), since + advice))
         @if page.may_decide() { a.button href={ "/places/" (kind) "/" (silent.id) } { "What can I do?" } }
     }
 }

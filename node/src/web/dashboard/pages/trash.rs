@@ -49,26 +49,29 @@ async fn trash(page: Page) -> Shown {
                 (page.button("I meant to delete all this", "/trash/release", &[]))
             }
         }
-        @if !shown.is_empty() { section.card { ul.list { @for deleted in shown { li { (line(&page, deleted)) } } } } }
+        @for lines in shown.chunk_by(|one, next| one.shoot == next.shoot && (one.shoot.is_some() || one.id == next.id)) {
+            @let shoot = lines[0].shoot.as_ref().unwrap_or(&lines[0].id);
+            section.card.stack {
+                div.row { h2 { (shoot) } div.end { (page.button("Take back all", "/trash/back", &[("shoot", shoot)])) } }
+                ul.list { @for deleted in lines { li { (line(&page, shoot, deleted)) } } }
+            }
+        }
         (pager)
     };
     page.show("Trash", body)
 }
 
-fn line(page: &Page, deleted: &DeletedDoc) -> Markup {
-    let shoot = deleted.shoot.as_ref().unwrap_or(&deleted.id);
+fn line(page: &Page, shoot: &str, deleted: &DeletedDoc) -> Markup {
     let about = html! {
-        @if deleted.path.is_some() { "From " (shoot) } @else { (counted(deleted.files, "file", "files")) }
-        ", deleted " (moment(&deleted.deleted)) ". "
+        "Deleted " (moment(&deleted.deleted)) ". "
         @if let Some(seconds) = deleted.running_seconds_left { "Erased here in " (about(Duration::from_secs(seconds))) "." }
         @if let Some(why) = &deleted.stays { (sentence(why)) }
     };
     html! {
-        (item(deleted.path.as_ref().unwrap_or(shoot), about))
+        (item(deleted.path.clone().unwrap_or_else(|| counted(deleted.files, "file", "files")), about))
         @if let Some(path) = &deleted.path {
             (page.button("Take back", "/trash/back", &[("shoot", shoot), ("file", path)]))
         }
-        (page.button("Take back the whole shoot", "/trash/back", &[("shoot", shoot)]))
     }
 }
 

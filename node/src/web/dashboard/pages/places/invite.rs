@@ -72,7 +72,7 @@ fn choice(page: &Page) -> Markup {
             div.card { (page.form("/places/add", html! {
                 h2 { "Another studio" }
                 p.soft { "It can see and restore every photo. Only for computers of your own." }
-                (phrase())
+                (phrase(""))
                 button.button { "Invite a studio" }
             })) }
         }

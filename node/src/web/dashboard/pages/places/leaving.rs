@@ -123,7 +123,7 @@ async fn stolen(page: Page) -> Shown {
             (checkbox(format!("I do not know {name}. Shut it out, too"), "stranger", name, false))
         }
         @if removal.undeleted > 0 { (checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
-        @if removal.needs_phrase { (phrase()) }
+        @if removal.needs_phrase { (phrase("")) }
         div.row { button.button.risk { "Shut it out for good" } a.button href="/places" { "Cancel" } }
     };
     page.show(&title, html! { (consequences(&title, &removal)) (page.form("/places/stolen", confirm)) })

@@ -55,7 +55,7 @@ fn retire(query: &str) -> Markup {
 fn lose(query: &str) -> Markup {
     case(
         format!("/places/plan?{query}"),
-        "It is gone for good",
+        "Report it lost",
         "Broken or burnt. What it kept is rebuilt from the others.",
     )
 }
@@ -80,13 +80,13 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
                 (retire(&query))
                 @if is_other {
                     (lose(&query))
-                    (case(format!("/places/stolen?{query}"), "It was stolen", "Shut it out of your library for good."))
+                    (case(format!("/places/stolen?{query}"), "Report it stolen", "Shut it out of your library for good."))
                 }
             }
         }
         @if is_other && page.is_owner() {
             section.card { (page.form("/places/address", html! {
-                h2 { "It is on, but not found" }
+                h2 { "If it is on, but not found" }
                 (hidden("computer", &id))
                 div.row { (input("Its new address", "address")) button.button { "Try there" } }
             })) }

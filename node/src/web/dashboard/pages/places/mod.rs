@@ -211,7 +211,7 @@ fn tools(page: &Page) -> Markup {
         section.card {
             (fold("drive", "Add a drive to this computer", page.form("/places/drives", html! {
                 (input("A folder on it", "folder").hint("Safelight fills this folder and touches nothing else."))
-                (drive_options())
+                (drive_options(&Fields::default()))
                 div.row {
                     button.button.main { "Add the drive" }
                     @if page.may_decide() { button.button name="plan" value="yes" { "What would it change?" } }

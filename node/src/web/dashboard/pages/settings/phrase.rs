@@ -33,13 +33,13 @@ async fn phrase(page: Page) -> Shown {
         section.cards {
             div.card { (page.form(HERE, html! {
                 h2 { "Do you still have the sheet?" }
-                @if places.is_empty() { (forms::phrase()) } @else {
+                @if places.is_empty() { (forms::phrase("")) } @else {
                     (input(&format!("Words {}", places.join(", ")), "phrase").hint("With spaces between them."))
                 }
                 button.button.main { "Check the words" }
             })) }
             div.card { (page.form("/settings/kit", html! {
-                h2 { "One page for the drawer" } (forms::phrase()) button.button { "Make the recovery kit" }
+                h2 { "One page for the drawer" } (forms::phrase("")) button.button { "Make the recovery kit" }
             })) }
         }
     };

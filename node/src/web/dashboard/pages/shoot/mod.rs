@@ -106,12 +106,13 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
                 @if let Some(date) = first { (date.clock.format("%-d %B %Y")) " · " }
                 (files_and_bytes(doc.files, doc.bytes)) (survives(doc))
             }
-            @if doc.verdict != Verdict::Safe { (why_and_remedy(&page, &doc.reason, &doc.remedy)) }
-            div.row {
+            @if doc.verdict != Verdict::Safe { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) } }
+            // These mean the whole shoot, whatever is ticked.
+            div.row hidden[is_choosing] {
                 @if page.is_owner() {
                     a.button.main href={ (url) "/send" } { "Send to client" }
                     a.button href={ (url) "/restore" } { "Restore" }
-                    a.button href=(page.query.with("choose", "yes")) { "Choose photos" }
+                    a.button href=(page.query.with("choose", "yes")) { "Choose" }
                 }
                 @if page.visitor.role >= Role::Assistant { a.button href={ "/add?shoot=" (in_url(&shoot.name)) } { "Add photos" } }
                 @if page.is_owner() { a.button href={ (url) "/change" } { "More" } }
