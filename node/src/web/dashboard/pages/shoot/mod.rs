@@ -29,7 +29,11 @@ use crate::web::frame::Refusal;
 use crate::web::text::in_url;
 use crate::web::widgets::{badge, files_and_bytes, fold, verdict_words};
 
-const PHOTOS_ON_A_PAGE: usize = 4000;
+const PHOTOS_ON_A_PAGE: usize = 4200;
+/// Browsers lay out only the blocks in sight. With so many, the rows of a block are full for one to seven columns.
+const PHOTOS_IN_A_BLOCK: usize = 420;
+/// These pictures are asked for while the rest of the page still comes.
+const FIRST_PHOTOS: usize = 14;
 
 pub fn routes() -> Routes {
     Router::new().route("/shoots/{id}", get(shoot)).merge(photo::routes()).merge(actions::routes())
@@ -127,7 +131,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
             }
             @if shown.is_empty() { p.soft { "No photo fits that." } }
             @if is_choosing { (choosing(&page, &shoot, shown)) } @else {
-                div.sheet { @for group in shown { a href=(file_url(&shoot.id, "photo", &group.photo.name)) { (tile(&shoot, group)) } } }
+                (sheet(&shoot, shown, |photo, tile| html! { a href=(file_url(&shoot.id, "photo", &photo.name)) { (tile) } }))
             }
             (pager)
         }
@@ -143,11 +147,25 @@ fn survives(shoot: &ShootDoc) -> String {
     }
 }
 
-fn tile(shoot: &Opened, group: &Group<'_>) -> Markup {
+fn sheet(shoot: &Opened, groups: &[Group<'_>], around: impl Fn(&AlbumFile, Markup) -> Markup) -> Markup {
+    html! {
+        div {
+            @for (number, block) in groups.chunks(PHOTOS_IN_A_BLOCK).enumerate() {
+                div.sheet {
+                    @for (at, group) in block.iter().enumerate() {
+                        (around(group.photo, tile(shoot, group, number > 0 || at >= FIRST_PHOTOS)))
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn tile(shoot: &Opened, group: &Group<'_>, is_lazy: bool) -> Markup {
     html! {
         @match group.pictured() {
             Some(file) => {
-                img src=(file_url(&shoot.id, "thumbnail", &file.name)) alt=(group.photo.short_name()) loading="lazy" decoding="async";
+                img loading=[is_lazy.then_some("lazy")] src=(file_url(&shoot.id, "thumbnail", &file.name)) alt=(group.photo.short_name());
             }
             None => { (group.photo.short_name()) }
         }
@@ -159,11 +177,7 @@ fn choosing(page: &Page, shoot: &Opened, groups: &[Group<'_>]) -> Markup {
     let url = shoot.url();
     let body = html! {
         (hidden("chosen", "yes"))
-        div.sheet {
-            @for group in groups {
-                label { (tile(shoot, group)) input type="checkbox" name="photo" value=(in_url(&group.photo.name)); }
-            }
-        }
+        (sheet(shoot, groups, |photo, tile| html! { label { (tile) input type="checkbox" name="photo" value=(in_url(&photo.name)); } }))
         div.card.row.chosen {
             button.button.main { "Send these" }
             button.button formaction={ (url) "/restore" } { "Restore these" }
