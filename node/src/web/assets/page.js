@@ -5,18 +5,20 @@ const LOOK_MS = 5000;
 const PATIENCE_MS = 20000;
 /** The live parts as they came, before anybody unfolded something or typed there. */
 const asSent = new Map([...document.querySelectorAll("[data-live]")].map((part) => [part, part.innerHTML]));
+/** Never ends, so that no further refresh interrupts the page that is coming. */
+const leave = (go) => new Promise(go);
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Loads the page again, and replaces the parts marked `data-live` that have changed. */
 async function refresh() {
   const answer = await fetch(location.href, { signal: AbortSignal.timeout(PATIENCE_MS) });
-  if (answer.redirected || answer.status === 404) return location.assign(answer.url);
+  if (answer.redirected || answer.status === 404) return leave(() => location.replace(answer.url));
   if (!answer.ok) throw new Error(answer.statusText);
   const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
   document.title = fresh.title;
   for (const part of document.querySelectorAll("[data-live]")) {
     const next = fresh.getElementById(part.id);
-    if (!next) return location.reload();
+    if (!next) return leave(() => location.reload());
     part.toggleAttribute("data-live", next.hasAttribute("data-live"));
     if (asSent.get(part) === next.innerHTML) continue;
     asSent.set(part, next.innerHTML);

@@ -35,7 +35,8 @@ pub struct Glance {
 
 pub struct Shoot {
     pub doc: ShootDoc,
-    pub view: ShootView,
+    /// What its index is called in the cache.
+    index: String,
     /// When it last got files.
     pub added_ms: u64,
     /// Nothing until its index is made.
@@ -87,6 +88,9 @@ impl Glances {
         let glance = Arc::new(look(shell, kept.take().map(|kept| kept.glance)).await?);
         let took = Some(begun.elapsed()).filter(|took| *took > CHEAP).unwrap_or_default();
         let holds_ms = now_ms..now_ms + MAX_AGE_MS.min((took * KEPT_FACTOR).as_millis() as u64);
+        if !took.is_zero() {
+            tokio::task::spawn_blocking(crate::memory::give_back);
+        }
         *kept = Some(Kept { glance: Arc::clone(&glance), basis, holds_ms });
         Ok(glance)
     }
@@ -106,25 +110,24 @@ async fn basis(shell: &Arc<Shell>) -> Result<Basis, Failure> {
 async fn look(shell: &Arc<Shell>, before: Option<Arc<Glance>>) -> Result<Glance, Failure> {
     let mut status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
     let asked = Arc::clone(shell);
-    let views = shell.core.ask(move |node| {
+    let facts = shell.core.ask(move |node| {
         let dated = |view: ShootView| {
             let added_ms = view.rolls.iter().filter_map(|roll| node.manifest().roll_said(&roll.roll)).max();
-            Some((view.ids.first()?.to_string(), (view, added_ms.unwrap_or_default().millis())))
+            Some((view.ids.first()?.to_string(), (index::name(&view), added_ms.unwrap_or_default().millis())))
         };
         all_shoots(node, &asked.names, asked.reading_key.as_ref()).into_iter().filter_map(dated).collect()
     });
-    let (mut views, shell): (BTreeMap<_, _>, _) = (views.await?, Arc::clone(shell));
+    let (mut facts, shell): (BTreeMap<_, _>, _) = (facts.await?, Arc::clone(shell));
     let glance = blocking(move || {
         let known = before.iter().flat_map(|glance| &glance.shoots);
-        let known: BTreeMap<_, _> = known.map(|shoot| (index::name(&shoot.view), &shoot.summary)).collect();
+        let known: BTreeMap<_, _> = known.map(|shoot| (&shoot.index, &shoot.summary)).collect();
         let mut buffer = Vec::new();
         let shoot = |doc: ShootDoc| {
-            let (view, added_ms) = views.remove(&doc.id).unwrap_or_default();
-            let name = index::name(&view);
+            let (index, added_ms) = facts.remove(&doc.id).unwrap_or_default();
             // No index is made here: after a recovery the verdict would have to wait for all of them.
-            let cached = || Some(Index::read(shell.cache.get(&name, &mut buffer)?)?.summary);
-            let summary = known.get(&name).and_then(|summary| (*summary).clone()).or_else(cached);
-            Shoot { doc, view, added_ms, summary }
+            let cached = || Some(Index::read(shell.cache.get(&index, &mut buffer)?)?.summary);
+            let summary = known.get(&index).and_then(|summary| (*summary).clone()).or_else(cached);
+            Shoot { doc, index, added_ms, summary }
         };
         let mut shoots: Vec<Shoot> = std::mem::take(&mut status.shoots).into_iter().map(shoot).collect();
         shoots.sort_by_cached_key(|shoot| Reverse(shoot.date_ms()));

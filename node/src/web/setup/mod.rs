@@ -19,6 +19,7 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use data_encoding::HEXLOWER;
 use tokio::net::TcpListener;
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use self::steps::{Draft, Wishes};
@@ -42,7 +43,9 @@ use crate::screen::tell;
 use crate::store::Store;
 
 /// Between two looks whether the home stands.
-const LOOK: Duration = Duration::from_secs(1);
+const LOOK: Duration = Duration::from_millis(250);
+/// A browser without a script loads the page again this often.
+const RELOAD_SECONDS: u32 = 8;
 /// The pages that show the work. On the node that follows they lead on.
 const WORKING: &str = "/setup/working";
 const RECOVERING: &str = "/setup/recovering";
@@ -59,6 +62,8 @@ pub struct Setup {
     attempts: Attempts,
     stop: CancellationToken,
     course: Mutex<Course>,
+    /// The browser has just loaded the page that shows the work.
+    looked: Notify,
 }
 
 #[derive(Default)]
@@ -86,9 +91,9 @@ pub fn notes(store: &Store) -> Vec<String> {
 
 impl Setup {
     pub fn new(dir: &Path, can_start: bool) -> Result<Arc<Self>, Failure> {
-        let (code, cookie, (attempts, stop, course)) =
+        let (code, cookie, (attempts, stop, course, looked)) =
             (HEXLOWER.encode(&random::<8>()?), new_secret()?, Default::default());
-        Ok(Arc::new(Self { dir: dir.to_owned(), can_start, code, cookie, attempts, stop, course }))
+        Ok(Arc::new(Self { dir: dir.to_owned(), can_start, code, cookie, attempts, stop, course, looked }))
     }
 
     /// Serves a browser on this computer until there is a home. Gives whether Safelight is to start by itself.
@@ -122,6 +127,12 @@ impl Setup {
         let _stop = self.stop.drop_guard_ref();
         let made = async {
             while Home::open(&self.dir).is_err() || self.course().is_working() {
+                tokio::time::sleep(LOOK).await;
+            }
+            // For a moment nobody listens. Right after a look, the browser does not run into that.
+            if self.course().wishes.has_made_home {
+                let _ = tokio::time::timeout(Duration::from_secs(2) * RELOAD_SECONDS, self.looked.notified())
+                    .await;
                 tokio::time::sleep(LOOK).await;
             }
         };

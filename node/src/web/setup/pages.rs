@@ -6,7 +6,7 @@ use axum::Extension;
 use axum::extract::State;
 use maud::{Markup, html};
 
-use super::{Setup, WORKING};
+use super::{RELOAD_SECONDS, Setup, WORKING};
 use crate::blobs::blocking;
 use crate::commands::people::MIN_PASSWORD_CHARS;
 use crate::commands::run::container;
@@ -123,6 +123,7 @@ pub async fn working(
     State(setup): State<Arc<Setup>>,
     Extension(caller): Extension<Caller>,
 ) -> Result<Markup, Refusal> {
+    setup.looked.notify_waiters();
     let now = setup.course().job.as_ref().ok_or(WebError::NoSuchPage)?.now();
     if let Some(failure) = now.failure().filter(|_| !setup.course().wishes.has_made_home) {
         return Ok(plain("That did not work", failed(&failure)));
@@ -138,6 +139,9 @@ pub async fn working(
             (form(&setup.csrf(), WORKING, html! { button.button { "Stop" } }))
         }
     };
-    let head = html! { @if caller.via == Via::Loopback { (reloading(5)) } @else { meta http-equiv="refresh" content="5"; } };
+    let head = match caller.via {
+        Via::Loopback => reloading(RELOAD_SECONDS),
+        _ => html! { meta http-equiv="refresh" content=(RELOAD_SECONDS); },
+    };
     Ok(plain_with("Setting up", head, body))
 }

@@ -93,7 +93,14 @@ impl Browser {
 
     #[track_caller]
     pub fn see(&self, words: &str) -> &Self {
-        eventually(|| Some(self.text("body")).filter(|text| !text.contains(words)).map_or(Ok(self), Err))
+        eventually(|| {
+            let text = self.text("body");
+            // On a very busy machine a node starts later than the page of its setup expects.
+            if text.contains("ERR_CONNECTION") {
+                self.call("/refresh", json!({}))?;
+            }
+            if text.contains(words) { Ok(self) } else { Err(text) }
+        })
     }
 
     #[track_caller]

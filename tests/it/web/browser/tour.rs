@@ -162,7 +162,8 @@ fn places_are_checked_added_retired_and_shut_out() {
     browser
         .fill("The six digits", between(&said, "joining is ", "."))
         .look("place-studio")
-        .click("Let it in");
+        .click("Let it in")
+        .see("studio in: done");
     joining.finish().done();
 
     cluster.stop("friend");
@@ -172,7 +173,7 @@ fn places_are_checked_added_retired_and_shut_out() {
         .look("stolen")
         .click("Shut it out")
         .see("friend is shut out");
-    manage("drive", "volumes", "media", "hdd").look("drive").click("Get it ready").see("You can unplug it");
+    manage("drive", "volumes", "media", "hdd").look("drive");
 }
 
 #[test]
@@ -261,7 +262,7 @@ fn other_settings(cluster: &Cluster, browser: &Browser) {
 
 #[test]
 #[ignore = "needs Chromium"]
-fn an_upload_goes_on_after_a_cut() {
+fn an_upload_goes_on_after_a_cut_and_its_only_drive_is_to_be_kept() {
     let cluster = Cluster::easily_safe();
     photos::write(&cluster.place("phone"), "film.MOV", &photos::noise(1, 0, 20_000_000));
     let browser = opened(&cluster, PHONE);
@@ -282,6 +283,9 @@ fn an_upload_goes_on_after_a_cut() {
     browser.click("Add photos");
     cluster.until("studio", "it is taken in", |status| shoot_of(status, "Phone").is_some());
     assert!(tree(&cluster.restore_all("studio", "back", &[]).join("Phone")) == tree(&cluster.place("phone")));
+    let drive = cluster.status("studio")["volumes"][0]["id"].take();
+    let page = browser.run(&format!("return origin + '/places/drive/' + {drive}"));
+    browser.go(page.as_str().unwrap()).click("Get it ready").see("You can unplug it, but keep it");
 }
 
 /// Tabs to the control with these words in it, which has to show that it is there.

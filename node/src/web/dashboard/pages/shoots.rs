@@ -10,6 +10,7 @@ use crate::browse::date::clock;
 use crate::browse::index::summaries;
 use crate::browse::spelling::has;
 use crate::commands::find::Find;
+use crate::commands::shoots::shoot_called;
 use crate::commands::verdict::Verdict;
 use crate::units::{bytes, counted, number};
 use crate::web::dashboard::glance::{Glance, Shoot};
@@ -108,12 +109,15 @@ pub fn paged<'a, T>(page: &Page, all: &'a [T], on_a_page: usize) -> (&'a [T], Ma
 }
 
 pub async fn covers(page: &Page, shoots: &[&Shoot]) -> Shown {
-    let new = shoots.iter().filter(|shoot| shoot.summary.is_none()).map(|shoot| shoot.view.clone());
-    let made = summaries(page.shell(), new.collect()).await?;
+    let mut new = Vec::new();
+    for shoot in shoots.iter().filter(|shoot| shoot.summary.is_none()) {
+        new.extend(shoot_called(page.shell(), shoot.name()).await?);
+    }
+    let made = summaries(page.shell(), new).await?;
     Ok(html! {
         div.shoots {
             @for shoot in shoots {
-                @let made = made.iter().find(|(view, _)| view.ids == shoot.view.ids).map(|(_, summary)| summary);
+                @let made = made.iter().find(|(view, _)| view.name == shoot.doc.name).map(|(_, summary)| summary);
                 @let summary = shoot.summary.as_ref().or(made);
                 @let date_ms = summary.and_then(|summary| summary.taken_ms).map_or(shoot.date_ms(), |(first, _)| first);
                 a.shoot href={ "/shoots/" (shoot.doc.id) } {
