@@ -34,6 +34,8 @@ pub struct Summary {
     files: usize,
     /// When its first and last photo were taken. Guessed dates count only where there are no others.
     pub taken_ms: Option<(i64, i64)>,
+    /// When the one in the middle was: a few photos with a wrong clock do not move that.
+    pub middle_ms: Option<i64>,
     /// The path of a photo with a thumbnail, from the middle of the shoot.
     pub cover: Option<String>,
     pub cameras: Vec<String>,
@@ -136,7 +138,10 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
     }
     let all_guessed = dates.iter().all(|date| date.is_guessed);
     let dates = dates.iter().filter(|date| all_guessed || !date.is_guessed).map(|date| millis(date.clock));
-    summary.taken_ms = dates.clone().min().zip(dates.max());
+    let mut dates: Vec<i64> = dates.collect();
+    dates.sort_unstable();
+    summary.taken_ms = dates.first().copied().zip(dates.last().copied());
+    summary.middle_ms = dates.get(dates.len() / 2).copied();
     summary.cover = covers.get(covers.len() / 2).map(|name| (*name).clone());
     let summary = serde_json::to_vec(&summary).expect("a summary is plain JSON");
     [&(summary.len() as u32).to_le_bytes()[..], &summary, &rows, &names].concat()

@@ -173,3 +173,14 @@ fn an_upload_that_waits_is_not_called_safe_and_its_folder_follows_the_shoot() {
     assert_eq!(owner.send("PUT", "/dav/drop/ada/B.JPG.filepart", b"another").status, 201);
     until_it_says(&owner, "/", "1 upload is not stored yet");
 }
+
+#[test]
+fn one_wrong_clock_does_not_date_a_shoot() {
+    let cluster = Cluster::easily_safe();
+    for (stem, day) in [("A", "2001:01:01"), ("B", "2026:11:21"), ("C", "2026:11:21")] {
+        camera::shoot(&cluster.place("card"), stem, stem, &format!("{day} 14:30:05"));
+    }
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    until_it_says(&Http::of(&cluster, "studio"), "/shoots?year=2026", "21 Nov 2026");
+    until_it_says(&Http::of(&cluster, "studio"), "/shoots/Smith", "21 November 2026");
+}

@@ -50,10 +50,7 @@ impl Shoot {
 
     /// When it was taken, as far as that is known.
     pub fn date_ms(&self) -> i64 {
-        self.summary
-            .as_ref()
-            .and_then(|summary| summary.taken_ms)
-            .map_or(self.added_ms as i64, |(first, _)| first)
+        self.summary.as_ref().and_then(|summary| summary.middle_ms).unwrap_or(self.added_ms as i64)
     }
 }
 

@@ -119,7 +119,7 @@ pub async fn covers(page: &Page, shoots: &[&Shoot]) -> Shown {
             @for shoot in shoots {
                 @let made = made.iter().find(|(view, _)| view.name == shoot.doc.name).map(|(_, summary)| summary);
                 @let summary = shoot.summary.as_ref().or(made);
-                @let date_ms = summary.and_then(|summary| summary.taken_ms).map_or(shoot.date_ms(), |(first, _)| first);
+                @let date_ms = summary.and_then(|summary| summary.middle_ms).unwrap_or(shoot.date_ms());
                 a.shoot href={ "/shoots/" (shoot.doc.id) } {
                     @match summary.and_then(|summary| summary.cover.as_ref()) {
                         Some(cover) => { img.cover src=(file_url(&shoot.doc.id, "thumbnail", cover)) alt="" loading="lazy"; }

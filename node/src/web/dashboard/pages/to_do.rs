@@ -17,7 +17,7 @@ use crate::web::widgets::{item, list};
 const MAX_REMEDIES: usize = 5;
 
 /// Advice names a command or what is lacking. The first of these that it has gives its button.
-const BUTTONS: [(&str, &str, &str); 16] = [
+const BUTTONS: [(&str, &str, &str); 15] = [
     ("safelight invite-answer", "Answer it", "/places/add"),
     ("safelight inbox", "Review the photos", "/add"),
     ("safelight phrase", "Check the words", "/settings/phrase"),
@@ -33,7 +33,6 @@ const BUTTONS: [(&str, &str, &str); 16] = [
     ("at another place", "Add a place", "/places/add"),
     ("place", "See your places", "/places"),
     ("drive", "See your drives", "/places"),
-    ("computer", "See your places", "/places"),
 ];
 
 pub fn to_do(page: &Page, glance: &Glance) -> Markup {
@@ -66,7 +65,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
                 @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
             }
         }
-        (list("Good to know", &status.warnings, |warning| html! { p.soft { (warning) } (button(page, warning, false)) }))
+        (list("Needs your attention", &status.warnings, |warning| html! { p { (warning) } (button(page, warning, false)) }))
     }
 }
 

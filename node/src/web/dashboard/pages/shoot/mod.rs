@@ -14,7 +14,8 @@ use maud::{Markup, html};
 use super::shoots::paged;
 use super::to_do::why_and_remedy;
 use crate::browse::album::{self, Album, AlbumFile};
-use crate::browse::date::Date;
+use crate::browse::date::{Date, clock};
+use crate::browse::index::summaries;
 use crate::browse::spelling::has;
 use crate::commands::people::Role;
 use crate::commands::shoots::ShootDoc;
@@ -98,7 +99,8 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
     let doc = status.shoots.first().ok_or(WebError::NoSuchPage)?;
     let drawing = whereabouts::drawing(&page, &shoot.album.shoot, doc, &status).await?;
     let (mut groups, url) = (shoot.groups(), shoot.url());
-    let first = groups.iter().map(|group| Date::of(&group.photo.entry)).min_by_key(|date| date.is_guessed);
+    let summary = summaries(page.shell(), vec![shoot.album.shoot.clone()]).await?.pop();
+    let date = summary.and_then(|(_, summary)| summary.middle_ms).map(clock);
     groups.retain(|group| page.query.exact("q").split_whitespace().all(|word| group.fits(word)));
     let (shown, pager) = paged(&page, &groups, PHOTOS_ON_A_PAGE);
     let is_choosing = page.is_owner() && page.query.has("choose");
@@ -107,7 +109,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
             h1 { (shoot.name) }
             p {
                 (badge(verdict_words(doc.verdict))) " "
-                @if let Some(date) = first { (date.clock.format("%-d %B %Y")) " · " }
+                @if let Some(date) = date { (date.format("%-d %B %Y")) " · " }
                 (files_and_bytes(doc.files, doc.bytes)) (survives(doc))
             }
             @if doc.verdict != Verdict::Safe { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) } }
