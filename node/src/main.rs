@@ -4,6 +4,7 @@
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 mod api;
+mod backlog;
 mod blobs;
 mod browse;
 mod catalogs;

@@ -7,6 +7,7 @@ use safelight_core::seal::ReadingKey;
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::vocabulary::Site;
 
+use crate::backlog::Backlog;
 use crate::browse::cache::Cache;
 use crate::catalogs::Catalogs;
 use crate::driver::Core;
@@ -64,6 +65,8 @@ pub struct Shell {
     pub desk: Desk,
     /// How its watched folders fare.
     pub watches: Watches,
+    /// What was handed over and is not in the library.
+    pub backlog: Arc<Backlog>,
     /// What phones and browsers have sent.
     pub landing: Arc<Landing>,
     /// Who may use its dashboard.

@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
+use crate::backlog::Backlog;
 use crate::blobs::blocking;
 use crate::browse::cache::Cache;
 use crate::catalogs::{CatalogError, Catalogs};
@@ -129,6 +130,7 @@ impl Running {
             scrubs: Scrubs::default(),
             desk,
             watches: Watches::default(),
+            backlog: Backlog::open(Arc::clone(&kept.store)).await?,
             landing: Landing::open(home.landing(), Arc::clone(&kept.store)).await?,
             people: People::new(Arc::clone(&kept.store)),
             web: Default::default(),

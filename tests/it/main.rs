@@ -3,9 +3,12 @@
 
 mod support;
 
+mod archives;
+mod backlog;
 mod badinput;
 mod cables;
 mod cli;
+mod clients;
 mod copies;
 mod damage;
 mod deletion;

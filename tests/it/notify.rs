@@ -32,7 +32,7 @@ fn hurry(cluster: &Cluster, node: &str) {
 }
 
 /// A file with a secret.
-fn secret(cluster: &Cluster, name: &str, text: &str) -> std::path::PathBuf {
+pub fn secret(cluster: &Cluster, name: &str, text: &str) -> std::path::PathBuf {
     let path = cluster.place(name);
     fs::write(&path, text).expect("written");
     path
@@ -44,7 +44,7 @@ fn ntfy(cluster: &Cluster, node: &str, server: &WebServer) {
     hurry(cluster, node);
 }
 
-fn webhook(cluster: &Cluster, node: &str, server: &WebServer) {
+pub fn webhook(cluster: &Cluster, node: &str, server: &WebServer) {
     let key = secret(cluster, "key", "shared key\n");
     cluster.ask(node, &words!["notify", "add", "webhook", server.url("/hook"), "--secret-file", key]).done();
     hurry(cluster, node);
@@ -60,7 +60,7 @@ fn told(server: &WebServer, event: &str, phase: &str) -> usize {
 }
 
 #[track_caller]
-fn until_told(server: &WebServer, event: &str, phase: &str) {
+pub fn until_told(server: &WebServer, event: &str, phase: &str) {
     server.until(&format!("{event} {phase}"), |_| told(server, event, phase) > 0);
 }
 

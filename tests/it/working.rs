@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::support::camera::{jpeg, shoot};
 use crate::support::cluster::shoot_of;
+use crate::support::folders::{edit_keeping_date, until_files};
 use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, column, tree, warns};
 use crate::words;
@@ -26,12 +27,6 @@ fn two_cameras() -> (Cluster, PathBuf) {
 
 fn names(folder: &Path) -> Vec<String> {
     tree(folder).keys().map(|path| path.display().to_string()).collect()
-}
-
-fn until_files(cluster: &Cluster, shoot: &str, files: u64) {
-    cluster.until("studio", "the files are in", |status| {
-        shoot_of(status, shoot).is_some_and(|shoot| shoot["files"] == files)
-    });
 }
 
 #[test]
@@ -190,10 +185,7 @@ fn no_edit_is_missed_undone_or_given_to_another_photo() {
     }
     write(&day, "1 (2).xmp", b"3 stars");
     until_files(&cluster, "Smith", 3);
-    // As `exiftool -P` does it: size and date stay.
-    let rated = day.join("1 (2).xmp");
-    let time = rated.metadata().and_then(|file| file.modified()).expect("there");
-    fs::write(&rated, "5 stars").and_then(|()| fs::File::open(&rated)?.set_modified(time)).expect("rated");
+    edit_keeping_date(&day.join("1 (2).xmp"), "5 stars");
     write(&day, "1.xmp", b"in colour");
     write(&day, "BW/1.JPG", &fs::read(day.join("1.JPG")).expect("there"));
     write(&day, "BW/1.xmp", b"in black and white");

@@ -48,8 +48,13 @@ pub fn page(status: &StatusDoc) -> String {
     let mut page = Page(String::new());
     page.metric("safelight_info", "The program that answers.")
         .value(&[("version", env!("CARGO_PKG_VERSION"))], 1);
-    page.metric("safelight_all_safe", "1 while every shoot is safe.")
+    page.metric("safelight_all_safe", "1 while every shoot is safe and no file waits to be backed up.")
         .value(&[], u8::from(status.verdict == Verdict::Safe));
+    page.metric(
+        "safelight_files_not_backed_up",
+        "Files that were handed to this computer and are not in the library.",
+    )
+    .value(&[], status.not_backed_up.files);
     shoots(&mut page, status);
     nodes(&mut page, status);
     drives(&mut page, &status.volumes);

@@ -2,6 +2,7 @@
 
 pub mod album;
 pub mod cache;
+pub mod custody;
 pub mod date;
 pub mod groups;
 pub mod index;

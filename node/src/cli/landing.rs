@@ -64,6 +64,7 @@ fn page(document: &LandingsDoc) -> String {
         true => "There is no landing folder. Next: safelight landing add FOLDER --shoot NAME\n".to_owned(),
         false => table(&[("WebDAV folder", Left), ("shoot", Left), ("working copy", Left)], &rows),
     };
+    text.extend((document.tally.found > 0).then(|| format!("{}\n", document.tally)));
     if document.waiting_files > 0 {
         let files = counted(document.waiting_files, "file is", "files are");
         text += &format!("{files} received, but not in the library yet.\n");

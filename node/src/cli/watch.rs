@@ -1,5 +1,6 @@
 //! `watch`: folders whose new files are taken in by themselves.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::{Subcommand, ValueHint};
@@ -7,12 +8,15 @@ use clap::{Subcommand, ValueHint};
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
+use super::status::backlog::not_backed_up;
 use super::table::{Align, table};
 use super::{complete, values};
 use crate::commands::failure::Failure;
-use crate::commands::watch::{WatchAdd, WatchCards, WatchDoc, WatchList, WatchRemove, WatchedDoc};
+use crate::commands::watch::{
+    LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
+};
 use crate::naming::template::Template;
-use crate::units::{number, plain};
+use crate::units::{counted, number, plain};
 use crate::workers::watch::{CardWatch, Watched};
 
 use Align::{Left, Right};
@@ -42,6 +46,12 @@ pub enum WatchVerb {
         #[arg(long, conflicts_with = "shoot")]
         off: bool,
     },
+    /// Stop counting files that `status` names as not backed up: in folders, imports and uploads
+    LeaveOut {
+        /// Files, or folders that they lie in [default: all of them]
+        #[arg(value_name = "PATH", value_hint = ValueHint::AnyPath)]
+        paths: Vec<PathBuf>,
+    },
     /// List the watched folders
     List,
     /// Watch a folder no more; what was taken in stays
@@ -68,9 +78,25 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
         WatchVerb::Cards { shoot, off } => {
             global.ask(WatchCards { cards: (!off).then_some(CardWatch { shoot }) }, page)
         }
+        WatchVerb::LeaveOut { paths } => {
+            // As typed, for uploads, and as the node sees it.
+            let forms = paths
+                .into_iter()
+                .flat_map(|path| [std::path::absolute(&path).ok(), path.canonicalize().ok(), Some(path)]);
+            let paths: BTreeSet<String> = forms.flatten().map(|path| path.display().to_string()).collect();
+            global.ask(WatchLeaveOut { paths: paths.into_iter().collect() }, left_out)
+        }
         WatchVerb::List => global.ask(WatchList {}, page),
         WatchVerb::Remove { folder } => global.ask(WatchRemove { path: absolute(&folder)? }, page),
     }
+}
+
+fn left_out(document: &LeftOutDoc) -> String {
+    let files = counted(document.files, "file is", "files are");
+    format!(
+        "{files} left out: not backed up, and no longer a reason to warn you.\n{}",
+        not_backed_up(&document.not_backed_up)
+    )
 }
 
 pub(super) fn page(document: &WatchDoc) -> String {
@@ -81,12 +107,17 @@ pub(super) fn page(document: &WatchDoc) -> String {
     if document.folders.is_empty() {
         return cards.unwrap_or("Nothing is watched. Next: safelight watch add FOLDER --shoot NAME\n".into());
     }
-    let row = |WatchedDoc { folder, files, problem }: &WatchedDoc| {
+    let row = |WatchedDoc { folder, files, problem, .. }: &WatchedDoc| {
         let path = plain(&folder.path.as_path().display().to_string());
         let state = problem.as_deref().map_or_else(|| "ok".into(), |why| format!("WAITS: {}", plain(why)));
         vec![path, plain(&folder.shoot), number(*files), state]
     };
     let rows: Vec<_> = document.folders.iter().map(row).collect();
+    let tally = |one: &WatchedDoc| {
+        format!("{}: {}\n", plain(&one.folder.path.as_path().display().to_string()), one.tally)
+    };
+    let tallies: String = document.folders.iter().filter(|one| one.tally.found > 0).map(tally).collect();
     table(&[("folder", Left), ("shoot", Left), ("files since the start", Right), ("", Left)], &rows)
+        + &tallies
         + &cards.unwrap_or_default()
 }

@@ -48,8 +48,9 @@ fn page(working: &WorkingDoc) -> String {
         plain(&working.folder),
         bytes(working.bytes)
     );
+    text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
     text.extend((working.missing > 0).then(|| missing_question(working.missing) + ".\n"));
-    text.extend(working.problem.as_ref().map(|why| format!("Some edits are NOT taken in: {}\n", plain(why))));
+    text.extend(working.problem.as_ref().map(|why| format!("NOT backed up: {}\n", plain(why))));
     text
 }
 

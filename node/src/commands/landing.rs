@@ -6,9 +6,11 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::blobs::blocking;
 use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
 use crate::commands::ingest::shoot_name;
+use crate::commands::ingest::tally::FileTally;
 use crate::commands::outcome::{Exit, Outcome};
 use crate::commands::reporter::Reporter;
 use crate::commands::rights::studio_only;
@@ -67,7 +69,7 @@ impl Action for LandingAdd {
             Ok(())
         };
         shell.landing.change_folders(add).await?;
-        Ok(list(shell))
+        list(shell).await
     }
 }
 
@@ -84,7 +86,7 @@ impl Action for LandingList {
         shell: &Arc<Shell>,
         _reporter: &Reporter,
     ) -> Result<Outcome<LandingsDoc>, Failure> {
-        Ok(list(shell))
+        list(shell).await
     }
 }
 
@@ -111,7 +113,7 @@ impl Action for LandingRemove {
             Ok(())
         };
         shell.landing.change_folders(remove).await?;
-        Ok(list(shell))
+        list(shell).await
     }
 }
 
@@ -128,14 +130,17 @@ pub async fn follow(shell: &Shell, shoot: &str, into: &str) -> Result<(), Failur
     shell.landing.change_folders(change).await
 }
 
-fn list(shell: &Shell) -> Outcome<LandingsDoc> {
+async fn list(shell: &Shell) -> Result<Outcome<LandingsDoc>, Failure> {
+    let landing = Arc::clone(&shell.landing);
+    let tally = blocking(move || landing.tally()).await?;
     let document =
         |Folder { name, shoot, naming }| LandingDoc { folder: name, shoot, naming: naming.map(String::from) };
-    Outcome::done(LandingsDoc {
+    Ok(Outcome::done(LandingsDoc {
         landings: shell.landing.folders().into_iter().map(document).collect(),
         waiting_files: shell.landing.waiting(|_| true),
         trouble: shell.landing.trouble(),
-    })
+        tally,
+    }))
 }
 
 /// `landing`: all landing folders, as they are now.
@@ -147,6 +152,9 @@ pub struct LandingsDoc {
     pub waiting_files: u64,
     /// What keeps files from the library; null when nothing does.
     pub trouble: Option<String>,
+    /// The files that the folders list.
+    #[serde(default)]
+    pub tally: FileTally,
 }
 
 /// One landing folder.

@@ -56,6 +56,7 @@ impl Action for SupportBundle {
         let mut status = status::look(shell, |shoots| Ok(shoots.to_vec())).await?;
         naming_files.extend(may_name_files());
         status.warnings.retain(|warning| !naming_files.contains(warning));
+        status.not_backed_up.named.clear();
         let names: Vec<String> = status.shoots.iter().filter_map(|shoot| shoot.name.clone()).collect();
         let broke = |error| Failure::from(NodeError::broke_off("making the bundle", error));
         let mut bundle = BundleDoc {

@@ -143,6 +143,7 @@ fn status() {
         library: "11".into(),
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,
+        not_backed_up: Default::default(),
         shoots: vec![shoot()],
         nodes: vec![node()],
         volumes: vec![volume()],
@@ -194,6 +195,7 @@ fn status() {
         json!({
             "silent": [{"kind": "volume", "id": "0b", "name": "tom's usb drive", "site": "friend", "since": null,
                         "answered_ever": true}],
+            "not_backed_up": {"files": 0, "under_way": 0, "named": [], "left_out": 0},
             "last_answer": {"at": null, "safe": 3}, "phrase": {"checked": null, "due": true},
             "library": "11", "rule": "3-2-1", "verdict": "catching-up",
             "shoots": [shoot_json()], "nodes": [node_json()], "volumes": [volume_json()],
@@ -351,6 +353,7 @@ fn ingest() {
         safe_to_format: false,
         sources: vec![IngestSourceDoc { path: "/c".into(), files: 3, copied: true, ..Default::default() }],
         left_out: vec![],
+        tally: Default::default(),
         working_copy: None,
     };
     same(
@@ -360,6 +363,7 @@ fn ingest() {
             "files_failed": [{"path": "p", "error": "e"}], "bytes": 3,
             "rolls": [{"id": "77", "k": 2, "n": 4}], "stored": true, "verdict": "safe", "safe_to_format": false,
             "sources": [{"path": "/c", "files": 3, "problem": null, "copied": true, "safe_to_format": false, "only_here": null}],
+            "tally": {"found": 0, "stored": 0, "known": 0, "left_out": 0, "failed": 0, "waiting": 0, "rules": {}},
             "left_out": [], "working_copy": null,
         }),
     );

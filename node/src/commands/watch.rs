@@ -1,13 +1,16 @@
 //! `watch`: folders whose new files are taken in by themselves. The work is done in [`crate::workers::watch`].
 
+use std::path::Path;
 use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::backlog::{BacklogDoc, Inlet};
 use crate::blobs::blocking;
 use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
+use crate::commands::ingest::tally::FileTally;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::rights::studio_only;
@@ -15,7 +18,7 @@ use crate::commands::typed::RawPath;
 use crate::commands::working::WorkingError;
 use crate::settings::working_folder;
 use crate::shell::Shell;
-use crate::workers::watch::{CardWatch, MAX_WATCHED, Subject, Watched, Watching};
+use crate::workers::watch::{CardWatch, Course, MAX_WATCHED, Subject, Watched, Watching};
 
 /// Watches a folder, or has its files go to another shoot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -96,14 +99,52 @@ impl Action for WatchRemove {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        change(shell, |Watching { folders, .. }| {
+        let left = change(shell, |Watching { folders, .. }| {
             let at = folders.iter().position(|folder| folder.path == self.path);
             folders.remove(
                 at.ok_or(WatchError::NotWatched { path: self.path.as_path().display().to_string() })?,
             );
             Ok(())
         })
-        .await
+        .await?;
+        let (store, removed) =
+            (Arc::clone(&shell.store), Inlet::Watched(self.path.as_path().display().to_string()));
+        shell.backlog.close(|inlet| *inlet == removed).await;
+        blocking(move || store.forget_watched_files(self.path.as_path())).await?;
+        Ok(left)
+    }
+}
+
+/// Stops counting files that `status` names as not backed up. They are still taken in should that become possible.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchLeaveOut {
+    /// Paths as `status` names them, or folders that they lie in; none for all.
+    #[serde(default)]
+    pub paths: Vec<String>,
+}
+
+/// `watch leave-out`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LeftOutDoc {
+    /// Files that were left out now.
+    pub files: u64,
+    /// What remains.
+    pub not_backed_up: BacklogDoc,
+}
+
+impl Action for WatchLeaveOut {
+    type Document = LeftOutDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<LeftOutDoc>, Failure> {
+        let is_chosen =
+            |path: &Path| self.paths.is_empty() || self.paths.iter().any(|named| path.starts_with(named));
+        match shell.backlog.leave_out(is_chosen).await? {
+            0 if !self.paths.is_empty() => {
+                Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into())
+            }
+            files => Ok(Outcome::done(LeftOutDoc { files, not_backed_up: shell.backlog.document(None) })),
+        }
     }
 }
 
@@ -117,8 +158,8 @@ async fn change(
 
 fn list(shell: &Shell) -> WatchDoc {
     let document = |folder: Watched| {
-        let course = shell.watches.course(&Subject::Folder(folder.path.as_path().to_owned()));
-        WatchedDoc { folder, files: course.taken, problem: course.problem }
+        let course = Course::of_folder(shell, &Subject::Folder(folder.path.as_path().to_owned()));
+        WatchedDoc { folder, files: course.taken, problem: course.problem, tally: course.tally }
     };
     let Watching { folders, cards } = Watching::of(&shell.store);
     WatchDoc { folders: folders.into_iter().map(document).collect(), cards }
@@ -143,6 +184,9 @@ pub struct WatchedDoc {
     pub files: u64,
     /// What keeps files from being taken in; null when nothing does.
     pub problem: Option<String>,
+    /// Its files, as of the last look.
+    #[serde(default)]
+    pub tally: FileTally,
 }
 
 /// Why a folder is not watched.
@@ -155,6 +199,8 @@ pub enum WatchError {
     NotWatched { path: String },
     #[error("one computer watches at most {most} folders")]
     TooMany { most: usize },
+    #[error("nothing at {paths} is waiting to be backed up, so nothing was left out")]
+    NothingToLeaveOut { paths: String },
 }
 
 impl Explain for WatchError {
@@ -162,6 +208,7 @@ impl Explain for WatchError {
         Some(match self {
             Self::NoFolder { .. } => "make it first, or mount its drive".into(),
             Self::NotWatched { .. } => "`safelight watch list` lists the folders".into(),
+            Self::NothingToLeaveOut { .. } => "`safelight status` names what is not backed up".into(),
             Self::TooMany { .. } => "watch a folder that the others lie in".into(),
         })
     }

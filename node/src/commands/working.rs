@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::blobs::blocking;
 use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
+use crate::commands::ingest::tally::FileTally;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::title;
@@ -16,7 +17,7 @@ use crate::naming::Rules;
 use crate::settings::working_folder;
 use crate::shell::Shell;
 use crate::store::working::{Presence, WorkingFile};
-use crate::workers::watch::Subject;
+use crate::workers::watch::{Course, Subject};
 use crate::working::fill::{CopiedDoc, WorkingCopy};
 use crate::working::origin::shoots_of;
 use crate::working::plan::Wish;
@@ -54,6 +55,9 @@ pub struct WorkingDoc {
     pub missing: u64,
     /// What keeps edits from being taken in.
     pub problem: Option<String>,
+    /// All files in it, as of the last look.
+    #[serde(default)]
+    pub tally: FileTally,
     /// What was put there now, shoot by shoot.
     pub copied: Vec<CopiedDoc>,
 }
@@ -87,12 +91,20 @@ impl Action for Working {
         let (there, missing) =
             (files(shell, Presence::There).await?, files(shell, Presence::Missing).await?.len() as u64);
         shell.watches.note_missing(missing);
-        let problem = shell.watches.course(&Subject::Working).problem;
+        let Course { problem, tally, .. } = Course::of_folder(shell, &Subject::Working);
         let is_well = missing == 0 && problem.is_none() && copied.iter().all(|copy| copy.problem.is_none());
         let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
         Ok(Outcome::judged(
             is_well,
-            WorkingDoc { folder: folder.display().to_string(), files, bytes, missing, problem, copied },
+            WorkingDoc {
+                folder: folder.display().to_string(),
+                files,
+                bytes,
+                missing,
+                problem,
+                tally,
+                copied,
+            },
         ))
     }
 }

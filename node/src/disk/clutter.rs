@@ -36,7 +36,33 @@ pub fn is_clutter(name: &OsStr) -> bool {
     name.to_str().is_some_and(|name| NAMES.iter().any(|known| known.eq_ignore_ascii_case(name)))
 }
 
-/// Of these, what never holds anybody's work. Bins and snapshots may.
+/// How the hidden folders begin in which desktops, sync tools and editors keep bins, caches and old versions.
+const HIDDEN_FOLDERS: [&str; 16] = [
+    ".trash",
+    ".dtrash",
+    ".recycle",
+    ".temporaryitems",
+    ".documentrevisions",
+    ".snapshot",
+    ".thumb",
+    ".cache",
+    ".tmp",
+    ".git",
+    ".stfolder",
+    ".stversions",
+    ".sync",
+    ".synology",
+    ".dropbox",
+    INCOMING,
+];
+
+/// Whether a folder of this name is a program's. Other hidden ones may be people's, such as ".NET Conf".
+pub fn is_system_folder(name: &OsStr) -> bool {
+    let lower = name.to_string_lossy().to_ascii_lowercase();
+    is_clutter(name) || (!lower.contains(' ') && HIDDEN_FOLDERS.iter().any(|known| lower.starts_with(known)))
+}
+
+/// Of the clutter, what never holds anybody's work. Bins and snapshots may.
 const LITTER: [&str; 9] = [
     ".DS_Store",
     "._.DS_Store",

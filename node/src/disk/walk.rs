@@ -1,5 +1,6 @@
 //! The files under an ingested path, sorted, each with the name it is kept under.
 
+use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -58,9 +59,28 @@ pub enum Skip {
     /// Database, keys and lists of a Safelight node. Other files in the same folder are not left out.
     #[error("Safelight's own data, which are no photos")]
     Home,
-    /// What systems put on every card, by its name.
+    /// What systems put on every card, by its name, with the number of its files.
     #[error("{0} belongs to the system")]
-    Litter(&'static str),
+    Litter(&'static str, u64),
+}
+
+/// The rule for what systems and programs keep for themselves.
+pub const SYSTEM: &str = "kept by the system for itself";
+
+impl Skip {
+    /// The rule, as a tally prints it.
+    pub fn rule(self) -> &'static str {
+        match self {
+            Self::Link | Self::Special => "of a kind that holds no data, such as a pipe",
+            Self::Volume | Self::Home => "with Safelight's own data",
+            Self::Litter(..) => SYSTEM,
+        }
+    }
+
+    /// The files that it stands for in a tally.
+    pub fn files(self) -> u64 {
+        if let Self::Litter(_, files) = self { files } else { 1 }
+    }
 }
 
 /// Walks `paths` in the given order, each sorted by name, folders in place.
@@ -68,13 +88,20 @@ pub enum Skip {
 /// A path that is itself a symbolic link is followed, because somebody typed it; links inside are not.
 /// Nothing ends the walk: what cannot be read comes as [`Kind::Failed`].
 pub fn walk(paths: &[PathBuf]) -> impl Iterator<Item = Entry> {
-    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone()))
+    static NOTHING: BTreeSet<PathBuf> = BTreeSet::new();
+    walk_except(paths, &NOTHING)
+}
+
+/// The same without some folders, which the caller accounts for.
+pub fn walk_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = Entry> {
+    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except))
 }
 
 /// The walk through one ingested path.
-struct Walk {
+struct Walk<'a> {
     number: usize,
     root: PathBuf,
+    except: &'a BTreeSet<PathBuf>,
     /// None when there is nothing to look at, or nothing more.
     tree: Option<walkdir::IntoIter>,
     /// The path is Safelight's own: the one thing to tell.
@@ -83,12 +110,12 @@ struct Walk {
     homes: Vec<Home>,
 }
 
-impl Walk {
-    fn new(number: usize, root: PathBuf) -> Self {
+impl<'a> Walk<'a> {
+    fn new(number: usize, root: PathBuf, except: &'a BTreeSet<PathBuf>) -> Self {
         // Whatever name or link leads there.
         let own = root.canonicalize().ok().and_then(|real| real.ancestors().find_map(own_data));
         let tree = WalkDir::new(&root).follow_links(false).max_depth(MAX_DEPTH).sort_by_file_name();
-        Self { number, tree: own.is_none().then(|| tree.into_iter()), root, own, homes: Vec::new() }
+        Self { number, tree: own.is_none().then(|| tree.into_iter()), root, except, own, homes: Vec::new() }
     }
 
     fn found(&self, path: &Path, kind: Kind) -> Entry {
@@ -102,7 +129,7 @@ impl Walk {
     }
 }
 
-impl Iterator for Walk {
+impl Iterator for Walk<'_> {
     type Item = Entry;
 
     fn next(&mut self) -> Option<Entry> {
@@ -118,6 +145,10 @@ impl Iterator for Walk {
             let path = entry.path();
             // A root that is a link to a folder is walked through like that folder.
             let is_dir = entry.file_type().is_dir() || (entry.depth() == 0 && path.is_dir());
+            if is_dir && self.except.contains(path) {
+                tree.skip_current_dir();
+                continue;
+            }
             let in_home = self.homes.iter().any(|home| is_of_home(home, path));
             let is_volume = is_dir && is_volume(path);
             let litter = litter(entry.file_name()).filter(|_| entry.depth() > 0);
@@ -125,7 +156,9 @@ impl Iterator for Walk {
                 tree.skip_current_dir();
             }
             if let Some(name) = litter {
-                return Some(self.found(path, Kind::Skipped(Skip::Litter(name))));
+                let inside = WalkDir::new(path).follow_root_links(false).into_iter().flatten();
+                let files = inside.filter(|entry| !entry.file_type().is_dir()).count() as u64;
+                return Some(self.found(path, Kind::Skipped(Skip::Litter(name, files))));
             }
             match is_dir {
                 _ if in_home => {}

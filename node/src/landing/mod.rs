@@ -7,6 +7,7 @@
 //! Each lies in one folder of the home under a random id: no name of a sender's reaches the file system, and no file replaces
 //! another. A file without a row was never acknowledged, or is in the library, and is removed at the next start.
 
+pub mod account;
 mod draft;
 pub mod error;
 pub mod folders;
@@ -46,6 +47,7 @@ pub struct Landing {
     changing: Arc<tokio::sync::Mutex<()>>,
     /// Rung when the worker may have something to do.
     bell: Notify,
+    swept: tokio::sync::Mutex<account::Swept>,
 }
 
 #[derive(Default)]
@@ -91,6 +93,7 @@ impl Landing {
             receiving: Arc::new(Semaphore::new(MAX_RECEIVING)),
             changing: Arc::default(),
             bell: Notify::new(),
+            swept: Default::default(),
         };
         let files = std::fs::read_dir(&landing.dir).into_iter().flatten().flatten();
         let ids = files.filter_map(|file| u128::from_str_radix(file.file_name().to_str()?, 16).ok());
@@ -123,7 +126,7 @@ impl Landing {
             .reduce(|all, next| format!("{all}; {next}"))
     }
 
-    /// For `status`, whose verdicts know nothing of the files that wait here.
+    /// For `status`, whose verdict counts the files that wait here only once they are late.
     pub fn warnings(&self) -> Vec<String> {
         let waiting = Some(self.waiting(|_| true)).filter(|files| *files > 0).map(|files| {
             let files =

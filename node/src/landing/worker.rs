@@ -1,4 +1,4 @@
-//! Takes received files in, many at a time, and clears away what has expired. With nothing here it only waits.
+//! Takes received files in, many at a time, and clears away what has expired.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::ErrorKind;
@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 use safelight_proto::id::Hash;
 
 use super::uploads::EXPIRY;
-use super::{Landing, Staged, State};
+use super::{Landing, Staged, State, account};
+use crate::backlog::{Gaps, Inlet};
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::document::IngestDoc;
@@ -20,11 +21,11 @@ use crate::store::landing::{Arrival, Change, Origin, Route, Stage};
 
 /// Files are taken in when nobody has sent anything for so long, when one has waited so long, or when they are so many.
 const QUIET: Duration = Duration::from_secs(5);
-const LONGEST_WAIT: Duration = Duration::from_secs(120);
+pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(120);
 const BATCH_FILES: usize = 2000;
 const BATCH_BYTES: u64 = 2 << 30;
 /// A file under a temporary name waits so long for its real one.
-const RENAMING: Duration = Duration::from_secs(600);
+pub(super) const RENAMING: Duration = Duration::from_secs(600);
 /// Clutter can be read back for so long.
 const CLUTTER_KEPT: Duration = Duration::from_secs(120);
 /// A file that failed waits as long again as it has waited so far, within these.
@@ -48,6 +49,10 @@ impl Batch {
 
 /// Works until the node stops.
 pub async fn keep(shell: Arc<Shell>) {
+    tokio::join!(take_all_in(&shell), account::keep(&shell));
+}
+
+async fn take_all_in(shell: &Arc<Shell>) {
     let landing = &shell.landing;
     loop {
         while landing.state().arrivals.is_empty() {
@@ -58,14 +63,14 @@ pub async fn keep(shell: Arc<Shell>) {
         }
         let batch = landing.state().due(wall_millis());
         match batch {
-            Some(batch) => take_in(&shell, Arc::new(batch)).await,
+            Some(batch) => take_in(shell, Arc::new(batch)).await,
             None => tokio::time::sleep(ROUND).await,
         }
     }
 }
 
 /// A clock that was set back holds nothing up.
-fn age(arrival: &Arrival, now_ms: u64) -> Duration {
+pub(super) fn age(arrival: &Arrival, now_ms: u64) -> Duration {
     Duration::from_millis(now_ms.abs_diff(arrival.received_ms))
 }
 
@@ -105,6 +110,7 @@ async fn take_in(shell: &Arc<Shell>, batch: Arc<Batch>) {
         let again = batch.next_try();
         batch.files.values().for_each(|(id, _)| shell.landing.postpone(*id, &failure.message, again));
     }
+    account::report(shell).await;
 }
 
 async fn try_taking_in(shell: &Arc<Shell>, batch: Arc<Batch>) -> Result<(), Failure> {
@@ -118,6 +124,10 @@ async fn try_taking_in(shell: &Arc<Shell>, batch: Arc<Batch>) -> Result<(), Fail
     });
     let (landing, damaged) = (&shell.landing, damaged.await);
     if !damaged.is_empty() {
+        shell
+            .backlog
+            .report(damaged.iter().map(|(_, arrival)| account::news_of(arrival, true)).collect())
+            .await;
         return landing
             .alone(move |landing| damaged.iter().try_for_each(|file| landing.write_off(file)))
             .await;
@@ -139,23 +149,29 @@ async fn try_taking_in(shell: &Arc<Shell>, batch: Arc<Batch>) -> Result<(), Fail
     };
     let sources = batch.files.values().map(source).collect();
     let done = ingest_files(shell, &landing.dir.join(card), &batch.route.shoot, sources, options).await?;
-    landing.alone(move |landing| landing.conclude(&batch, &done)).await
+    let news = landing.alone(move |landing| landing.conclude(&batch, &done)).await?;
+    shell.backlog.report(news).await;
+    Ok(())
 }
 
 impl Landing {
-    /// Lets go of the files that an ingest lists as stored, and of no others.
-    fn conclude(&self, batch: &Batch, done: &IngestDoc) -> Result<(), Failure> {
+    /// Lets go of the files that an ingest lists as stored, and of no others. Gives the news for the backlog.
+    fn conclude(&self, batch: &Batch, done: &IngestDoc) -> Result<Vec<(Inlet, Gaps)>, Failure> {
         let taken = done.sources.iter().flat_map(|source| &source.taken);
         let taken: HashMap<_, _> = taken.map(|file| (&file.path, &file.hash)).collect();
         let failed: HashMap<_, _> =
             done.files_failed.iter().map(|file| (&file.path, file.error.as_str())).collect();
-        let (mut stored, again) = (Vec::new(), batch.next_try());
+        let (mut stored, mut news, again) = (Vec::new(), Vec::new(), batch.next_try());
         for (name, file @ (id, arrival)) in &batch.files {
             match (taken.get(name), failed.get(&self.path(*id).display().to_string())) {
                 (Some(hash), None) if arrival.hash.is_none_or(|sent| Hash(sent).to_string() == **hash) => {
                     stored.push(Change::Forget(*id));
+                    news.push(account::news_of(arrival, false));
                 }
-                (Some(_), None) => self.write_off(file)?,
+                (Some(_), None) => {
+                    self.write_off(file)?;
+                    news.push(account::news_of(arrival, true));
+                }
                 (_, why) => {
                     self.postpone(*id, &format!("{name}: {}", why.unwrap_or(&"it was left out")), again)
                 }
@@ -166,7 +182,7 @@ impl Landing {
                 "received files are in the library, but not in the working folder: {why}"
             ));
         }
-        self.apply(stored)
+        self.apply(stored).map(|()| news)
     }
 
     fn postpone(&self, id: u128, why: &str, again: Instant) {

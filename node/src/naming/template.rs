@@ -65,6 +65,7 @@ impl Template {
     pub fn stem(&self, shoot: &str, number: u64, path: &[u8], photo: &Entry) -> Vec<u8> {
         let (date, details) = (Date::of(photo).clock, &photo.details);
         let stem = String::from_utf8_lossy(split(path).0);
+        let stem = stem.rsplit('/').next().unwrap_or_default();
         let mut name = String::new();
         for part in &self.parts {
             let text = match part {
@@ -78,14 +79,18 @@ impl Template {
                     Word::Photographer => &details.photographer,
                     Word::Camera => &details.camera,
                     Word::Serial => &details.serial,
-                    Word::Stem => stem.rsplit('/').next().unwrap_or_default(),
+                    Word::Stem => stem,
                     Word::Card => &details.card,
                 }),
             };
             name.push_str(&text);
         }
         let tame = |name: &str| tame(if name.trim().is_empty() { "unknown" } else { name.trim() });
-        with_mark(&name.split('/').map(tame).collect::<Vec<_>>().join(&b'/'), "")
+        let mut names: Vec<Vec<u8>> = name.split('/').map(tame).collect();
+        // A leading dot would hide a shoot like ".NET Conf". A file that was hidden on its card may stay so.
+        let visible = names.len() - usize::from(stem.starts_with('.'));
+        names[..visible].iter_mut().filter(|name| name.starts_with(b".")).for_each(|name| name[0] = b'_');
+        with_mark(&names.join(&b'/'), "")
     }
 
     /// An ending as this template writes it.

@@ -51,6 +51,7 @@ impl Picture<'_> {
             all.extend(kinds.iter().filter(|(_, so)| *so).map(|(kind, _)| one(*kind, &drive.id)));
         }
         all.extend(self.cards.iter().map(|card| one(Kind::CardSafe, &card.number.to_string())));
+        all.extend((self.status.not_backed_up.files > 0).then(|| one(Kind::FilesNotBackedUp, self.me)));
         if self.is_studio {
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
@@ -115,6 +116,7 @@ impl Picture<'_> {
             Kind::DriveFailing | Kind::DriveFull | Kind::DriveOld => self.of_drive(due),
             Kind::DrillFailed => self.of_drill(due),
             Kind::CardSafe => self.of_card(due),
+            Kind::FilesNotBackedUp => (String::new(), self.of_backlog()),
             Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
         };
         Line { event: due.id.kind, about, phase: due.phase, text }
@@ -235,10 +237,26 @@ impl Picture<'_> {
         (name.unwrap_or_default(), text)
     }
 
+    fn of_backlog(&self) -> String {
+        let backlog = &self.status.not_backed_up;
+        let Some(first) = backlog.named.first() else {
+            return format!("No files wait to be backed up any more. {}", self.photos());
+        };
+        format!(
+            "{} not backed up. {}: {} Keep the originals. To see all of them: safelight status",
+            counted(backlog.files, "file is", "files are"),
+            plain(&first.path),
+            sentence(&first.reason)
+        )
+    }
+
     /// Whether the photos are safe, in one sentence.
     fn photos(&self) -> &'static str {
         let unreadable = self.status.shoots.iter().any(|shoot| !shoot.readable_now);
         match self.status.verdict {
+            Verdict::CatchingUp | Verdict::AtRisk if !unreadable && self.status.not_backed_up.files > 0 => {
+                "No photo is lost, but some files are not backed up."
+            }
             Verdict::Safe => "All photos are safe.",
             Verdict::CatchingUp => "No photo is lost; what is missing is being copied again.",
             Verdict::AtRisk if unreadable => "No photo is lost, but some cannot be read right now.",

@@ -26,6 +26,8 @@ pub enum Kind {
     PhraseUnchecked,
     /// A memory card may be formatted.
     CardSafe,
+    /// Files that were handed to a computer are not in the library.
+    FilesNotBackedUp,
 }
 
 impl Kind {
@@ -36,7 +38,7 @@ impl Kind {
 
     /// Other computers find out, too.
     pub fn is_shared(self) -> bool {
-        self != Self::CardSafe
+        !matches!(self, Self::CardSafe | Self::FilesNotBackedUp)
     }
 
     /// Only studios find out: what a vault says of it is not true.
@@ -46,13 +48,13 @@ impl Kind {
 
     /// Photos are in danger, or soon may be.
     pub fn is_urgent(self) -> bool {
-        matches!(self, Self::ShootAtRisk | Self::DrillFailed | Self::DriveFailing)
+        matches!(self, Self::ShootAtRisk | Self::DrillFailed | Self::DriveFailing | Self::FilesNotBackedUp)
     }
 
     /// So long it has to last before people are told, milliseconds.
     pub fn patience(self, pace: &Pace) -> u64 {
         match self {
-            Self::ShootAtRisk => pace.at_risk,
+            Self::ShootAtRisk | Self::FilesNotBackedUp => pace.at_risk,
             Self::PlaceSilent => pace.silent,
             _ => 0,
         }

@@ -130,6 +130,20 @@ impl Store {
         })
     }
 
+    /// Goes through the files of all landing folders, each with its path.
+    pub fn fold_dropped<T: Default>(&self, each: impl Fn(&mut T, String, DroppedFile)) -> Result<T> {
+        self.read_landing(|read| {
+            let mut result = T::default();
+            for row in read.open_table(DROPPED)?.iter()? {
+                let (key, columns) = row?;
+                if let ((folder, name), Some(file)) = (key.value(), dropped(columns.value()).file) {
+                    each(&mut result, format!("{folder}/{name}"), file);
+                }
+            }
+            Ok(result)
+        })
+    }
+
     /// Files and folders in all landing folders.
     pub fn dropped_count(&self) -> Result<u64> {
         self.read_landing(|read| Ok(read.open_table(DROPPED)?.len()?))

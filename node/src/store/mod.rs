@@ -11,6 +11,7 @@ use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_proto::id::{Hash, IdError, RecordId, VolumeId};
 use safelight_proto::record::{Record, RecordError};
 
+pub mod backlog;
 mod database;
 pub mod files;
 mod identity;

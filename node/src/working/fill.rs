@@ -222,6 +222,7 @@ impl Job {
                         presence: Presence::There,
                         shoot,
                         name,
+                        is_guest: placing.is_guest,
                     });
                 }
                 Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),

@@ -1,4 +1,8 @@
 //! To which shoot a file in the working folder belongs, and under which name.
+//!
+//! A folder belongs to a shoot by the files that are at home in it: Safelight put them there, or took them in from there. Photos that
+//! people bring from other shoots are guests. They speak for a folder only if there are several and it bears their shoot's name, as
+//! after a restore. In doubt a folder becomes a shoot of its own, which shows nothing to another client.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
@@ -12,17 +16,23 @@ use crate::browse::listing::{Listing, shown};
 use crate::browse::locate::shoots_with;
 use crate::commands::failure::Failure;
 use crate::commands::shoots::shoot_called;
+use crate::naming::caseless;
 use crate::shell::Shell;
 use crate::store::working::WorkingFile;
 
 /// The shoot of files that lie in no folder with a name.
 const LOOSE: &str = "Working folder";
+/// So many of a folder's files are asked what its shoot is called by now.
+const VOTERS: usize = 15;
 
 pub struct Origins<'a> {
     shell: &'a Arc<Shell>,
-    /// The most original of the known files, for each stem and for each folder.
+    /// The most original of the known files, for each stem.
     by_stem: HashMap<&'a [u8], &'a WorkingFile>,
-    by_folder: HashMap<&'a [u8], &'a WorkingFile>,
+    /// The files that speak for each folder.
+    by_folder: HashMap<&'a [u8], Vec<&'a WorkingFile>>,
+    /// The shoots of the folders that were asked for.
+    elected: HashMap<Vec<u8>, String>,
     /// Which stem in the folder has a stem of a shoot.
     owners: HashMap<(String, Vec<u8>), Vec<u8>>,
     /// For each shoot that was looked at: what the latest version of each content is called.
@@ -35,10 +45,21 @@ impl<'a> Origins<'a> {
     pub fn new(shell: &'a Arc<Shell>, known: impl Iterator<Item = &'a WorkingFile>) -> Self {
         let mut known: Vec<&WorkingFile> = known.collect();
         known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Kind::of(&file.path))));
+        let mut by_folder: HashMap<_, Vec<&WorkingFile>> = HashMap::new();
+        for file in &known {
+            let speaks_for = |folder: &&[u8]| {
+                !file.is_guest || (Kind::of(&file.path).is_frame() && is_named_after(folder, &file.shoot))
+            };
+            if let Some(folder) = folders(&file.path).find(speaks_for) {
+                by_folder.entry(folder).or_default().push(file);
+            }
+        }
+        by_folder.retain(|_, files| files.len() > 1 || !files[0].is_guest);
         Self {
             shell,
             by_stem: known.iter().map(|file| (split(&file.path).0, *file)).collect(),
-            by_folder: known.iter().filter_map(|file| Some((folders(&file.path).next()?, *file))).collect(),
+            by_folder,
+            elected: HashMap::new(),
             owners: HashMap::new(),
             shoots: HashMap::new(),
             spellings: HashMap::new(),
@@ -67,12 +88,15 @@ impl<'a> Origins<'a> {
         Ok((shoot, if owner == stem { name } else { path.to_vec() }))
     }
 
+    /// Whether the file at `path` is a guest, or belongs to one.
+    pub fn is_guest(&self, path: &[u8]) -> bool {
+        self.by_stem.get(split(path).0).is_some_and(|photo| photo.is_guest)
+    }
+
     async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
         let mut named = folders(path).filter(|folder| !is_year_or_month(folder));
-        if let Some((folder, photo)) =
-            named.clone().find_map(|folder| Some((folder, *self.by_folder.get(folder)?)))
-        {
-            return Ok((self.now(photo).await?.0, path[folder.len() + 1..].to_vec()));
+        if let Some(folder) = named.clone().find(|folder| self.by_folder.contains_key(folder)) {
+            return Ok((self.shoot_of(folder).await?, path[folder.len() + 1..].to_vec()));
         }
         Ok(match named.next_back() {
             Some(folder) => {
@@ -86,6 +110,28 @@ impl<'a> Origins<'a> {
             }
             None => (LOOSE.to_owned(), path.to_vec()),
         })
+    }
+
+    /// The shoot that most of a folder's files are in now. One of them may have been split off, or be a logo that many shoots have.
+    async fn shoot_of(&mut self, folder: &[u8]) -> Result<String, Failure> {
+        if let Some(shoot) = self.elected.get(folder) {
+            return Ok(shoot.clone());
+        }
+        let mut files = self.by_folder[folder].clone();
+        let best = files[files.len() - 1];
+        files.retain(|file| {
+            file.presence == best.presence
+                && Kind::of(&file.path).is_frame() == Kind::of(&best.path).is_frame()
+        });
+        let (mut votes, mut voters) = (HashMap::<String, usize>::new(), 0);
+        for file in files.iter().step_by(files.len().div_ceil(VOTERS)) {
+            *votes.entry(self.now(file).await?.0).or_default() += 1;
+            voters += 1;
+        }
+        let majority = votes.into_iter().find(|(_, votes)| 2 * votes > voters);
+        let shoot = majority.map_or_else(|| best.shoot.clone(), |(shoot, _)| shoot);
+        self.elected.insert(folder.to_vec(), shoot.clone());
+        Ok(shoot)
     }
 
     /// Where the library has a known file now: shoots are renamed, merged and split, on any studio.
@@ -132,16 +178,26 @@ pub async fn shoots_of(shell: &Arc<Shell>, files: &[WorkingFile]) -> Result<Hash
 }
 
 /// The folders that a file lies in, the innermost first.
-fn folders(path: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> + Clone {
+pub fn folders(path: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> + Clone {
     (0..path.len()).rev().filter(|at| path[*at] == b'/').map(|at| &path[..at])
 }
 
-fn last_name(path: &[u8]) -> &[u8] {
+pub fn last_name(path: &[u8]) -> &[u8] {
     path.rsplit(|byte| *byte == b'/').next().unwrap_or_default()
 }
 
+/// Whether a folder is called as a shoot is: `Smith` and `2021-11-21 Smith` for "Smith", `2019/Wedding` for "2019 Wedding".
+fn is_named_after(folder: &[u8], shoot: &str) -> bool {
+    let letters =
+        |text: &[u8]| caseless(text).chars().filter(|letter| letter.is_alphanumeric()).collect::<String>();
+    let (name, shoot) = (letters(last_name(folder)), letters(shoot.as_bytes()));
+    let is_dated =
+        name.strip_suffix(&shoot).is_some_and(|date| date.bytes().all(|byte| byte.is_ascii_digit()));
+    !shoot.is_empty() && (is_dated || letters(folder) == shoot)
+}
+
 /// Such a folder holds shoots, and is none.
-fn is_year_or_month(folder: &[u8]) -> bool {
+pub fn is_year_or_month(folder: &[u8]) -> bool {
     let name = last_name(folder);
     name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
 }

@@ -32,6 +32,8 @@ pub struct Placing<'a> {
     pub path: Vec<u8>,
     /// What lies there now: this very file, or an earlier version of it.
     pub found: Option<Hash>,
+    /// It goes beside a [guest](WorkingFile::is_guest).
+    pub is_guest: bool,
 }
 
 impl Placing<'_> {
@@ -128,6 +130,7 @@ impl<'p, 'a> Planner<'p, 'a> {
     }
 
     fn placings(&self, group: &NamedGroup, stem: &[u8]) -> Vec<Placing<'a>> {
+        let is_beside_guest = self.copy_in(group).is_some_and(|copy| copy.is_guest);
         let placing = |(at, ending): &(usize, Vec<u8>)| {
             let (file, beside) =
                 (Some(&self.files[*at]).filter(|file| self.is_wished(file))?, [stem, ending].concat());
@@ -141,7 +144,12 @@ impl<'p, 'a> Planner<'p, 'a> {
             }
             // Anything else at that path is somebody's edit. It stays, and becomes the latest version.
             let found = if is_there() { Some(self.version_at(file, &path)?) } else { None };
-            Some(Placing { file: file.clone(), path, found })
+            Some(Placing {
+                file: file.clone(),
+                path,
+                found,
+                is_guest: copy.map_or(is_beside_guest, |copy| copy.is_guest),
+            })
         };
         group.files.iter().filter_map(placing).collect()
     }

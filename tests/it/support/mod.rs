@@ -8,6 +8,8 @@ pub mod disk;
 
 pub mod drive;
 
+pub mod folders;
+
 pub mod http;
 
 pub mod mail;

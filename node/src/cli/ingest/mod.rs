@@ -108,13 +108,12 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         client: args.client,
         photographer: args.photographer,
         name_template: args.name_template,
-        // An archive is plain folders already.
-        no_working_copy: args.no_working_copy || shoot_per_folder,
+        no_working_copy: args.no_working_copy,
         list_files: report.is_some(),
         are_edits: false,
     };
     if shoot_per_folder {
-        return archive::ingest(&paths, wait, &options, global);
+        return archive::ingest(&paths, wait, options, global);
     }
     if shoot.is_none() && !global.asks() {
         return Err(Failure::usage(

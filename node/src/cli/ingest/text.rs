@@ -22,6 +22,9 @@ pub fn page(document: &IngestDoc) -> String {
         text.push_str(&format!("; {} were in the library already", number(document.files_known)));
     }
     text.push_str(".\n");
+    if document.tally.left_out + document.tally.failed > 0 {
+        text.push_str(&format!("{}\n", document.tally));
+    }
     if !document.left_out.is_empty() {
         text.push_str(&format!("System files left out: {}\n", plain(&document.left_out.join(", "))));
     }

@@ -13,6 +13,7 @@ use crate::commands::status::document::StatusDoc;
 use crate::commands::verdict::Verdict;
 use crate::units::{bytes, counted, plain};
 
+pub mod backlog;
 mod details;
 pub mod risk;
 mod silence;
@@ -39,7 +40,8 @@ pub fn status(args: StatusArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 /// One sentence, who is silent, and what needs attention.
 pub(super) fn page(document: &StatusDoc) -> String {
-    let mut text = match &document.last_answer {
+    let mut text = backlog::not_backed_up(&document.not_backed_up);
+    text += &match &document.last_answer {
         Some(last) if !document.shoots.is_empty() => silence::alone(document, last),
         _ => sentence(document),
     };
@@ -59,6 +61,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     }
     text.push_str(&drill::alarms(document));
     document.warnings.iter().for_each(|warning| text.push_str(&format!("- {}\n", plain(warning))));
+    text.extend(backlog::left_out(&document.not_backed_up));
     if document.trust_declared {
         text.push_str(
             "- This is a demonstration: places and drives are taken as declared, and prove nothing\n",
@@ -82,6 +85,9 @@ fn sentence(document: &StatusDoc) -> String {
     let shoots = counted(all, "shoot", "shoots");
     match (all, lost, risk) {
         (0, _, _) => "No photos yet. Take some in: safelight ingest CARD --shoot NAME".into(),
+        _ if safe == all && document.not_backed_up.files > 0 => {
+            format!("What the library has is protected ({shoots}, {what}).")
+        }
         (1, 0, 0) if safe == 1 => format!("Your shoot is safe ({what})."),
         (_, 0, 0) if safe == all => format!("All {shoots} are safe ({what})."),
         (_, 1.., _) => format!("LOST: photos of {lost} of {shoots} are on no known drive."),

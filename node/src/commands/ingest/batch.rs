@@ -12,6 +12,7 @@ use crate::commands::ingest::document::{IngestSourceDoc, RollDoc, TakenDoc};
 use crate::commands::ingest::known::{Known, Listed, NamedContent};
 use crate::commands::ingest::stream::{Stream, Written};
 use crate::commands::ingest::survey::Source;
+use crate::commands::ingest::tally::{Fate, FileTally};
 use crate::commands::ingest::thumbnails::Thumbnails;
 use crate::commands::restore::document::FailedFileDoc;
 
@@ -43,6 +44,8 @@ pub struct Tally {
     pub sources: Vec<IngestSourceDoc>,
     /// Names of system litter that was left out.
     pub left_out: BTreeSet<&'static str>,
+    /// All files that were left out, by rule.
+    pub by_rule: FileTally,
     /// The files that the library has now.
     pub files: Vec<TakenFile>,
     /// Files taken in and not taken in, by the place of the named path that they belong to.
@@ -76,6 +79,15 @@ impl Tally {
             let all = self.by_root.entry(root).or_default();
             *all = (all.0 + taken, all.1 + failed);
         }
+    }
+
+    /// Every file, by what became of it.
+    pub fn of_files(&self) -> FileTally {
+        let mut files = self.by_rule.clone();
+        files.count(Fate::Stored, self.new);
+        files.count(Fate::Known, self.known);
+        files.count(Fate::Failed, self.failed.len() as u64);
+        files
     }
 
     /// Notes that a file of named path `root` is in the library now.

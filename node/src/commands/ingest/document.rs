@@ -4,8 +4,10 @@ use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::commands::ingest::tally::FileTally;
 use crate::commands::restore::document::FailedFileDoc;
 use crate::commands::verdict::Verdict;
+use crate::disk::content::Content;
 use crate::working::fill::CopiedDoc;
 
 /// `ingest`.
@@ -19,6 +21,9 @@ pub struct IngestDoc {
     pub files_known: u64,
     /// Files that were not taken in.
     pub files_failed: Vec<FailedFileDoc>,
+    /// Every file that was found.
+    #[serde(default)]
+    pub tally: FileTally,
     /// Bytes of the files stored now.
     pub bytes: u64,
     /// The rolls written.
@@ -74,12 +79,16 @@ pub struct TakenDoc {
     pub hash: String,
     /// XXH64, in hex.
     pub xxh64: String,
+    /// For the node's own records: the bytes of its path, and its content.
+    #[serde(skip)]
+    pub exact: Option<(Vec<u8>, Content)>,
 }
 
 impl TakenDoc {
     pub fn of(file: &Entry) -> Self {
         let xxh64 = file.details.sums.map(|sums| format!("{:016x}", sums.xxh64)).unwrap_or_default();
-        Self { path: file.path.clone(), bytes: file.bytes, hash: file.hash.to_string(), xxh64 }
+        let exact = Some((file.path_bytes().to_vec(), Content::of(file)));
+        Self { path: file.path.clone(), bytes: file.bytes, hash: file.hash.to_string(), xxh64, exact }
     }
 }
 

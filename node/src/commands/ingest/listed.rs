@@ -1,58 +1,49 @@
-//! Files that a shoot has by the look of them: name, size and date. Nothing is read, so it is enough to pass a file over, and never
-//! to call a card safe.
+//! Files that a shoot has by the look of them: name, size and date. That is enough to pass a file over, and never to call a card safe.
 
-use std::collections::HashSet;
-use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use crate::browse::custody::{Custody, custody, is_readable};
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
 use crate::commands::shoots::rolls_named;
 use crate::commands::trash::readable;
-use crate::disk::times::nanoseconds;
+use crate::disk::content::Content;
+use crate::disk::times::Times;
 use crate::shell::Shell;
 
-/// A file by the look of it.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Looks {
-    /// Its name in the shoot, as the file system has it.
-    name: Vec<u8>,
-    bytes: u64,
-    /// When it was last changed, in nanoseconds since 1970.
-    modified_ns: Option<i64>,
+/// The rule for files that are in the trash: an import does not undo a delete.
+pub const DELETED: &str = "that you deleted from the library";
+
+/// Name in the shoot, length, and modification time in nanoseconds since 1970.
+type Looks = (Vec<u8>, u64, Option<i64>);
+
+/// All files that were taken into a shoot, also those that were moved or deleted since.
+#[derive(Default)]
+pub struct Listed(HashMap<Looks, ListedFile>);
+
+#[derive(Debug, Clone, Copy)]
+pub struct ListedFile {
+    pub content: Content,
+    pub custody: Custody,
+    ingested_ms: u64,
 }
 
-impl Looks {
-    /// How a file looks that lies at `path` and is called `name` in the shoot.
-    pub fn new(name: &OsStr, bytes: u64, path: &Path) -> Self {
-        let modified = std::fs::metadata(path).and_then(|meta| meta.modified()).ok();
-        Self { name: name.as_bytes().to_vec(), bytes, modified_ns: modified.map(nanoseconds) }
-    }
-
-    /// The same where its date is known.
-    pub fn dated(source: &Source, modified_ns: i64) -> Self {
-        Self { name: source.name_bytes().to_vec(), bytes: source.len, modified_ns: Some(modified_ns) }
-    }
-
-    /// How a file looks that is to be taken in.
-    pub fn of(source: &Source) -> Self {
-        Self::new(OsStr::from_bytes(source.name_bytes()), source.len, &source.path)
+impl ListedFile {
+    /// Whether a file was last written before this one was taken in. An edit can keep size and date, but not this.
+    pub fn is_newer_than(&self, file: Times) -> bool {
+        file.changed_ns / 1_000_000 <= self.ingested_ms as i64
     }
 }
-
-/// All files of a shoot by their looks.
-pub struct Listed(HashSet<Looks>);
 
 impl Listed {
-    /// Also what was deleted since: it was taken in, and does not come back by itself. Lists that are not here name none.
+    /// Catalogs that are not here name no files.
     pub async fn of(shell: &Arc<Shell>, shoot: &str) -> Result<Self, Failure> {
         let (asked, name) = (Arc::clone(shell), shoot.to_owned());
         let rolls = shell.core.ask(move |node| rolls_named(node, &asked, &name).cloned().collect::<Vec<_>>());
         let rolls = rolls.await?;
         if rolls.is_empty() || shell.reading_key.is_none() {
-            return Ok(Self(HashSet::new()));
+            return Ok(Self::default());
         }
         let mut catalogs = readable(shell, &rolls).await?;
         // What was deleted before the shoot got this name is in its old lists alone.
@@ -63,20 +54,31 @@ impl Listed {
             old.iter().filter_map(|id| Some(node.manifest().roll(id)?.0.clone())).collect::<Vec<_>>()
         });
         catalogs.extend(readable(shell, &old.await?).await?);
-        let entries = catalogs.into_iter().flat_map(|(_, catalog)| catalog.entries);
-        Ok(Self(
-            entries
-                .map(|entry| Looks {
-                    name: entry.raw_path.unwrap_or_else(|| entry.path.into_bytes()),
-                    bytes: entry.bytes,
-                    modified_ns: entry.modified_ns,
-                })
-                .collect(),
-        ))
+        catalogs.sort_by_key(|(_, catalog)| catalog.ingested_ms);
+        let contents = catalogs.iter().flat_map(|(_, catalog)| &catalog.entries).map(Content::of).collect();
+        let (custody, mut files) = (custody(shell, contents, is_readable).await?, HashMap::new());
+        for (_, catalog) in catalogs {
+            for entry in &catalog.entries {
+                let (content, custody) = (Content::of(entry), custody[&entry.hash]);
+                let file = ListedFile { content, custody, ingested_ms: catalog.ingested_ms };
+                files.insert((entry.path_bytes().to_vec(), entry.bytes, entry.modified_ns), file);
+            }
+        }
+        Ok(Self(files))
     }
 
-    /// Whether a file that looks so was taken in.
-    pub fn has(&self, looks: &Looks) -> bool {
-        self.0.contains(looks)
+    /// The file that looked like this one when it was taken in.
+    pub fn like(&self, source: &Source, times: Times) -> Option<ListedFile> {
+        self.0.get(&(source.name_bytes().to_vec(), source.len, Some(times.modified_ns))).copied()
+    }
+
+    /// The same, if there is nothing to take in: the library can read it, or it is in the trash. Blocks.
+    pub fn passes_over(&self, source: &Source) -> Option<ListedFile> {
+        let times = Times::of(&source.path.metadata().ok()?);
+        let file = self
+            .like(source, times)
+            .filter(|file| matches!(file.custody, Custody::Kept | Custody::Deleted))?;
+        let is_equal = || Content::read(&source.path).is_ok_and(|content| content == file.content);
+        (file.is_newer_than(times) || is_equal()).then_some(file)
     }
 }

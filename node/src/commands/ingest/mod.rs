@@ -31,6 +31,7 @@ pub mod describe;
 pub mod document;
 pub mod error;
 mod file;
+pub mod gaps;
 mod known;
 pub mod listed;
 mod named;
@@ -42,6 +43,7 @@ mod rolls;
 mod shuffle;
 pub mod stream;
 pub mod survey;
+pub mod tally;
 #[cfg(test)]
 mod tests;
 mod thumbnails;
@@ -170,6 +172,8 @@ pub enum Wait {
 pub struct Settings {
     /// These alone, rather than all that is found.
     files: Option<Vec<Source>>,
+    /// Folders that are not entered.
+    except: BTreeSet<PathBuf>,
     /// Files that look like these are passed over.
     listed: Option<Arc<Listed>>,
     /// Most bytes of files in a roll.
@@ -186,6 +190,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             files: None,
+            except: BTreeSet::new(),
             listed: None,
             roll_bytes: ROLL_BYTES,
             roll_files: ROLL_FILES,
@@ -214,6 +219,16 @@ pub async fn ingest(
     request: Ingest,
     reporter: &Reporter,
 ) -> Result<Outcome<IngestDoc>, Failure> {
+    ingest_except(shell, request, BTreeSet::new(), reporter).await
+}
+
+/// The same without some folders.
+pub async fn ingest_except(
+    shell: &Arc<Shell>,
+    request: Ingest,
+    except: BTreeSet<PathBuf>,
+    reporter: &Reporter,
+) -> Result<Outcome<IngestDoc>, Failure> {
     if request.options.name_template.is_some() && working_folder(&shell.store).is_none() {
         return Err(WorkingError::NoWorkingFolder.into());
     }
@@ -221,7 +236,7 @@ pub async fn ingest(
         true => Some(Arc::new(Listed::of(shell, &request.shoot).await?)),
         false => None,
     };
-    ingest_with(shell, request, reporter, Settings { listed, ..Settings::default() }).await
+    ingest_with(shell, request, reporter, Settings { except, listed, ..Settings::default() }).await
 }
 
 /// Takes in some files of a folder, for the node's own sake: nobody is shown how far it is.
@@ -260,6 +275,11 @@ async fn ingest_with(
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
+    for (path, source) in request.paths.iter().zip(&taken.sources) {
+        if source.copied && !request.by_listing {
+            gaps::close(shell, path.as_path()).await;
+        }
+    }
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
     if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
@@ -305,6 +325,7 @@ fn outcome(
     }
     let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
     let document = IngestDoc {
+        tally: taken.of_files(),
         left_out: taken.left_out.into_iter().map(str::to_owned).collect(),
         working_copy,
         shoot: shoot.name.clone(),

@@ -9,6 +9,7 @@ use crate::commands::ingest::batch::Tally;
 use crate::commands::ingest::document::IngestSourceDoc;
 use crate::commands::ingest::error::IngestError;
 use crate::commands::ingest::survey::Found;
+use crate::disk::walk::Skip;
 use crate::units::counted;
 
 /// Paths that a failure tells one by one.
@@ -40,8 +41,8 @@ impl Named {
             Found::File(_) => self.gave = true,
             Found::Failed(..) => (self.gave, self.failed) = (true, self.failed + 1),
             Found::Nothing(why) => self.trouble = Some(why.clone()),
-            Found::Own(_) => self.has_own = true,
-            Found::Told(_) | Found::Litter(_) => {}
+            Found::LeftOut(_, Skip::Volume | Skip::Home) => self.has_own = true,
+            Found::LeftOut(..) => {}
         }
     }
 
@@ -139,7 +140,7 @@ mod tests {
             named("/b", &[file(), Found::Failed("/b/link".into(), "a link".into())]),
             named("/c", &[]),
             named("/d", &[Found::Nothing("gone".into())]),
-            named("/e", &[file(), Found::Own("home".into())]),
+            named("/e", &[file(), Found::LeftOut("home".into(), Skip::Home)]),
             // The drive broke off in the middle.
             named("/f", &[file(), Found::Nothing("gone".into())]),
         ];

@@ -2,12 +2,13 @@
 //!
 //! The folders are walked twice, so that a card with a million files takes no more memory than one with ten.
 
+use std::collections::BTreeSet;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_proto::limit::{PATH_MAX, THUMBNAIL_BYTES};
 
-use crate::disk::walk::{Entry, Kind, Skip, walk};
+use crate::disk::walk::{Entry, Kind, Skip, walk, walk_except};
 
 /// Files and bytes, as of now.
 #[derive(Debug, Clone, Copy, Default)]
@@ -28,9 +29,9 @@ impl Totals {
 }
 
 /// The totals of `paths`; ends early when `ended` says so.
-pub fn totals(paths: &[PathBuf], ended: impl Fn() -> bool) -> Totals {
+pub fn totals(paths: &[PathBuf], except: &BTreeSet<PathBuf>, ended: impl Fn() -> bool) -> Totals {
     let mut totals = Totals::default();
-    for entry in walk(paths).take_while(|_| !ended()) {
+    for entry in walk_except(paths, except).take_while(|_| !ended()) {
         if let Kind::File { len } = entry.kind {
             totals.add(len);
         }
@@ -60,12 +61,8 @@ pub enum Found {
     File(Source),
     /// To be listed as failed: path and reason.
     Failed(String, String),
-    /// Left out, to be told.
-    Told(String),
-    /// Left out without loss, by its name.
-    Litter(&'static str),
-    /// Data of Safelight itself: left out, and the drive is not to be formatted.
-    Own(String),
+    /// Left out by a rule: path and reason.
+    LeftOut(String, Skip),
     /// One of the named paths gives nothing at all, and why.
     Nothing(String),
 }
@@ -75,6 +72,11 @@ pub fn sources(paths: &[PathBuf]) -> impl Iterator<Item = (usize, Found)> {
     walk(paths).map(|entry| (entry.root, found(entry)))
 }
 
+/// The same without some folders.
+pub fn sources_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = (usize, Found)> {
+    walk_except(paths, except).map(|entry| (entry.root, found(entry)))
+}
+
 fn found(entry: Entry) -> Found {
     let shown = entry.path.display().to_string();
     match entry.kind {
@@ -82,10 +84,7 @@ fn found(entry: Entry) -> Found {
         Kind::Skipped(skip @ Skip::Special) if entry.is_root => Found::Nothing(skip.to_string()),
         Kind::Failed(error) => Found::Failed(shown, error),
         Kind::Skipped(skip @ Skip::Link) => Found::Failed(shown, skip.to_string()),
-        Kind::Skipped(skip @ Skip::Special) => Found::Told(format!("{shown} is left out: {skip}")),
-        Kind::Skipped(skip @ Skip::Volume) => Found::Own(format!("{shown} is left out: {skip}")),
-        Kind::Skipped(skip @ Skip::Home) => Found::Own(format!("In {shown} is left out: {skip}")),
-        Kind::Skipped(Skip::Litter(name)) => Found::Litter(name),
+        Kind::Skipped(skip) => Found::LeftOut(shown, skip),
         Kind::File { len } => match named(&entry.name) {
             Some((name, raw_name)) => {
                 Found::File(Source { root: entry.root, path: entry.path, name, raw_name, len })

@@ -8,19 +8,22 @@ use rand_chacha::ChaCha20Rng;
 use safelight_proto::id::VolumeId;
 use tokio::runtime::Handle;
 
+use crate::browse::custody::Custody;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::ahead::read_ahead;
-use crate::commands::ingest::batch::{Batch, Tally};
+use crate::commands::ingest::batch::{Batch, TakenFile, Tally};
 use crate::commands::ingest::beside::NamedTogether;
 use crate::commands::ingest::describe::Describer;
 use crate::commands::ingest::error::IngestError;
 use crate::commands::ingest::known::Library;
-use crate::commands::ingest::listed::Looks;
+use crate::commands::ingest::listed::DELETED;
 use crate::commands::ingest::named::{Named, conclude};
 use crate::commands::ingest::rolls::StopReason;
-use crate::commands::ingest::survey::{Found, Source, Totals, sources, totals};
+use crate::commands::ingest::survey::{Found, Source, Totals, sources_except, totals};
+use crate::commands::ingest::tally::Fate;
 use crate::commands::ingest::{Ingest, Options, Settings, Shoot};
 use crate::commands::reporter::{Progress, Reporter};
+use crate::disk::walk::Skip;
 use crate::driver::wall_millis;
 use crate::shell::Shell;
 use crate::working::staging::{Copier, Staging};
@@ -97,17 +100,18 @@ impl Worker {
 
     /// Takes in everything under `paths`, with a copy in `staging`.
     pub fn run(&mut self, paths: &[PathBuf], staging: Option<Arc<Staging>>) -> Result<Tally, Failure> {
+        let except = std::mem::take(&mut self.settings.except);
         let walk: Box<dyn Iterator<Item = (usize, Found)>> = match self.settings.files.take() {
             Some(files) => {
                 files.iter().for_each(|file| self.expected.add(file.len));
                 Box::new(files.into_iter().map(|file| (file.root, Found::File(file))))
             }
             None => {
-                self.expected = totals(paths, || self.reporter.is_cancelled());
+                self.expected = totals(paths, &except, || self.reporter.is_cancelled());
                 if self.settings.listed.is_some() {
-                    Box::new(sources(paths))
+                    Box::new(sources_except(paths, &except))
                 } else {
-                    Box::new(read_ahead(sources(paths)))
+                    Box::new(read_ahead(sources_except(paths, &except)))
                 }
             }
         };
@@ -137,11 +141,7 @@ impl Worker {
                 Some(found)
             });
             let (current, outcome) = match next {
-                Some(Found::File(source)) if self.is_passed_over(&source) => {
-                    self.expected.files = self.expected.files.saturating_sub(1);
-                    self.expected.bytes = self.expected.bytes.saturating_sub(source.len);
-                    continue;
-                }
+                Some(Found::File(source)) if self.pass_over(&source) => continue,
                 Some(Found::File(source)) => {
                     let outcome = self.take(&source);
                     (Some(source), outcome)
@@ -169,19 +169,40 @@ impl Worker {
         }
     }
 
-    fn is_passed_over(&self, source: &Source) -> bool {
-        self.settings.listed.as_ref().is_some_and(|listed| listed.has(&Looks::of(source)))
+    /// Counts a file that need not be taken in, if it is one.
+    fn pass_over(&mut self, source: &Source) -> bool {
+        let Some(file) = self.settings.listed.as_ref().and_then(|listed| listed.passes_over(source)) else {
+            return false;
+        };
+        self.expected.files = self.expected.files.saturating_sub(1);
+        self.expected.bytes = self.expected.bytes.saturating_sub(source.len);
+        if file.custody == Custody::Deleted {
+            self.total.by_rule.count(Fate::LeftOut(DELETED), 1);
+        } else {
+            self.total.known += 1;
+            self.total.took(source.root);
+            self.total.files.push(TakenFile {
+                root: source.root,
+                hash: file.content.hash,
+                is_frame: false,
+                line: None,
+            });
+        }
+        true
     }
 
     /// What the walk found and is no file to take in.
     fn leave_out(&mut self, found: Found) {
         match found {
             Found::Failed(path, error) => self.total.fail(path, error),
-            Found::Told(text) => self.reporter.notice(text),
-            Found::Litter(name) => drop(self.total.left_out.insert(name)),
-            Found::Own(text) => {
-                self.total.over_a_volume = true;
-                self.reporter.notice(text);
+            Found::LeftOut(path, skip) => {
+                self.total.by_rule.count(Fate::LeftOut(skip.rule()), skip.files());
+                self.total.over_a_volume |= matches!(skip, Skip::Volume | Skip::Home);
+                match skip {
+                    Skip::Litter(name, _) => drop(self.total.left_out.insert(name)),
+                    Skip::Home => self.reporter.notice(format!("In {path} is left out: {skip}")),
+                    _ => self.reporter.notice(format!("{path} is left out: {skip}")),
+                }
             }
             // Told at the end, with the path's other files.
             Found::File(_) | Found::Nothing(_) => {}

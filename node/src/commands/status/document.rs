@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::backlog::BacklogDoc;
 use crate::commands::drill::document::CertificateDoc;
 use crate::commands::nodes::NodeDoc;
 use crate::commands::phrase_check::PhraseDoc;
@@ -20,8 +21,11 @@ pub struct StatusDoc {
     pub library: String,
     /// The library's rule, `C-M-S`.
     pub rule: String,
-    /// The worst verdict of its shoots; `safe` when there are none.
+    /// The worst verdict of its shoots and of `not_backed_up`; `safe` when there is nothing.
     pub verdict: Verdict,
+    /// What was handed to this computer and is not in the library.
+    #[serde(default)]
+    pub not_backed_up: BacklogDoc,
     /// The shoots, newest first.
     pub shoots: Vec<ShootDoc>,
     /// The nodes, this one included.

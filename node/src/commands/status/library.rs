@@ -5,6 +5,7 @@ use safelight_core::place::{RollView, Topology, library_verdict};
 use safelight_core::seal::ReadingKey;
 use safelight_proto::vocabulary::Rule;
 
+use crate::backlog::BacklogDoc;
 use crate::commands::drill::certificates;
 use crate::commands::failure::Failure;
 use crate::commands::local::Local;
@@ -72,6 +73,7 @@ pub fn status(
         silent: silence::silent(node, &local.volumes),
         last_answer: silence::last_answer(node, &found),
         // The shell knows these.
+        not_backed_up: BacklogDoc::default(),
         home: None,
         phrase: None,
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),

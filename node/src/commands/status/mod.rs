@@ -16,6 +16,7 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::backlog::BacklogDoc;
 use crate::commands::failure::Failure;
 use crate::commands::local::local;
 use crate::commands::outcome::Outcome;
@@ -40,13 +41,20 @@ impl Action for Status {
 
     async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<StatusDoc>, Failure> {
         let reporter = reporter.clone();
-        let document = look(shell, move |shoots| match &self.shoot {
-            Some(text) => Ok(vec![
-                guess_shoot(shoots, text).inspect(|shoot| files::tell_guess(shoot, text, &reporter))?,
-            ]),
-            None => Ok(shoots.to_vec()),
-        })
-        .await?;
+        let document = match self.shoot {
+            None => look(shell, |shoots| Ok(shoots.to_vec())).await?,
+            Some(text) => {
+                let stored = look_at_stored(shell, move |shoots| {
+                    Ok(vec![
+                        guess_shoot(shoots, &text)
+                            .inspect(|shoot| files::tell_guess(shoot, &text, &reporter))?,
+                    ])
+                });
+                let stored = stored.await?;
+                let name = stored.shoots.first().and_then(|shoot| shoot.name.clone()).unwrap_or_default();
+                with_backlog(stored, shell.backlog.document(Some(&name)))
+            }
+        };
         Ok(Outcome::judged(document.verdict == Verdict::Safe, document))
     }
 }
@@ -57,6 +65,19 @@ pub fn none(_: &[ShootView]) -> Result<Vec<ShootView>, Failure> {
 
 /// The library as it stands, with the shoots that `choose` picks.
 pub async fn look(
+    shell: &Arc<Shell>,
+    choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
+) -> Result<StatusDoc, Failure> {
+    // First, so that a file which is stored meanwhile counts on one side at least.
+    let backlog = shell.backlog.document(None);
+    Ok(with_backlog(look_at_stored(shell, choose).await?, backlog))
+}
+
+fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
+    StatusDoc { verdict: stored.verdict.max(not_backed_up.verdict()), not_backed_up, ..stored }
+}
+
+async fn look_at_stored(
     shell: &Arc<Shell>,
     choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
 ) -> Result<StatusDoc, Failure> {

@@ -58,6 +58,7 @@ impl Shoot {
 #[derive(PartialEq)]
 struct Basis {
     records: u64,
+    backlog: u64,
     nodes: Vec<NodeState>,
     volumes: Vec<VolumeState>,
     is_held_up: bool,
@@ -94,9 +95,10 @@ impl Glances {
 }
 
 async fn basis(shell: &Arc<Shell>) -> Result<Basis, Failure> {
-    let (local, is_held_up) = (local(shell), shell.core.is_held_up());
+    let (local, is_held_up, backlog) = (local(shell), shell.core.is_held_up(), shell.backlog.version());
     let basis = shell.core.ask(move |node| Basis {
         records: node.manifest().version(),
+        backlog,
         nodes: nodes(node, &local).iter().map(|node| node.state).collect(),
         volumes: volumes(node, &local).iter().map(|volume| volume.state).collect(),
         is_held_up,

@@ -20,6 +20,7 @@ use crate::browse::album::{self, Album, AlbumFile};
 use crate::browse::stream::bytes;
 use crate::commands::failure::Failure;
 use crate::commands::landing::LandingError;
+use crate::landing::account::unlist_lost;
 use crate::landing::error::ReceiveError;
 use crate::landing::folders::{Condition, Spot};
 use crate::landing::{Draft, Landing, next_piece};
@@ -36,6 +37,7 @@ const CHUNK: usize = 64 << 10;
 pub async fn answer(shell: &Arc<Shell>, path: &[String], request: Request) -> Result<Response, Refusal> {
     let (landing, method) = (&shell.landing, request.method().clone());
     let spot = spot_at(landing, path).map_err(refusal)?;
+    unlist_lost(shell).await.map_err(refusal)?;
     let changed = match method.as_str() {
         "GET" | "HEAD" | "PROPFIND" | "PROPPATCH" | "LOCK" | "UNLOCK" => {
             return read(shell, spot, request).await;

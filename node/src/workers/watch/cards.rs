@@ -1,40 +1,68 @@
 //! `watch cards`: each memory card is taken in once for each time that it is plugged in.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::{CardWatch, Course, Subject};
+use crate::backlog::{Gap, Gaps, gaps_of};
 use crate::blobs::blocking;
 use crate::commands::DEFAULT_TIMEOUT;
-use crate::commands::cards::{card_at, plugged_in};
+use crate::commands::cards::{CardDoc, card_at, plugged_in};
+use crate::commands::ingest::gaps::card_inlet;
+use crate::commands::ingest::survey::{Found, sources};
 use crate::commands::ingest::{Ingest, ingest};
 use crate::commands::reporter::Reporter;
 use crate::shell::Shell;
 
 /// Between two looks at what is mounted.
 const ROUND: Duration = Duration::from_secs(2);
+/// The shoot of a card on which no photo tells a day.
+const UNDATED: &str = "Memory cards";
 
 pub async fn keep(shell: &Arc<Shell>, watch: &CardWatch) {
-    // What went wrong stays told until a card in the same place has gone well.
-    let (mut seen, mut problems) = (BTreeSet::new(), BTreeMap::new());
+    let mut seen = BTreeSet::new();
     loop {
         let now = blocking(plugged_in).await;
         for (folder, _) in now.difference(&seen) {
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
             let Some(card) = card_at(shell, folder, &reporter).await else { continue };
-            let Some(shoot) = watch.shoot.clone().or(card.looks_like).or(card.day).filter(|_| card.files > 0)
-            else {
-                continue;
-            };
-            let (request, mut course) =
-                (Ingest { paths: vec![card.path], shoot, ..Ingest::default() }, Course::default());
-            drop(course.count(ingest(shell, request, &reporter).await.map(|done| done.document)));
-            problems.insert(folder.clone(), course.problem);
-            course.problem = problems.values().flatten().next().cloned();
-            shell.watches.note(Subject::Cards, course);
+            take_in(shell, watch, card, &reporter).await;
         }
         seen = now;
         tokio::time::sleep(ROUND).await;
     }
+}
+
+/// Nobody reads the answer of this ingest, so the card is in the backlog until all of it is in.
+async fn take_in(shell: &Arc<Shell>, watch: &CardWatch, card: CardDoc, reporter: &Reporter) {
+    let (folder, path) = (card.path.as_path().to_owned(), card.path.as_path().display().to_string());
+    let inlet = card_inlet(folder.clone()).await;
+    // A card that was just formatted is no failure.
+    let is_anything = |(_, found)| !matches!(found, Found::LeftOut(..));
+    if !blocking(move || sources(&[folder]).any(is_anything)).await {
+        return;
+    }
+    let shoot = watch.shoot.clone().or(card.looks_like).or(card.day).unwrap_or_else(|| UNDATED.into());
+    let whole = |reason: &str, is_under_way| {
+        Gaps::from([(
+            path.clone(),
+            Gap { files: card.files.max(1), is_under_way, ..Gap::new(reason, Some(&shoot)) },
+        )])
+    };
+    let unfinished =
+        whole("this memory card is not copied yet. If it was pulled out, plug it in again", true);
+    shell.backlog.report(vec![(inlet.clone(), unfinished)]).await;
+    let request = Ingest { paths: vec![card.path], shoot: shoot.clone(), ..Ingest::default() };
+    let gaps = match ingest(shell, request, reporter).await.map(|done| done.document) {
+        Ok(done) => {
+            let problem = done.working_copy.and_then(|copy| copy.problem);
+            shell.watches.note(Subject::Cards, Course { problem, ..Course::default() });
+            gaps_of(&done.files_failed, &shoot)
+        }
+        Err(failure) => {
+            whole(&format!("keep this memory card, and plug it in again: {}", failure.message), false)
+        }
+    };
+    shell.backlog.report(vec![(inlet, gaps)]).await;
 }

@@ -1,21 +1,28 @@
-//! One folder, looked through again and again. One that looks as it did when all of it was in costs no more than that look.
+//! One folder, looked through again and again. While neither it nor the library changes, that costs no more than the look.
 
 use std::collections::HashMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_proto::id::Hash;
+
+use super::account::Account;
 use super::events::Events;
-use super::look::{Look, SETTLED, Seen, Settling, look};
+use super::look::{Look, Scope, look};
+use super::round::{Round, adopt};
+use super::settling::{SETTLED, Settling};
 use super::{Course, Subject, Watched, edits};
+use crate::backlog::{Gap, Inlet};
 use crate::blobs::blocking;
+use crate::browse::custody::{Custody, custody, is_recoverable};
 use crate::commands::failure::Failure;
-use crate::commands::ingest::listed::{Listed, Looks};
-use crate::commands::ingest::{Options, ingest_files};
+use crate::commands::ingest::tally::Fate;
 use crate::commands::working::WorkingError;
 use crate::disk::paths::real;
 use crate::settings::working_folder;
 use crate::shell::Shell;
+use crate::store::working::{Presence, WorkingFile};
 use crate::working::staging;
 
 /// Between two looks when the system tells of no change: this, or so many times as long as a look takes.
@@ -24,113 +31,213 @@ const RESCAN_FACTOR: u32 = 100;
 /// The same when it does.
 const REST: Duration = Duration::from_secs(1);
 const REST_FACTOR: u32 = 5;
-/// No pause is longer. Those after failures double up to it, and a look that takes longer is told of.
+/// No pause is longer. Those after failures double up to it, and a first look that takes longer is told of.
 const LONGEST: Duration = Duration::from_secs(600);
+/// A later look hangs when it takes this, and `RESCAN_FACTOR` times as long as the one before.
+const HANGS: Duration = Duration::from_secs(30);
+/// Between two checks against the library: so many times as long as one takes.
+const CHECK_FACTOR: u32 = 30;
+/// The index of known files follows a move or a packing within this time.
+const INDEX_LAG: Duration = Duration::from_secs(4);
+
+struct Watcher<'a> {
+    shell: &'a Arc<Shell>,
+    subject: Subject,
+    inlet: Inlet,
+    folder: &'a Path,
+    /// `None` for the working folder.
+    watched: Option<&'a Watched>,
+    settling: Settling,
+    /// Contents of recorded files that the library no longer has.
+    lacking: HashMap<Hash, Custody>,
+    /// The version of the manifest at which it had all of them.
+    checked: Option<u64>,
+    next_check: Instant,
+}
 
 /// Takes in what appears in a folder that is `watched`, or else in the working folder.
 pub async fn keep(shell: &Arc<Shell>, subject: Subject, folder: &Path, watched: Option<&Watched>) {
-    let (events, mut settling, mut passed) = (Arc::new(Events::new()), Settling::default(), HashMap::new());
+    let mut watcher = Watcher {
+        shell,
+        inlet: subject.inlet(),
+        subject,
+        folder,
+        watched,
+        settling: Settling::default(),
+        lacking: HashMap::new(),
+        checked: None,
+        next_check: Instant::now(),
+    };
+    let (events, scope) =
+        (Arc::new(Events::new()), Scope::with_folders_of(&watcher.records().await.unwrap_or_default()));
     // How the folder looked when all was done, and when to try again where that failed.
-    let (mut done, mut again, mut backoff) = (None, None, RESCAN);
-    loop {
+    let (mut done, mut again, mut backoff, mut patience) = (None, None, RESCAN, LONGEST);
+    while let Ok(version) = shell.core.ask(|node| node.manifest().version()).await {
         if again.take_if(|again| *again <= Instant::now()).is_some() {
             done = None;
-            settling.try_again();
+            watcher.settling.try_again();
         }
         // Files may have been put there and removed again between two looks.
         let fillings = if watched.is_none() { *shell.working.lock().await } else { 0 };
         let begun = Instant::now();
-        let look = look_at(shell, &subject, folder, &events).await;
-        let cost = begun.elapsed();
-        match look {
-            Err(why) => {
-                done = None;
-                shell.watches.note(subject.clone(), Course::troubled(why));
-            }
-            Ok(look) if done == Some((look.mark, fillings)) => {}
-            Ok(Look { files, mark, problem }) => {
-                let course = match watched {
-                    Some(watched) => take_in(shell, watched, files, &mut settling, &mut passed).await,
-                    None => edits::take_in(shell, folder, files, &mut settling).await,
-                };
-                let mut course = course.unwrap_or_else(|failure| Course::troubled(failure.message));
-                let before = shell.watches.course(&subject).problem.filter(|_| settling.has_failures);
-                course.problem = course.problem.or(before).or(problem);
-                done = (!settling.waits()).then_some((mark, fillings));
-                if course.problem.is_none() && !settling.has_failures {
-                    (again, backoff) = (None, RESCAN);
-                } else if again.is_none() {
-                    (again, backoff) = (Some(Instant::now() + backoff), LONGEST.min(2 * backoff));
-                }
-                shell.watches.note(subject.clone(), course);
-            }
+        let look = watcher.look(&events, scope.clone(), patience).await;
+        let (cost, mark) = (begun.elapsed(), look.as_ref().ok().map(|look| (look.mark, fillings)));
+        let check = (watcher.checked != Some(version) && watcher.next_check <= begun).then_some(version);
+        let outcome = match look {
+            Ok(_) if done == mark && check.is_none() && cost < patience => Ok(()),
+            Ok(look) => watcher.round(&look, check).await.map_err(|failure| failure.message),
+            Err(why) => Err(why),
+        };
+        done = mark.filter(|_| outcome.is_ok() && !watcher.settling.waits());
+        if !watcher.settling.has_failures() {
+            (again, backoff) = (None, RESCAN);
+        } else if again.is_none() {
+            (again, backoff) = (Some(Instant::now() + backoff), LONGEST.min(2 * backoff));
         }
-        let pause =
-            if settling.waits() { SETTLED - REST } else { (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST) };
+        if let Err(why) = outcome {
+            watcher.report_trouble(why).await;
+        }
+        let rescan = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST);
+        patience = rescan.max(HANGS);
         tokio::select! {
-            () = tokio::time::sleep(pause) => {}
+            () = tokio::time::sleep(if watcher.settling.waits() { SETTLED - REST } else { rescan }) => {}
             () = events.changed() => {}
         }
         tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
     }
 }
 
-async fn look_at(
-    shell: &Shell,
-    subject: &Subject,
-    folder: &Path,
-    events: &Arc<Events>,
-) -> Result<Look, String> {
-    let (folder, events, is_working) = (folder.to_owned(), Arc::clone(events), *subject == Subject::Working);
-    let working = working_folder(&shell.store).filter(|_| !is_working);
-    let mut looking = std::pin::pin!(blocking(move || {
-        if is_working && !staging::is_marked(&folder) {
-            return Err(WorkingError::FolderGone { path: folder.display().to_string() }.to_string());
+impl<'a> Watcher<'a> {
+    async fn look(&self, events: &Arc<Events>, mut scope: Scope, patience: Duration) -> Result<Look, String> {
+        let (folder, events, is_working) =
+            (self.folder.to_owned(), Arc::clone(events), self.watched.is_none());
+        let working = working_folder(&self.shell.store).filter(|_| !is_working);
+        let mut looking = std::pin::pin!(blocking(move || {
+            if is_working && !staging::is_marked(&folder) {
+                return Err(WorkingError::FolderGone { path: folder.display().to_string() }.to_string());
+            }
+            let folder =
+                folder.canonicalize().ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
+            scope.working = working.as_deref().map(real);
+            let look = look(&folder, &scope);
+            events.listen(&folder, &look.files);
+            Ok(look)
+        }));
+        if let Ok(look) = tokio::time::timeout(patience, &mut looking).await {
+            return look;
         }
-        let folder = folder.canonicalize().ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
-        let mut look = look(&folder);
-        // Else copies of its files would come in as new ones, and be copied again.
-        if let Some(working) = working.as_deref().map(real) {
-            look.files.retain(|file| !file.source.path.starts_with(&working));
-        }
-        events.listen(&folder, &look.files);
-        Ok(look)
-    }));
-    if let Ok(look) = tokio::time::timeout(LONGEST, &mut looking).await {
-        return look;
+        self.report_trouble("its drive does not answer".into()).await;
+        looking.await
     }
-    shell.watches.note(subject.clone(), Course::troubled("its drive does not answer"));
-    looking.await
-}
 
-/// Takes in what is new in a watched folder. `passed` are the marks that files had when the shoot last had them.
-async fn take_in(
-    shell: &Arc<Shell>,
-    watched: &Watched,
-    mut files: Vec<Seen>,
-    settling: &mut Settling,
-    passed: &mut HashMap<PathBuf, u64>,
-) -> Result<Course, Failure> {
-    let listed = Listed::of(shell, &watched.shoot).await?;
-    let mut before = std::mem::take(passed);
-    files.retain(|file| {
-        let by_looks =
-            || listed.has(&Looks::dated(&file.source, file.times.modified_ns)).then_some(file.mark);
-        let mark = before.remove(&file.source.path).or_else(by_looks);
-        passed.extend(mark.map(|mark| (file.source.path.clone(), mark)));
-        mark != Some(file.mark)
-    });
-    let (files, mut course) = (settling.settled(files), Course::default());
-    if !files.is_empty() {
-        let name_template = watched.name_template.clone();
-        let options =
-            Options { no_working_copy: name_template.is_none(), name_template, ..Options::default() };
-        let sources = files.iter().map(|file| file.source.clone()).collect();
-        let is_in =
-            course.count(ingest_files(shell, watched.path.as_path(), &watched.shoot, sources, options).await);
-        passed.extend(
-            files.iter().filter(|file| is_in(&file.source)).map(|file| (file.source.path.clone(), file.mark)),
-        );
+    /// Takes in what has settled and reports the rest; before that, checks the records against a version of the library.
+    async fn round(&mut self, look: &Look, check: Option<u64>) -> Result<(), Failure> {
+        let mut known = self.records().await?;
+        if let Some(watched) = self.watched.filter(|_| known.is_empty() && !look.files.is_empty()) {
+            adopt(self.shell, watched, look).await?;
+            (known, self.checked) = (self.records().await?, None);
+        }
+        if let Some(version) = check {
+            self.check(&known).await?;
+            self.checked = self.lacking.is_empty().then_some(version);
+        }
+        let (mut account, changed) = Account::of(look, self.shoot(), &known, &self.lacking);
+        let settled = self.settling.settled(changed, Instant::now());
+        let (mut failed, course) = {
+            let (shell, folder, lacking) = (self.shell, self.folder, &self.lacking);
+            let mut round = Round {
+                shell,
+                folder,
+                look,
+                known: &known,
+                lacking,
+                failed: HashMap::new(),
+                course: Course::default(),
+            };
+            let taking = async {
+                match self.watched {
+                    Some(watched) => round.take_watched(watched, &settled).await,
+                    None => edits::take_in(&mut round, &settled, !self.settling.waits()).await,
+                }
+            };
+            // Files become overdue also while a slow or hanging drive is read.
+            let reporting = async {
+                loop {
+                    tokio::time::sleep(RESCAN).await;
+                    self.report(&account, Course { taken: 0, ..shell.watches.course(&self.subject) }).await;
+                }
+            };
+            tokio::select! {
+                taken = taking => taken?,
+                () = reporting => {}
+            }
+            (round.failed, round.course)
+        };
+        for file in &settled {
+            let failure = failed.remove(&file.source.path);
+            account.tally.count(Fate::Known, failure.is_none().into());
+            self.settling.conclude(&file.source.path, failure);
+        }
+        if !settled.is_empty() {
+            self.checked = None;
+            if !self.lacking.is_empty() {
+                self.next_check = Instant::now();
+            }
+        }
+        self.report(&account, course).await;
+        Ok(())
     }
-    Ok(course)
+
+    /// The files as they were when the library last had them, sorted by path.
+    async fn records(&self) -> Result<Vec<WorkingFile>, Failure> {
+        let store = Arc::clone(&self.shell.store);
+        Ok(match self.watched.cloned() {
+            Some(Watched { path, shoot, .. }) => {
+                blocking(move || store.watched_files(path.as_path(), &shoot)).await?
+            }
+            None => {
+                // What was seen of an ingest's copies is recorded once this is free.
+                let _alone = self.shell.working.lock().await;
+                blocking(move || store.working_files(|_| true)).await?
+            }
+        })
+    }
+
+    /// Finds the recorded files that were deleted from the library, or lost by it.
+    async fn check(&mut self, known: &[WorkingFile]) -> Result<(), Failure> {
+        let there = || known.iter().filter(|file| file.presence == Presence::There).map(|file| file.content);
+        let begun = Instant::now();
+        let mut found = custody(self.shell, there().collect(), is_recoverable).await?;
+        self.next_check = begun + LONGEST.min(begun.elapsed() * CHECK_FACTOR);
+        let is_news = |hash: &Hash| found[hash] != Custody::Kept && !self.lacking.contains_key(hash);
+        let doubted: Vec<_> = there().filter(|content| is_news(&content.hash)).collect();
+        if !doubted.is_empty() {
+            tokio::time::sleep(INDEX_LAG).await;
+            found.extend(custody(self.shell, doubted, is_recoverable).await?);
+        }
+        self.lacking = found.into_iter().filter(|(_, custody)| *custody != Custody::Kept).collect();
+        Ok(())
+    }
+
+    async fn report(&self, account: &Account<'_>, course: Course) {
+        let (gaps, tally) = account.with(&self.settling, self.shell.backlog.gaps(&self.inlet));
+        self.shell.watches.note(
+            self.subject.clone(),
+            Course { tally, open_catalog: account.open_catalog.clone(), ..course },
+        );
+        self.shell.backlog.report(vec![(self.inlet.clone(), gaps)]).await;
+    }
+
+    /// The folder as a whole cannot be dealt with, so what was missing before still is.
+    async fn report_trouble(&self, why: String) {
+        let mut gaps = self.shell.backlog.gaps(&self.inlet);
+        let reason = format!("nothing new in this folder is backed up: {why}");
+        gaps.insert(self.folder.display().to_string(), Gap::new(reason, self.shoot()));
+        self.shell.watches.note(self.subject.clone(), Course { problem: Some(why), ..Course::default() });
+        self.shell.backlog.report(vec![(self.inlet.clone(), gaps)]).await;
+    }
+
+    fn shoot(&self) -> Option<&'a str> {
+        self.watched.map(|watched| watched.shoot.as_str())
+    }
 }

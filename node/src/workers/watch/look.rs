@@ -1,18 +1,26 @@
-//! One look through a folder, and which of its files nobody writes to any more.
+//! One look through a folder, and the rules by which files in it are left out.
 
-use std::collections::HashMap;
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::browse::kind::Kind;
 use crate::commands::ingest::survey::{Found, Source, sources};
+use crate::commands::ingest::tally::{Fate, FileTally};
+use crate::disk::access::why_unread;
+use crate::disk::clutter::{is_clutter, is_system_folder};
 use crate::disk::times::Times;
+use crate::disk::walk::SYSTEM;
+use crate::store::working::WorkingFile;
+use crate::working::as_path;
 
-/// A file that has stayed the same for so long is finished.
-pub const SETTLED: Duration = Duration::from_secs(5);
+/// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
+const STALE_AFTER: Duration = Duration::from_secs(12 * 3600);
 
-/// Files that are taken in at a time: after a restart no more are read again.
-const AT_A_TIME: usize = 2000;
+const IN_HIDDEN_FOLDER: &str =
+    "this photo lies in a hidden folder. Take the dot off the beginning of that folder's name";
 
 /// How names of files end that programs have not finished, or keep only while they run.
 const UNFINISHED: [&str; 11] = [
@@ -36,36 +44,111 @@ pub struct Seen {
     pub times: Times,
     /// Changes with every write, also where the writer sets the file's length and date beforehand.
     pub mark: u64,
+    /// It is part of a catalog that Lightroom has open: a copy would not open.
+    pub lock: Option<Lock>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Lock {
+    Fresh,
+    Stale,
 }
 
 #[derive(Default)]
 pub struct Look {
+    pub folder: PathBuf,
     pub files: Vec<Seen>,
+    /// Paths that cannot be taken in, and why.
+    pub failed: Vec<(String, String)>,
+    pub left_out: FileTally,
     /// The same as long as nothing changes.
     pub mark: u64,
-    /// The first thing that cannot be looked at.
-    pub problem: Option<String>,
+}
+
+#[derive(Clone, Default)]
+pub struct Scope {
+    /// The working folder, for a look through a watched one. Else copies would come in as new files, and be copied again.
+    pub working: Option<PathBuf>,
+    /// Folders that hold working copies. Edits there come in even if their names are hidden.
+    own: BTreeSet<PathBuf>,
+}
+
+impl Scope {
+    pub fn with_folders_of(known: &[WorkingFile]) -> Self {
+        let hidden =
+            known.iter().filter_map(|file| as_path(&file.path).parent()).filter(|folder| is_hidden(folder));
+        Self { working: None, own: hidden.map(Path::to_owned).collect() }
+    }
+
+    /// What becomes of `path` in `folder` by its name alone, unless it is to be taken in.
+    fn fate(&self, folder: &Path, path: &Path) -> Option<Fate<'static>> {
+        if self.working.as_ref().is_some_and(|working| path.starts_with(working)) {
+            return Some(Fate::LeftOut("in the working folder, which has its own count"));
+        }
+        let name = path.strip_prefix(folder).ok()?;
+        let own = name.ancestors().find(|above| self.own.contains(*above));
+        let name = own.and_then(|own| name.strip_prefix(own).ok()).unwrap_or(name);
+        let text = name.to_string_lossy().to_ascii_lowercase();
+        if text.split('/').any(|name| name.ends_with(".lrdata")) {
+            Some(Fate::LeftOut("among Lightroom's previews"))
+        } else if is_unfinished(&text) {
+            Some(Fate::LeftOut("temporary, such as .part, .tmp or .lock"))
+        } else if is_hidden(name) {
+            let is_photo = Kind::of(text.as_bytes()).is_frame() && !is_hidden(Path::new(name.file_name()?));
+            Some(if is_photo && !name.iter().any(is_system_folder) {
+                Fate::Failed
+            } else {
+                Fate::LeftOut("hidden")
+            })
+        } else {
+            None
+        }
+    }
 }
 
 /// Blocks.
-pub fn look(folder: &Path) -> Look {
-    let mut look = Look::default();
+pub fn look(folder: &Path, scope: &Scope) -> Look {
+    let mut look = Look { folder: folder.to_owned(), ..Look::default() };
     for (_, found) in sources(&[folder.to_owned()]) {
         match found {
-            Found::File(source) if is_worth_keeping(folder, &source.name) => {
-                let Ok(meta) = source.path.metadata() else { continue };
-                let times = Times::of(&meta);
-                let mark = mark((&source.path, meta.len(), times));
-                look.mark = look.mark.wrapping_add(mark);
-                look.files.push(Seen { source, times, mark });
-            }
-            Found::Failed(path, why) => drop(look.problem.get_or_insert(format!("{path}: {why}"))),
-            Found::Nothing(why) => look.problem = Some(why),
-            _ => {}
+            Found::File(source) => match scope.fate(folder, &source.path) {
+                None => look.add(source),
+                Some(Fate::Failed) => {
+                    look.failed.push((source.path.display().to_string(), IN_HIDDEN_FOLDER.into()))
+                }
+                Some(fate) => look.left_out.count(fate, 1),
+            },
+            Found::Failed(path, why) => match scope.fate(folder, Path::new(&path)) {
+                Some(fate @ Fate::LeftOut(_)) => look.left_out.count(fate, 1),
+                // Only root may read `lost+found`.
+                _ if Path::new(&path).file_name().is_some_and(is_clutter) => {
+                    look.left_out.count(Fate::LeftOut(SYSTEM), 1)
+                }
+                _ => look.failed.push((path, why)),
+            },
+            Found::LeftOut(_, skip) => look.left_out.count(Fate::LeftOut(skip.rule()), skip.files()),
+            Found::Nothing(why) => look.failed.push((folder.display().to_string(), why)),
         }
     }
-    look.mark = mark((look.mark, &look.problem));
+    // What was moved or removed during the walk has not failed.
+    let vanished = why_unread(&ErrorKind::NotFound.into());
+    look.failed.retain(|(_, why)| *why != vanished);
+    look.mark = mark((look.mark, &look.failed, look.left_out.found));
     look
+}
+
+impl Look {
+    fn add(&mut self, source: Source) {
+        match source.path.metadata() {
+            Ok(meta) => {
+                let (times, lock) = (Times::of(&meta), lock_on(&self.folder, &source.name));
+                let mark = mark((&source.path, meta.len(), times, lock));
+                self.mark = self.mark.wrapping_add(mark);
+                self.files.push(Seen { source, times, mark, lock });
+            }
+            Err(error) => self.failed.push((source.path.display().to_string(), why_unread(&error))),
+        }
+    }
 }
 
 fn mark(of: impl Hash) -> u64 {
@@ -80,110 +163,40 @@ pub fn is_unfinished(name: &str) -> bool {
     UNFINISHED.iter().any(|ending| lower.ends_with(ending))
 }
 
-/// Not what is hidden or unfinished, not Lightroom's previews, and not a catalog that Lightroom has open: a copy of that
-/// would not open. Its backups are plain files.
-fn is_worth_keeping(folder: &Path, name: &str) -> bool {
-    let lower = name.to_ascii_lowercase();
-    let is_open = |at: usize| folder.join(format!("{}.lrcat.lock", &name[..at])).exists();
-    !lower.split('/').any(|name| name.starts_with('.') || name.ends_with(".lrdata"))
-        && !is_unfinished(name)
-        && !lower.find(".lrcat").is_some_and(is_open)
+fn is_hidden(path: &Path) -> bool {
+    path.iter().any(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
-/// Files that are waited for. It goes by what was seen here: the clock of whoever writes to a share may be wrong.
-#[derive(Default)]
-pub struct Settling {
-    files: HashMap<PathBuf, Waiting>,
-    /// Some were given out before, and are still not in.
-    pub has_failures: bool,
-}
-
-struct Waiting {
-    mark: u64,
-    since: Instant,
-    was_given: bool,
-}
-
-impl Settling {
-    /// Those of the `changed` files that have stayed as they are for long enough, each once. The others are waited for.
-    pub fn settled(&mut self, changed: Vec<Seen>) -> Vec<Seen> {
-        let (mut before, mut settled) = (std::mem::take(self).files, Vec::<Seen>::new());
-        for file in changed {
-            let same = before.remove(&file.source.path).filter(|known| known.mark == file.mark);
-            let mut waiting =
-                same.unwrap_or(Waiting { mark: file.mark, since: Instant::now(), was_given: false });
-            self.has_failures |= waiting.was_given;
-            let has_room = settled.len() < AT_A_TIME
-                || settled
-                    .last()
-                    .is_some_and(|last| last.source.path.file_prefix() == file.source.path.file_prefix());
-            let is_due = has_room && !waiting.was_given && waiting.since.elapsed() >= SETTLED;
-            waiting.was_given |= is_due;
-            self.files.insert(file.source.path.clone(), waiting);
-            settled.extend(is_due.then_some(file));
-        }
-        settled
-    }
-
-    pub fn waits(&self) -> bool {
-        self.files.values().any(|file| !file.was_given)
-    }
-
-    /// What has failed is given out once more.
-    pub fn try_again(&mut self) {
-        self.files.values_mut().for_each(|file| file.was_given = false);
-    }
+fn lock_on(folder: &Path, name: &str) -> Option<Lock> {
+    let catalog = &name[..name.to_ascii_lowercase().find(".lrcat")?];
+    let locked = folder.join(format!("{catalog}.lrcat.lock")).metadata().ok()?.modified().ok()?;
+    // A date far ahead must not keep it fresh for ever.
+    let age = locked.elapsed().unwrap_or_else(|ahead| ahead.duration());
+    Some(if age < STALE_AFTER { Lock::Fresh } else { Lock::Stale })
 }
 
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::time::SystemTime;
 
     use super::*;
-
-    fn names(files: Vec<Seen>) -> Vec<String> {
-        files.into_iter().map(|file| file.source.name).collect()
-    }
-
-    #[test]
-    fn a_file_waits_while_it_grows_whatever_its_date() {
-        let dir = tempfile::tempdir().unwrap();
-        let put = |name: &str, text: &str, time: SystemTime| {
-            fs::write(dir.path().join(name), text).unwrap();
-            fs::File::open(dir.path().join(name)).unwrap().set_modified(time).unwrap();
-        };
-        put("tomorrow.CR3", "photo", SystemTime::now() + Duration::from_secs(86_400));
-        put("grows.CR3", "ph", SystemTime::UNIX_EPOCH);
-        let (mut settling, first) = (Settling::default(), look(dir.path()));
-        assert_eq!(look(dir.path()).mark, first.mark);
-        assert!(settling.settled(first.files).is_empty());
-        settling.files.values_mut().for_each(|file| file.since -= SETTLED);
-        put("grows.CR3", "photo", SystemTime::UNIX_EPOCH);
-        let second = look(dir.path());
-        assert_eq!(names(settling.settled(second.files)), ["tomorrow.CR3"]);
-        assert!(settling.waits() && second.mark != first.mark);
-        // It is still not in, so it has failed.
-        assert!(settling.settled(look(dir.path()).files).is_empty() && settling.has_failures);
-        settling.try_again();
-        assert_eq!(names(settling.settled(look(dir.path()).files)), ["tomorrow.CR3"]);
-    }
 
     #[test]
     fn what_programs_are_working_on_is_left_alone() {
         let dir = tempfile::tempdir().unwrap();
-        let kept = ["Backups/2026-11-21 1830/Open.lrcat.zip", "Closed.lrcat"];
-        let left = [
-            "Open.lrcat",
-            "Open.lrcat.lock",
-            "Open.lrcat-data/1.sst",
-            "Open Previews.lrdata/a",
-            "a.CR3.part",
-            "._a.CR3",
-        ];
-        for path in kept.iter().chain(&left).map(|name| dir.path().join(name)) {
+        let kept = [".NET Conf/a.xmp", "Backups/2026-11-21 1830/Open.lrcat.zip", "Closed.lrcat"];
+        let locked = ["Open.lrcat", "Open.lrcat-data/1.sst"];
+        let left =
+            ["Open.lrcat.lock", "Open Previews.lrdata/a", "a.CR3.part", "._a.CR3", ".Trash-1000/a.CR3"];
+        for path in
+            kept.iter().chain(&locked).chain(&left).chain(&[".yes/a.CR3"]).map(|name| dir.path().join(name))
+        {
             fs::create_dir_all(path.parent().unwrap()).and_then(|()| fs::write(path, "")).unwrap();
         }
-        assert_eq!(names(look(dir.path()).files), kept);
+        let look = look(dir.path(), &Scope { working: None, own: [".NET Conf".into()].into() });
+        let names =
+            |lock| look.files.iter().filter(move |file| file.lock == lock).map(|file| &file.source.name);
+        assert!(names(None).eq(kept) && names(Some(Lock::Fresh)).eq(locked), "{:?}", look.files);
+        assert_eq!((look.left_out.left_out, look.failed.len()), (left.len() as u64, 1));
     }
 }

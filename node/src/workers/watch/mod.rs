@@ -2,14 +2,17 @@
 //!
 //! Each has a task of its own, so that a share that hangs holds up no other.
 
+mod account;
 mod cards;
 mod edits;
 mod events;
 mod folder;
 mod look;
 mod recent;
+mod round;
+mod settling;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -17,13 +20,14 @@ use std::time::Duration;
 pub use look::is_unfinished;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+pub use settling::USUAL_WAIT;
 use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::backlog::Inlet;
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
-use crate::commands::ingest::document::IngestDoc;
-use crate::commands::ingest::survey::Source;
+use crate::commands::ingest::tally::{Fate, FileTally};
 use crate::commands::typed::RawPath;
 use crate::naming::template::Template;
 use crate::settings::{keep_local, working_folder};
@@ -96,26 +100,42 @@ pub enum Subject {
 pub struct Course {
     /// Files taken in, since this node started.
     pub taken: u64,
-    /// What keeps the rest from it.
+    /// What is wrong with it as a whole; single files are in the backlog.
     pub problem: Option<String>,
     /// Files that went from the working folder many at once.
     pub missing: u64,
+    /// Its files at the last look, but for those in the backlog.
+    pub tally: FileTally,
+    /// A catalog whose changes wait until its program is closed.
+    pub open_catalog: Option<String>,
 }
 
 impl Course {
-    fn troubled(problem: impl Into<String>) -> Self {
-        Self { problem: Some(problem.into()), ..Self::default() }
+    /// How a watched folder or the working folder fares, with its files in the backlog.
+    pub fn of_folder(shell: &Shell, subject: &Subject) -> Self {
+        let mut course = shell.watches.course(subject);
+        for (path, gap) in shell.backlog.gaps(&subject.inlet()) {
+            let fate = if gap.is_left_out {
+                Fate::LeftOut("by your choice")
+            } else if gap.is_under_way {
+                Fate::Waiting
+            } else {
+                course.problem.get_or_insert_with(|| format!("{path}: {}", gap.reason));
+                Fate::Failed
+            };
+            course.tally.count(fate, gap.files);
+        }
+        course
     }
+}
 
-    /// Counts what came of an ingest. What it gives says of each of its files whether the library has it now.
-    pub fn count(&mut self, ingest: Result<IngestDoc, Failure>) -> impl Fn(&Source) -> bool + use<> {
-        let failed = ingest.inspect_err(|failure| self.problem = Some(failure.message.clone())).map(|done| {
-            self.taken += done.files_new + done.files_known;
-            let first = done.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
-            self.problem = first.or(done.working_copy.and_then(|copy| copy.problem)).or(self.problem.take());
-            done.files_failed.into_iter().map(|failed| failed.path).collect::<HashSet<String>>()
-        });
-        move |source| failed.as_ref().is_ok_and(|failed| !failed.contains(&source.path.display().to_string()))
+impl Subject {
+    /// For a watched folder or the working folder.
+    fn inlet(&self) -> Inlet {
+        match self {
+            Self::Folder(path) => Inlet::Watched(path.display().to_string()),
+            _ => Inlet::Working,
+        }
     }
 }
 
@@ -133,7 +153,7 @@ impl Watches {
         self.courses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn course(&self, subject: &Subject) -> Course {
+    fn course(&self, subject: &Subject) -> Course {
         self.courses().get(subject).cloned().unwrap_or_default()
     }
 
@@ -151,8 +171,11 @@ impl Watches {
                 Subject::Working => format!("edits in the working folder are not taken in: {why}"),
                 Subject::Recent => format!("a recent shoot is not whole in the working folder: {why}"),
                 Subject::Cards => {
-                    format!("keep your memory card, and take it in with `safelight ingest`: {why}")
+                    format!("a memory card is stored, but not whole in the working folder: {why}")
                 }
+            }));
+            warnings.extend(course.open_catalog.as_ref().map(|path| {
+                format!("the catalog {path} is open. Its changes are backed up once you close Lightroom")
             }));
             warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
         }
@@ -220,6 +243,12 @@ pub async fn keep(shell: Arc<Shell>) {
         let mut jobs = Job::all(&shell.store);
         running.retain(|(job, _)| jobs.contains(job));
         shell.watches.courses().retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
+        let folders = jobs.iter().filter(|job| matches!(job, Job::Folder(_) | Job::Working(_)));
+        let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
+        shell
+            .backlog
+            .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
+            .await;
         jobs.retain(|job| running.iter().all(|(known, _)| known != job));
         let start =
             |job: Job| (job.clone(), AbortOnDropHandle::new(tokio::spawn(job.run(Arc::clone(&shell)))));

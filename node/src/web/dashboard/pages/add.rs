@@ -1,5 +1,6 @@
 //! Add photos: cards, uploads, folders, an old archive, and what vaults took in.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::response::Redirect;
@@ -8,18 +9,19 @@ use axum::{Extension, Router};
 use maud::{Markup, html};
 
 use super::{card, shoots};
+use crate::commands::archive::import::{ArchiveImport, ArchiveTakenDoc};
 use crate::commands::archive::{Archive, ArchiveDoc};
 use crate::commands::cards::{CardDoc, Cards};
 use crate::commands::eject::{CardEject, Ejected};
 use crate::commands::inbox::{Decided, Decision, Inbox};
-use crate::commands::ingest::document::IngestDoc;
 use crate::commands::ingest::{Ingest, Options, Wait};
 use crate::commands::restore::Selection;
+use crate::commands::typed::RawPath;
 use crate::units::{counted, moment, rfc3339};
 use crate::web::caller::{Caller, Via};
 use crate::web::dashboard::Routes;
 use crate::web::dashboard::page::{Page, Shown};
-use crate::web::dashboard::task::{Asked, Card, Task, View, Work, act};
+use crate::web::dashboard::task::{Asked, Card, Task, View, act};
 use crate::web::fields::{Fields, wrong};
 use crate::web::forms::{checkbox, hidden, input};
 use crate::web::frame::Refusal;
@@ -162,45 +164,57 @@ fn eject(fields: &Fields) -> Asked {
 }
 
 fn look_at_archive(fields: &Fields) -> Asked {
-    Ok(Task::shown("Looking at an archive", "/add", Archive { paths: vec![fields.path("folder")?] }, archive))
+    let path = fields.path("folder")?;
+    let request = Archive { paths: vec![path.clone()] };
+    Ok(Task::shown("Looking at an archive", "/add", request, move |found, page| archive(&path, found, page)))
 }
 
-fn archive(found: &ArchiveDoc, page: &Page) -> Markup {
+fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
     let about = html! {
         "Nothing is stored yet. Those that were added before are not ticked. "
-        @if found.beside > 0 { "Left out: " (counted(found.beside, "file", "files")) " beside the folders. " }
         @if let Some(remedy) = &found.remedy { "Your drives cannot protect all of it. " (sentence(remedy)) }
     };
     let form = html! {
-        @for folder in &found.folders {
+        (hidden("archive", &serde_json::json!(path).to_string()))
+        @for folder in found.shoots() {
             @let value = serde_json::json!([folder.path, folder.shoot]).to_string();
             (checkbox(item(&folder.shoot, files_and_bytes(folder.files, folder.bytes)), "folder", &value, !folder.taken_in))
         }
         button.button.main { "Add these shoots" }
     };
+    let shoots = found.shoots().count() as u64;
     html! {
-        (heading(format!("Found {}", counted(found.folders.len() as u64, "shoot", "shoots")), about))
-        @if !found.folders.is_empty() { section.card { (page.form("/add/folders", form)) } }
+        (heading(format!("Found {}", counted(shoots, "shoot", "shoots")), about))
+        (card::failed_files("These cannot be read", &found.files_failed))
+        @if shoots > 0 { section.card { (page.form("/add/folders", form)) } }
     }
 }
 
 fn take_folders(fields: &Fields) -> Asked {
-    let mut commands = Vec::new();
+    let mut only: Vec<(RawPath, String)> = Vec::new();
     for folder in fields.all("folder") {
-        let (path, shoot) = serde_json::from_str(&folder).map_err(|error| wrong("folder", error))?;
-        commands.push(Ingest { paths: vec![path], shoot, by_listing: true, ..Ingest::default() }.into());
+        only.push(serde_json::from_str(&folder).map_err(|error| wrong("folder", error))?);
     }
-    let view = View::of(|taken: &Vec<IngestDoc>, _| {
-        let failed: Vec<_> = taken.iter().flat_map(|shoot| shoot.files_failed.clone()).collect();
-        let (tone, state) =
-            if failed.is_empty() { (Tone::Busy, "stored here") } else { (Tone::Risk, "stored in part") };
-        let lead = counted(taken.len() as u64, "shoot is", "shoots are");
-        html! {
-            (answer(tone, &lead, state, "Keep the archive. Your library has only the ticked folders, without any file listed below."))
-            (card::failed_files("Not taken in", &failed))
+    let paths = match fields.text("archive") {
+        Some(path) => vec![serde_json::from_str(&path).map_err(|error| wrong("archive", error))?],
+        None => {
+            let around: BTreeSet<_> = only.iter().filter_map(|(path, _)| path.as_path().parent()).collect();
+            around.into_iter().map(|path| path.to_owned().into()).collect()
         }
-    });
-    Ok(Task { title: "Adding an archive".into(), back: "/shoots".into(), work: Work::Each(commands), view })
+    };
+    let request = ArchiveImport { paths, only: Some(only), ..ArchiveImport::default() };
+    Ok(Task::shown("Adding an archive", "/shoots", request, |taken: &ArchiveTakenDoc, _| {
+        let (tone, state) = if taken.files_failed.is_empty() {
+            (Tone::Busy, "stored here")
+        } else {
+            (Tone::Risk, "stored in part")
+        };
+        let lead = counted(taken.shoots.len() as u64, "shoot is", "shoots are");
+        html! {
+            (answer(tone, &lead, state, format!("{} Keep the archive.", taken.tally)))
+            (card::failed_files("Not taken in", &taken.files_failed))
+        }
+    }))
 }
 
 async fn inbox(page: &Page) -> Shown {

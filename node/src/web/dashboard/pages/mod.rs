@@ -18,12 +18,14 @@ use axum::Router;
 use axum::routing::get;
 
 use super::Routes;
+use super::task::act;
 
 pub fn routes() -> Routes {
     Router::new()
         .route("/", get(overview::overview))
         .route("/shoots", get(shoots::shoots))
         .route("/activity", get(activity::activity))
+        .route(to_do::LEAVE_OUT, act(to_do::leave_out))
         .merge(shoot::routes())
         .merge(add::routes())
         .merge(places::routes())

@@ -31,11 +31,12 @@ struct Sentence {
 
 pub async fn overview(page: Page) -> Shown {
     let glance = page.glance().await?;
-    let Sentence { tone, lead, answer, about } = if page.is_vault() {
+    let sentence = if page.is_vault() {
         of_vault(&page, &glance.status)
     } else {
         with_uploads(&page, of_library(&glance))
     };
+    let Sentence { tone, lead, answer, about } = with_backlog(&glance.status, sentence);
     let latest: Vec<&Shoot> =
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
@@ -87,7 +88,8 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
         );
         return Sentence { tone: Tone::Risk, lead: "No other computer".into(), answer: "answers", about };
     }
-    let more = match (status.verdict, count(&|shoot| !shoot.readable_now)) {
+    let worst = docs().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
+    let more = match (worst, count(&|shoot| !shoot.readable_now)) {
         (Verdict::Lost, _) => {
             "Some photos are on no known drive. Keep every card and every old drive.".into()
         }
@@ -106,15 +108,26 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
             _ => "They are kept as your rule asks, but that rule does not cover the loss of a place.".into(),
         },
     };
-    let lead = match status.verdict {
+    let lead = match worst {
         Verdict::Safe => "Every shoot is".into(),
         worst => counted(count(&|shoot| shoot.verdict == worst), "shoot is", "shoots are"),
     };
-    let (tone, answer) = verdict_words(status.verdict);
+    let (tone, answer) = verdict_words(worst);
     Sentence { tone, lead, answer, about: format!("{all}, {size}. {more}") }
 }
 
-/// Verdicts know nothing of files that are received and not stored yet.
+/// Files that are not in the library come first, unless what is in it is in danger.
+fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
+    let backlog = &status.not_backed_up;
+    if backlog.files == 0 || sentence.tone == Tone::Risk {
+        return sentence;
+    }
+    let (tone, lead) = (verdict_words(backlog.verdict()).0, counted(backlog.files, "file is", "files are"));
+    let about = "Keep the originals. Your library does not have the files below.".into();
+    Sentence { tone, lead, answer: "not backed up", about }
+}
+
+/// Received files count in the verdict only once they are late.
 fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
     let landing = &page.shell().landing;
     let waiting = landing.waiting(|_| true);
@@ -187,6 +200,8 @@ fn without(glance: &Glance, place: &str) -> Markup {
                 strong { "Photos of " (counted(fallen.len() as u64, "shoot", "shoots")) " would be missing: " }
                 (fallen[..fallen.len().min(MAX_NAMED)].join(", ")) @if fallen.len() > MAX_NAMED { " and more" } "."
             }
+        } @else if glance.status.not_backed_up.files > 0 {
+            p.busy { strong { "What your library has comes back." } " The files that are not backed up may not." }
         } @else if glance.status.silent.iter().any(|silent| silent.site != place) {
             p.busy { strong { "Every file comes back, if what is silent now answers again." } }
         } @else {

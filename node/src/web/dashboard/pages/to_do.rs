@@ -5,16 +5,24 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
+use crate::backlog::BacklogDoc;
 use crate::commands::status::document::{SilentDoc, SilentKind};
 use crate::commands::verdict::Verdict;
+use crate::commands::watch::WatchLeaveOut;
 use crate::units::{counted, moment, number, short};
 use crate::web::dashboard::glance::{Glance, Shoot};
 use crate::web::dashboard::page::Page;
+use crate::web::dashboard::task::{Asked, Task};
+use crate::web::fields::Fields;
 use crate::web::text::sentence;
-use crate::web::widgets::{item, list};
+use crate::web::widgets::{item, list, verdict_words};
 
 /// Different remedies that are shown.
 const MAX_REMEDIES: usize = 5;
+/// Files and folders that are named as not backed up.
+const MAX_GAPS: usize = 10;
+
+pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
 
 /// Advice names a command or what is lacking. The first of these that it has gives its button.
 const BUTTONS: [(&str, &str, &str); 15] = [
@@ -46,6 +54,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
     let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
     html! {
+        (not_backed_up(page, &status.not_backed_up))
         @for alike in troubled.values().take(MAX_REMEDIES) {
             section.card.stack.risk {
                 h2 { (alike[0].name()) @if alike.len() > 1 { " and " (number(alike.len() as u64 - 1)) " more" } }
@@ -67,6 +76,34 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
         }
         (list("Needs your attention", &status.warnings, |warning| html! { p { (warning) } (button(page, warning, false)) }))
     }
+}
+
+fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
+    let told = &backlog.named[..backlog.named.len().min(MAX_GAPS)];
+    let more = backlog.files - told.iter().map(|gap| gap.files).sum::<u64>();
+    html! {
+        @if backlog.files > 0 {
+            section.card.stack.(verdict_words(backlog.verdict()).0) {
+                h2 { "Not backed up" }
+                ul.list {
+                    @for gap in told {
+                        li {
+                            (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
+                            @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
+                        }
+                    }
+                    @if more > 0 { li.soft { "and " (number(more)) " more" } }
+                }
+                @if page.is_owner() && backlog.named.len() > 1 { (page.button("Leave all of these out", LEAVE_OUT, &[])) }
+            }
+        }
+        @if backlog.left_out > 0 { small { (counted(backlog.left_out, "file is", "files are")) " not backed up, as you chose." } }
+    }
+}
+
+pub fn leave_out(fields: &Fields) -> Asked {
+    let paths = fields.has("path").then(|| fields.exact("path").to_owned()).into_iter().collect();
+    Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths }))
 }
 
 pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<String>) -> Markup {

@@ -1,0 +1,117 @@
+//! Whether the library still has files that it once took in. Files are known by their content, whatever shoot they are in by now.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use safelight_core::node::Node;
+use safelight_proto::id::{Hash, RollId};
+use safelight_proto::record::Roll;
+
+use crate::blobs::blocking;
+use crate::commands::failure::Failure;
+use crate::commands::trash::readable;
+use crate::disk::content::Content;
+use crate::shell::Shell;
+use crate::store::StoreError;
+use crate::store::files::KnownFile;
+
+/// Of several entries with one content the last in this order counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Custody {
+    /// No shoot lists it, and the trash cannot give it back.
+    Absent,
+    /// It is in the trash.
+    Deleted,
+    /// A shoot lists it, but its pieces cannot be had.
+    Lost,
+    Kept,
+}
+
+/// Says whether the pieces of a roll can be had.
+pub type Availability = fn(&Node, &RollId) -> bool;
+
+/// Enough pieces are on drives that answer now.
+pub fn is_readable(node: &Node, roll: &RollId) -> bool {
+    node.is_readable_now(roll)
+}
+
+/// Enough pieces are on drives that nobody has given up, so the verdict is not `lost`.
+pub fn is_recoverable(node: &Node, roll: &RollId) -> bool {
+    let view = node.manifest().roll(roll).map(|(roll, _)| node.roll_view(roll));
+    view.is_some_and(|view| view.codings.iter().any(|coding| coding.known_anywhere >= u16::from(coding.k)))
+}
+
+/// The custody of each of these contents.
+pub async fn custody(
+    shell: &Arc<Shell>,
+    contents: Vec<Content>,
+    is_available: Availability,
+) -> Result<HashMap<Hash, Custody>, Failure> {
+    let store = Arc::clone(&shell.store);
+    let indexed = blocking(move || {
+        let (mut found, mut by_roll) = (HashMap::new(), BTreeMap::<RollId, Vec<KnownFile>>::new());
+        for Content { bytes, head, hash } in contents {
+            if found.insert(hash, Custody::Absent).is_none() {
+                let first = KnownFile { bytes, head, hash, roll: RollId([0; 32]), place: 0 };
+                for file in store.files_equal_to(&first, usize::MAX)? {
+                    by_roll.entry(file.roll).or_default().push(file);
+                }
+            }
+        }
+        Ok::<_, StoreError>((found, by_roll))
+    });
+    let (mut found, by_roll) = indexed.await?;
+    let ids: Vec<RollId> = by_roll.keys().copied().collect();
+    let rolls = shell.core.ask(move |node| {
+        ids.iter().filter_map(|id| RollState::of(node, id, is_available)).collect::<Vec<_>>()
+    });
+    for roll in rolls.await? {
+        let intact = roll.intact_places(shell).await?;
+        for file in &by_roll[&roll.record.roll] {
+            let is_shown = roll.is_shown && !roll.hidden.contains(&file.place);
+            let custody = match (is_shown, intact.as_ref().is_none_or(|intact| intact.contains(&file.place)))
+            {
+                (true, true) => Custody::Kept,
+                (true, false) => Custody::Lost,
+                (false, true) => Custody::Deleted,
+                (false, false) => Custody::Absent,
+            };
+            found.entry(file.hash).and_modify(|best| *best = custody.max(*best));
+        }
+    }
+    Ok(found)
+}
+
+struct RollState {
+    record: Roll,
+    is_shown: bool,
+    hidden: BTreeSet<u32>,
+    /// Of the roll itself and those that it refers to.
+    unavailable: BTreeSet<RollId>,
+}
+
+impl RollState {
+    fn of(node: &Node, id: &RollId, is_available: Availability) -> Option<Self> {
+        let manifest = node.manifest();
+        let (roll, _) = manifest.roll(id)?;
+        let needed = roll.references.iter().chain([id]);
+        Some(Self {
+            record: roll.clone(),
+            is_shown: manifest.is_shown(roll),
+            hidden: manifest.hidden(roll),
+            unavailable: needed.filter(|roll| !is_available(node, roll)).copied().collect(),
+        })
+    }
+
+    /// The places in its catalog whose bytes can be had; `None` for all of them.
+    async fn intact_places(&self, shell: &Arc<Shell>) -> Result<Option<BTreeSet<u32>>, Failure> {
+        if self.unavailable.is_empty() {
+            return Ok(None);
+        }
+        let catalog = readable(shell, std::slice::from_ref(&self.record)).await?;
+        let entries = (0..).zip(catalog.iter().flat_map(|(_, catalog)| &catalog.entries));
+        let is_missing = |roll: Option<RollId>| self.unavailable.contains(&roll.unwrap_or(self.record.roll));
+        let intact = entries.filter(|(_, entry)| !entry.extents.iter().any(|extent| is_missing(extent.roll)));
+        Ok(Some(intact.map(|(place, _)| place).collect()))
+    }
+}

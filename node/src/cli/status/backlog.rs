@@ -1,0 +1,33 @@
+//! The first lines of `status` while files are not backed up.
+
+use crate::backlog::BacklogDoc;
+use crate::units::{counted, number, plain};
+
+/// Files and folders that are named; the JSON has more.
+const MAX_TOLD: usize = 10;
+
+pub fn not_backed_up(backlog: &BacklogDoc) -> String {
+    if backlog.files == 0 {
+        return String::new();
+    }
+    let files = counted(backlog.files, "file is", "files are");
+    let mut text = format!("NOT BACKED UP: {files} not in the library. Keep the originals.\n");
+    let told = &backlog.named[..backlog.named.len().min(MAX_TOLD)];
+    for alike in told.chunk_by(|one, next| one.reason == next.reason) {
+        for gap in alike {
+            let files = if gap.files > 1 { format!(" ({} files)", number(gap.files)) } else { String::new() };
+            text += &format!("  {}{files}\n", plain(&gap.path));
+        }
+        text += &format!("    {}\n", plain(&alike[0].reason));
+    }
+    let more = backlog.files.saturating_sub(told.iter().map(|gap| gap.files).sum());
+    if more > 0 {
+        text += &format!("  and {} more: safelight status --json\n", number(more));
+    }
+    text + "  If they need no backup: safelight watch leave-out\n"
+}
+
+pub fn left_out(backlog: &BacklogDoc) -> Option<String> {
+    let files = counted(backlog.left_out, "file is", "files are");
+    (backlog.left_out > 0).then(|| format!("- {files} not backed up, as you chose\n"))
+}

@@ -1,0 +1,136 @@
+//! Keeps what is said of received files true: late ones are in the backlog, and lost ones are listed no more.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_proto::id::RollId;
+use safelight_proto::record::Roll;
+
+use super::worker::{LONGEST_WAIT, RENAMING, age};
+use super::{Landing, Staged};
+use crate::backlog::{Gap, Gaps, Inlet};
+use crate::browse::custody::{Custody, custody, is_recoverable};
+use crate::commands::failure::Failure;
+use crate::commands::ingest::tally::{Fate, FileTally};
+use crate::commands::trash::readable;
+use crate::disk::content::Content;
+use crate::disk::walk::SYSTEM;
+use crate::driver::wall_millis;
+use crate::shell::Shell;
+use crate::store::landing::{Arrival, Change, Stage};
+use crate::workers::watch::USUAL_WAIT;
+
+const ROUND: Duration = Duration::from_secs(5);
+
+/// The library as it was when lost files were last taken off the lists.
+#[derive(Default)]
+pub(super) struct Swept {
+    version: Option<u64>,
+    lost: BTreeSet<RollId>,
+}
+
+/// Works until the node stops.
+pub(super) async fn keep(shell: &Arc<Shell>) {
+    loop {
+        report(shell).await;
+        if let Err(failure) = unlist_lost(shell).await {
+            tracing::debug!(%failure, "lost files stay listed in landing folders for now");
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+/// Puts the received files that have failed or are overdue into the backlog.
+pub(super) async fn report(shell: &Shell) {
+    let (now_ms, before) = (wall_millis(), shell.backlog.gaps(&Inlet::Uploads));
+    let gap = |Staged { arrival, failed, .. }: &Staged| {
+        let usual = match arrival.stage {
+            Stage::Whole => LONGEST_WAIT + USUAL_WAIT,
+            Stage::Unnamed => RENAMING + USUAL_WAIT,
+            Stage::Partial(_) | Stage::Clutter => return None,
+        };
+        let (path, shoot) = (shown(arrival), Some(arrival.route.shoot.as_str()));
+        let gap = match (failed, before.get(&path)) {
+            (Some((why, _)), _) => Gap::new(format!("it was received, but cannot be stored: {why}"), shoot),
+            (None, Some(earlier)) => earlier.clone(),
+            (None, None) if age(arrival, now_ms) < usual => return None,
+            (None, None) => {
+                Gap { is_under_way: true, ..Gap::new("it was received, and waits for its turn", shoot) }
+            }
+        };
+        Some((path, gap))
+    };
+    let gaps = shell.landing.state().arrivals.values().filter_map(gap).collect();
+    shell.backlog.report(vec![(Inlet::Uploads, gaps)]).await;
+}
+
+/// The news for the backlog that a received file was damaged here, or that one of its name is stored now.
+pub(super) fn news_of(arrival: &Arrival, is_damaged: bool) -> (Inlet, Gaps) {
+    let reason = "it was damaged or removed on this computer before it was stored. Send it again";
+    let gap = is_damaged.then(|| (shown(arrival), Gap::new(reason, Some(&arrival.route.shoot))));
+    (Inlet::DamagedUpload(shown(arrival)), gap.into_iter().collect())
+}
+
+fn shown(arrival: &Arrival) -> String {
+    format!("{}/{}", arrival.route.shoot, arrival.name)
+}
+
+/// Takes files that the library has lost off the lists of landing folders, so that sync apps send them again.
+pub async fn unlist_lost(shell: &Arc<Shell>) -> Result<(), Failure> {
+    if shell.landing.folders().is_empty() {
+        return Ok(());
+    }
+    let mut swept = shell.landing.swept.lock().await;
+    let seen = swept.version;
+    let news = shell.core.ask(move |node| {
+        let manifest = node.manifest();
+        let version = Some(manifest.version()).filter(|version| Some(*version) != seen)?;
+        let (mut lost, mut damaged) = (BTreeSet::new(), Vec::<Roll>::new());
+        for (roll, _) in manifest.rolls().filter(|(roll, _)| manifest.is_shown(roll)) {
+            let needed = roll.references.iter().chain([&roll.roll]);
+            let missing: Vec<_> = needed.filter(|needed| !is_recoverable(node, needed)).collect();
+            damaged.extend((!missing.is_empty()).then(|| roll.clone()));
+            lost.extend(missing);
+        }
+        Some((Swept { version: Some(version), lost }, damaged))
+    });
+    let Some((now, damaged)) = news.await? else { return Ok(()) };
+    if !now.lost.is_subset(&swept.lost) {
+        let mut lost = HashSet::new();
+        for roll in damaged.chunks(1) {
+            let catalog = readable(shell, roll).await?;
+            let contents =
+                catalog.iter().flat_map(|(_, catalog)| &catalog.entries).map(Content::of).collect();
+            let found = custody(shell, contents, is_recoverable).await?.into_iter();
+            lost.extend(found.filter(|(_, custody)| *custody == Custody::Lost).map(|(hash, _)| hash));
+        }
+        let unlist = move |landing: &Landing| {
+            let changes = landing.store.fold_dropped(|changes: &mut Vec<_>, path, file| {
+                if lost.contains(&file.hash) && landing.arrival(file.id).is_none() {
+                    changes.push(Change::Unlist(path));
+                }
+            });
+            landing.apply(changes?)
+        };
+        shell.landing.alone(unlist).await?;
+    }
+    *swept = now;
+    Ok(())
+}
+
+impl Landing {
+    /// What became of the files that the landing folders list. Blocks.
+    pub fn tally(&self) -> Result<FileTally, Failure> {
+        Ok(self.store.fold_dropped(|tally: &mut FileTally, _, file| {
+            let fate = match self.state().arrivals.get(&file.id) {
+                Some(staged) if staged.failed.is_some() => Fate::Failed,
+                Some(staged) if staged.arrival.stage != Stage::Clutter => Fate::Waiting,
+                _ if file.bytes == 0 => Fate::LeftOut("empty"),
+                Some(_) => Fate::LeftOut(SYSTEM),
+                None => Fate::Stored,
+            };
+            tally.count(fate, 1);
+        })?)
+    }
+}

@@ -1,0 +1,74 @@
+//! The rows of the [backlog](crate::backlog).
+
+use redb::{ReadableTable, TableDefinition, TableError};
+use serde::{Deserialize, Serialize};
+
+use super::{Result, Store, StoreError};
+
+/// A [`Gap`] by its [`Inlet`] and path; the former two as JSON.
+const BACKLOG: TableDefinition<(&str, &str), &str> = TableDefinition::new("backlog");
+
+/// A way by which files come in. Paths are as people are shown them.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Inlet {
+    Watched(String),
+    Working,
+    /// One folder of an archive.
+    Import(String),
+    /// A memory card that was taken in unasked, by its fingerprint.
+    Card(String),
+    /// Files from phones and browsers that wait on this computer.
+    Uploads,
+    /// Such a file that was damaged while it waited, by shoot and name.
+    DamagedUpload(String),
+}
+
+/// A file or folder that should be in the library, and is not.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Gap {
+    /// One for a folder that cannot be looked into.
+    pub files: u64,
+    /// Why, and what to do about it.
+    pub reason: String,
+    /// The shoot that it belongs to, where that is known.
+    pub shoot: Option<String>,
+    /// Nothing has failed: it closes by itself.
+    pub is_under_way: bool,
+    /// The owner has said that it need not be backed up.
+    pub is_left_out: bool,
+}
+
+impl Store {
+    pub fn gaps(&self) -> Result<Vec<(Inlet, String, Gap)>> {
+        self.db.read(|read| {
+            let table = match read.open_table(BACKLOG) {
+                Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),
+                other => other?,
+            };
+            let damaged = |_| StoreError::Damaged("list of files that are not backed up");
+            let rows = table.iter()?.map(|row| {
+                let (key, gap) = row?;
+                let (inlet, path) = key.value();
+                let inlet = serde_json::from_str(inlet).map_err(damaged)?;
+                Ok((inlet, path.to_owned(), serde_json::from_str(gap.value()).map_err(damaged)?))
+            });
+            rows.collect()
+        })
+    }
+
+    /// Writes these rows, and removes those without a gap: all or none, durably.
+    pub fn change_gaps(&self, rows: &[(Inlet, String, Option<Gap>)]) -> Result<()> {
+        self.db.write(|write| {
+            let mut table = write.open_table(BACKLOG)?;
+            for (inlet, path, gap) in rows {
+                let inlet = serde_json::json!(inlet).to_string();
+                let key = (inlet.as_str(), path.as_str());
+                match gap {
+                    Some(gap) => table.insert(key, serde_json::json!(gap).to_string().as_str())?,
+                    None => table.remove(key)?,
+                };
+            }
+            Ok(())
+        })
+    }
+}

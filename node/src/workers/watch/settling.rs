@@ -1,0 +1,139 @@
+//! Files that the library lacks: which of them nobody writes to any more, and which are overdue.
+//!
+//! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use super::look::Seen;
+
+/// A file that has stayed the same for so long is finished.
+pub const SETTLED: Duration = Duration::from_secs(5);
+/// A file is usually in the library so long after it was first seen. From then on it counts in the verdict.
+pub const USUAL_WAIT: Duration = Duration::from_secs(30);
+
+/// Files that are taken in at a time: after a restart no more are read again.
+const AT_A_TIME: usize = 2000;
+
+#[derive(Default)]
+pub struct Settling(HashMap<PathBuf, Pending>);
+
+struct Pending {
+    mark: u64,
+    first_seen: Instant,
+    last_changed: Instant,
+    was_given: bool,
+    failure: Option<String>,
+}
+
+/// Why a file is not in yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Delay<'a> {
+    Usual,
+    /// It is overdue, and waits for its turn.
+    Queued,
+    /// It is overdue, and still being written.
+    Restless,
+    Failed(&'a str),
+}
+
+impl Settling {
+    /// Those of the `changed` files that have stayed as they are for long enough, each once. The others are waited for.
+    pub fn settled(&mut self, changed: Vec<&Seen>, now: Instant) -> Vec<Seen> {
+        let (mut before, mut settled) = (std::mem::take(&mut self.0), Vec::<Seen>::new());
+        for file in changed {
+            let mut pending = match before.remove(&file.source.path) {
+                Some(same) if same.mark == file.mark => same,
+                other => {
+                    let first_seen = other.map_or(now, |other| other.first_seen);
+                    Pending {
+                        mark: file.mark,
+                        first_seen,
+                        last_changed: now,
+                        was_given: false,
+                        failure: None,
+                    }
+                }
+            };
+            let has_room = settled.len() < AT_A_TIME
+                || settled
+                    .last()
+                    .is_some_and(|last| last.source.path.file_prefix() == file.source.path.file_prefix());
+            let is_due = has_room && !pending.was_given && now - pending.last_changed >= SETTLED;
+            pending.was_given |= is_due;
+            self.0.insert(file.source.path.clone(), pending);
+            settled.extend(is_due.then(|| file.clone()));
+        }
+        settled
+    }
+
+    /// Notes what came of a file that was given out.
+    pub fn conclude(&mut self, path: &Path, failure: Option<String>) {
+        match self.0.get_mut(path) {
+            Some(pending) if failure.is_some() => pending.failure = failure,
+            _ => drop(self.0.remove(path)),
+        }
+    }
+
+    pub fn delays(&self, now: Instant) -> impl Iterator<Item = (&Path, Delay<'_>)> {
+        self.0.iter().map(move |(path, pending)| {
+            let delay = match &pending.failure {
+                Some(why) => Delay::Failed(why),
+                None if now - pending.first_seen < USUAL_WAIT => Delay::Usual,
+                None if pending.last_changed > pending.first_seen => Delay::Restless,
+                None => Delay::Queued,
+            };
+            (path.as_path(), delay)
+        })
+    }
+
+    pub fn waits(&self) -> bool {
+        self.0.values().any(|file| !file.was_given)
+    }
+
+    pub fn has_failures(&self) -> bool {
+        self.0.values().any(|file| file.was_given)
+    }
+
+    /// What has failed is given out once more.
+    pub fn try_again(&mut self) {
+        self.0.values_mut().for_each(|file| file.was_given = false);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::time::SystemTime;
+
+    use super::super::look::{Scope, look};
+    use super::*;
+
+    #[test]
+    fn a_file_waits_while_it_grows_whatever_its_date() {
+        let dir = tempfile::tempdir().unwrap();
+        let put = |name: &str, text: &str, time: SystemTime| {
+            fs::write(dir.path().join(name), text).unwrap();
+            fs::File::open(dir.path().join(name)).unwrap().set_modified(time).unwrap();
+        };
+        let settled = |settling: &mut Settling, now| {
+            let files = settling.settled(look(dir.path(), &Scope::default()).files.iter().collect(), now);
+            files.into_iter().map(|file| file.source.name).collect::<Vec<_>>()
+        };
+        put("tomorrow.CR3", "photo", SystemTime::now() + Duration::from_secs(86_400));
+        put("grows.CR3", "ph", SystemTime::UNIX_EPOCH);
+        let (mut settling, start) = (Settling::default(), Instant::now());
+        assert!(settled(&mut settling, start).is_empty());
+        assert!(settling.delays(start).all(|(_, delay)| delay == Delay::Usual));
+        assert!(settling.delays(start + USUAL_WAIT).all(|(_, delay)| delay == Delay::Queued));
+        put("grows.CR3", "photo", SystemTime::UNIX_EPOCH);
+        assert_eq!(settled(&mut settling, start + SETTLED), ["tomorrow.CR3"]);
+        settling.conclude(&dir.path().join("tomorrow.CR3"), Some("no room".into()));
+        assert!(settled(&mut settling, start + SETTLED).is_empty() && settling.has_failures());
+        let delays: Vec<_> = settling.delays(start + USUAL_WAIT).map(|(_, delay)| delay).collect();
+        assert!(delays.contains(&Delay::Restless) && delays.contains(&Delay::Failed("no room")));
+        settling.try_again();
+        assert_eq!(settled(&mut settling, start + SETTLED), ["tomorrow.CR3"]);
+    }
+}

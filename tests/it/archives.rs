@@ -1,0 +1,124 @@
+//! Every file of an archive is accounted for, and an import counts in the verdict until all of it is in.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::PathBuf;
+
+use crate::support::cluster::failures;
+use crate::support::folders::{
+    chmod, edit_keeping_date, lose_the_drive, not_backed_up, run_unprivileged, tally, text,
+};
+use crate::support::photos::write;
+use crate::support::{Cluster, Reply, column, tree};
+use crate::words;
+
+/// Each file holds its own name.
+fn archive(cluster: &Cluster, files: &[&str]) -> PathBuf {
+    let archive = cluster.place("archive");
+    files.iter().for_each(|name| write(&archive, name, name.as_bytes()));
+    archive
+}
+
+fn import(cluster: &Cluster) -> Reply {
+    cluster.ask("studio", &words!["ingest", cluster.place("archive"), "--shoot-per-folder", "--wait", "safe"])
+}
+
+#[test]
+fn photos_at_every_level_become_shoots_and_the_rest_is_left_out_by_a_rule() {
+    let cluster = Cluster::easily_safe();
+    let photos = [
+        "a.NEF",
+        "2019/b.NEF",
+        "2019/05/11/c.NEF",
+        "2019/05/14 Jones/d.NEF",
+        "2018/2018-06/e.NEF",
+        ".NET Conf/f.NEF",
+    ];
+    archive(&cluster, &photos);
+    let archive = archive(
+        &cluster,
+        &["$RECYCLE.BIN/g.NEF", "2019/.DS_Store", ".NET Conf/@eaDir/1.jpg", ".NET Conf/@eaDir/2.jpg"],
+    );
+    let taken = import(&cluster).done();
+    assert_eq!(tally(&taken), [6, 0, 4, 0]);
+    assert_eq!(column(&taken["shoots"], "shoot")[2..], ["14 Jones", "2019-05-11", "2019", "2018-06"]);
+    let back = cluster.restore_all("studio", "back", &[]);
+    assert_eq!(tree(&back).len(), photos.len());
+    assert!(back.join("archive/a.NEF").exists() && back.join("2019-05-11/c.NEF").exists());
+
+    // Neither a rename nor a delete is undone, and an edit is found although size and date are the same.
+    cluster.ask("studio", &words!["shoot", "rename", "2018-06", "June"]).done();
+    cluster.ask("studio", &words!["delete", "14 Jones"]).done();
+    edit_keeping_date(&archive.join("a.NEF"), "rated");
+    let said = text(&cluster, &words!["ingest", archive, "--shoot-per-folder"]);
+    let sum = "10 files found: 1 stored, 4 in the library already, 5 left out (4 kept by the system for itself; 1 that you deleted";
+    assert!(said.contains(sum), "{said}");
+    let as_one = cluster.ask("studio", &words!["ingest", archive, "--shoot", "All"]).done();
+    assert_eq!(tally(&as_one), [2, 5, 3, 0], "of a card the bin is taken, too");
+}
+
+#[test]
+fn what_cannot_be_read_is_named_until_it_is_in() {
+    let mut cluster = Cluster::easily_safe();
+    let archive =
+        archive(&cluster, &["2018/Adams/a.NEF", "2019/Brown/b.NEF", "2019/Clark/c.NEF", "2019/Clark/d.NEF"]);
+    let closed = ["2018", "2019/Brown", "2019/Clark/d.NEF"].map(|name| archive.join(name));
+    closed.iter().for_each(|path| chmod(path, 0));
+    symlink("elsewhere", archive.join("2017")).expect("a link");
+    let studio = run_unprivileged(&mut cluster);
+    assert_eq!(tally(&import(&cluster).exit(3)), [1, 0, 0, 4]);
+    let again = import(&cluster).exit(3);
+    assert_eq!((tally(&again), failures(&again).len()), ([0, 1, 0, 4], 4));
+    drop(studio);
+    cluster.start("studio");
+    assert_eq!(not_backed_up(&cluster.status("studio")), ["2017", "2018", "Brown", "d.NEF"]);
+
+    closed.iter().for_each(|path| chmod(path, 0o700));
+    cluster.ingest("studio", &closed[1], "Brown");
+    assert_eq!(not_backed_up(&cluster.status("studio")), ["2017", "2018", "d.NEF"]);
+    fs::remove_file(archive.join("2017")).expect("removed");
+    assert_eq!(tally(&import(&cluster).done()), [2, 2, 0, 0]);
+    assert_eq!(cluster.status("studio")["verdict"], "safe");
+}
+
+#[test]
+fn an_import_that_was_killed_is_not_safe_until_it_is_finished() {
+    let mut cluster = Cluster::easily_safe();
+    let archive = archive(&cluster, &["2019/New/a.NEF", "2018/Long/film.MOV", "2017/Old/b.NEF"]);
+    // It takes no room, and longer to read than this test waits.
+    let film = fs::File::create(archive.join("2018/Long/film.MOV")).expect("there");
+    film.set_len(16 << 30).expect("sparse");
+    let _import = cluster.begin("studio", &words!["ingest", archive, "--shoot-per-folder"]);
+    let running =
+        cluster.until("studio", "the first is in", |status| not_backed_up(status) == ["Long", "Old"]);
+    assert_eq!(running["verdict"], "catching-up");
+    cluster.kill("studio");
+    cluster.start("studio");
+    let status = cluster.status("studio");
+    assert!(status["verdict"] == "at-risk" && not_backed_up(&status).contains(&"Old".into()), "{status}");
+    film.set_len(10).expect("short");
+    assert_eq!(tally(&import(&cluster).done()), [2, 1, 0, 0]);
+    assert_eq!(cluster.status("studio")["verdict"], "safe");
+}
+
+#[test]
+fn what_the_library_has_lost_is_imported_again() {
+    let mut cluster = Cluster::easily_safe();
+    let archive = archive(&cluster, &["Smith/a.NEF", "Jones/b.NEF"]);
+    import(&cluster).done();
+    lose_the_drive(&mut cluster);
+    // People delete a lost shoot to be rid of the warning.
+    cluster.ask("studio", &words!["delete", "Jones"]).json();
+    assert_eq!(tally(&import(&cluster).done()), [2, 0, 0, 0]);
+    assert_eq!(tree(&cluster.restore_all("studio", "back", &[])), tree(&archive));
+    cluster.until("studio", "all is safe again", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn waiting_for_safety_includes_what_was_imported_before() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    let archive = archive(&cluster, &["Smith/a.NEF"]);
+    cluster.ask("studio", &words!["ingest", archive, "--shoot-per-folder"]).done();
+    assert_eq!(import(&cluster).exit(3)["not_safe"][0], "Smith");
+}
