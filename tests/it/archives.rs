@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::support::cluster::failures;
 use crate::support::folders::{
@@ -17,6 +17,13 @@ fn archive(cluster: &Cluster, files: &[&str]) -> PathBuf {
     let archive = cluster.place("archive");
     files.iter().for_each(|name| write(&archive, name, name.as_bytes()));
     archive
+}
+
+/// It takes no room, and longer to read than a test waits.
+fn endless_film(folder: &Path) -> fs::File {
+    let film = fs::File::create(folder.join("film.MOV")).expect("made");
+    film.set_len(8 << 30).expect("sparse");
+    film
 }
 
 fn import(cluster: &Cluster) -> Reply {
@@ -85,9 +92,7 @@ fn what_cannot_be_read_is_named_until_it_is_in() {
 fn an_import_that_was_killed_is_not_safe_until_it_is_finished() {
     let mut cluster = Cluster::easily_safe();
     let archive = archive(&cluster, &["2019/New/a.NEF", "2018/Long/film.MOV", "2017/Old/b.NEF"]);
-    // It takes no room, and longer to read than this test waits.
-    let film = fs::File::create(archive.join("2018/Long/film.MOV")).expect("there");
-    film.set_len(16 << 30).expect("sparse");
+    let film = endless_film(&archive.join("2018/Long"));
     let _import = cluster.begin("studio", &words!["ingest", archive, "--shoot-per-folder"]);
     let running =
         cluster.until("studio", "the first is in", |status| not_backed_up(status) == ["Long", "Old"]);
@@ -98,6 +103,23 @@ fn an_import_that_was_killed_is_not_safe_until_it_is_finished() {
     assert!(status["verdict"] == "at-risk" && not_backed_up(&status).contains(&"Old".into()), "{status}");
     film.set_len(10).expect("short");
     assert_eq!(tally(&import(&cluster).done()), [2, 1, 0, 0]);
+    assert_eq!(cluster.status("studio")["verdict"], "safe");
+}
+
+#[test]
+fn a_large_card_that_was_stopped_is_not_made_up_for_by_the_next_card() {
+    let cluster = Cluster::easily_safe();
+    let (card, aside) = (archive(&cluster, &["DCIM/a.NEF"]), cluster.place("aside"));
+    let film = endless_film(&card.join("DCIM"));
+    let ingest = cluster.begin("studio", &words!["ingest", card, "--shoot", "Smith"]);
+    cluster.until("studio", "it has begun", |status| status["not_backed_up"]["under_way"] == 2);
+    ingest.kill();
+    cluster.until("studio", "it has stopped", |status| status["verdict"] == "at-risk");
+    fs::rename(&card, &aside).expect("pulled out");
+    cluster.ingest("studio", &archive(&cluster, &["DCIM/b.NEF"]), "Smith");
+    assert_eq!(not_backed_up(&cluster.ask("studio", &words!["status", "Smith"]).exit(3)), ["archive"]);
+    film.set_len(10).expect("short");
+    cluster.ingest("studio", &aside, "Smith");
     assert_eq!(cluster.status("studio")["verdict"], "safe");
 }
 
@@ -120,5 +142,6 @@ fn waiting_for_safety_includes_what_was_imported_before() {
     cluster.found("studio", &["hdd"]);
     let archive = archive(&cluster, &["Smith/a.NEF"]);
     cluster.ask("studio", &words!["ingest", archive, "--shoot-per-folder"]).done();
+    cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smiths"]).done();
     assert_eq!(import(&cluster).exit(3)["not_safe"][0], "Smith");
 }

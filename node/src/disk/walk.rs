@@ -195,7 +195,10 @@ fn classify(entry: &DirEntry) -> Kind {
 }
 
 fn failed(error: &walkdir::Error) -> Kind {
-    Kind::Failed(why(error))
+    match error.path().is_some_and(Path::is_dir) {
+        true => Kind::Failed(format!("this whole folder cannot be read. {}", why(error))),
+        false => Kind::Failed(why(error)),
+    }
 }
 
 fn why(error: &walkdir::Error) -> String {

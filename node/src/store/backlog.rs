@@ -15,7 +15,7 @@ pub enum Inlet {
     Working,
     /// One folder of an archive.
     Import(String),
-    /// A memory card that was taken in unasked, by its fingerprint.
+    /// A card or folder that is taken in as a whole, by its fingerprint.
     Card(String),
     /// Files from phones and browsers that wait on this computer.
     Uploads,

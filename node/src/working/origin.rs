@@ -18,7 +18,7 @@ use crate::commands::failure::Failure;
 use crate::commands::shoots::shoot_called;
 use crate::naming::caseless;
 use crate::shell::Shell;
-use crate::store::working::WorkingFile;
+use crate::store::working::{Presence, WorkingFile};
 
 /// The shoot of files that lie in no folder with a name.
 const LOOSE: &str = "Working folder";
@@ -43,7 +43,8 @@ pub struct Origins<'a> {
 
 impl<'a> Origins<'a> {
     pub fn new(shell: &'a Arc<Shell>, known: impl Iterator<Item = &'a WorkingFile>) -> Self {
-        let mut known: Vec<&WorkingFile> = known.collect();
+        let mut known: Vec<&WorkingFile> =
+            known.filter(|file| !file.is_guest || file.presence == Presence::There).collect();
         known.sort_by_cached_key(|file| std::cmp::Reverse((file.presence as u8, Kind::of(&file.path))));
         let mut by_folder: HashMap<_, Vec<&WorkingFile>> = HashMap::new();
         for file in &known {

@@ -275,11 +275,6 @@ async fn ingest_with(
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
-    for (path, source) in request.paths.iter().zip(&taken.sources) {
-        if source.copied && !request.by_listing {
-            gaps::close(shell, path.as_path()).await;
-        }
-    }
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
     if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {

@@ -15,6 +15,7 @@ use crate::commands::ingest::batch::{Batch, TakenFile, Tally};
 use crate::commands::ingest::beside::NamedTogether;
 use crate::commands::ingest::describe::Describer;
 use crate::commands::ingest::error::IngestError;
+use crate::commands::ingest::gaps::{self, OpenCards};
 use crate::commands::ingest::known::Library;
 use crate::commands::ingest::listed::DELETED;
 use crate::commands::ingest::named::{Named, conclude};
@@ -101,25 +102,49 @@ impl Worker {
     /// Takes in everything under `paths`, with a copy in `staging`.
     pub fn run(&mut self, paths: &[PathBuf], staging: Option<Arc<Staging>>) -> Result<Tally, Failure> {
         let except = std::mem::take(&mut self.settings.except);
+        let mut cards = None;
         let walk: Box<dyn Iterator<Item = (usize, Found)>> = match self.settings.files.take() {
             Some(files) => {
                 files.iter().for_each(|file| self.expected.add(file.len));
                 Box::new(files.into_iter().map(|file| (file.root, Found::File(file))))
             }
             None => {
-                self.expected = totals(paths, &except, || self.reporter.is_cancelled());
+                let files;
+                (self.expected, files) = totals(paths, &except, || self.reporter.is_cancelled());
                 if self.settings.listed.is_some() {
                     Box::new(sources_except(paths, &except))
                 } else {
+                    cards = Some(self.open_cards(paths, files));
                     Box::new(read_ahead(sources_except(paths, &except)))
                 }
             }
         };
         self.copier = staging.map(|staging| Copier::start(staging, self.expected.bytes)).unwrap_or_default();
-        let taken = self.take_all(paths, walk)?;
+        let taken = self.take_all(paths, walk);
+        match (cards, &taken) {
+            (Some(cards), Ok(taken)) => {
+                self.runtime.block_on(gaps::conclude(&self.shell, cards, paths, taken, &self.shoot.name))
+            }
+            (Some(cards), Err(_)) => self.runtime.block_on(gaps::abandon(&self.shell, cards)),
+            (None, _) => {}
+        }
+        let taken = taken?;
         self.copier.finish();
         self.describer.unused_clocks().for_each(|sentence| self.reporter.notice(sentence));
         Ok(taken)
+    }
+
+    /// What fits into one roll is recorded all at once, and needs no note that it has begun.
+    fn open_cards(&self, paths: &[PathBuf], files: Vec<u64>) -> OpenCards {
+        let Totals { files: all, bytes, thumbnail_bytes } = self.expected;
+        if bytes + thumbnail_bytes <= self.settings.roll_bytes && all <= self.settings.roll_files as u64 {
+            return OpenCards::new();
+        }
+        self.runtime.block_on(gaps::open(
+            &self.shell,
+            paths.iter().cloned().zip(files).collect(),
+            &self.shoot.name,
+        ))
     }
 
     fn take_all(

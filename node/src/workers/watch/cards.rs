@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{CardWatch, Course, Subject};
-use crate::backlog::{Gap, Gaps, gaps_of};
+use crate::backlog::gaps_of;
 use crate::blobs::blocking;
 use crate::commands::DEFAULT_TIMEOUT;
 use crate::commands::cards::{CardDoc, card_at, plugged_in};
-use crate::commands::ingest::gaps::card_inlet;
+use crate::commands::ingest::gaps;
 use crate::commands::ingest::survey::{Found, sources};
 use crate::commands::ingest::{Ingest, ingest};
 use crate::commands::reporter::Reporter;
@@ -36,33 +36,25 @@ pub async fn keep(shell: &Arc<Shell>, watch: &CardWatch) {
 
 /// Nobody reads the answer of this ingest, so the card is in the backlog until all of it is in.
 async fn take_in(shell: &Arc<Shell>, watch: &CardWatch, card: CardDoc, reporter: &Reporter) {
-    let (folder, path) = (card.path.as_path().to_owned(), card.path.as_path().display().to_string());
-    let inlet = card_inlet(folder.clone()).await;
+    let folder = card.path.as_path().to_owned();
     // A card that was just formatted is no failure.
     let is_anything = |(_, found)| !matches!(found, Found::LeftOut(..));
     if !blocking(move || sources(&[folder]).any(is_anything)).await {
         return;
     }
     let shoot = watch.shoot.clone().or(card.looks_like).or(card.day).unwrap_or_else(|| UNDATED.into());
-    let whole = |reason: &str, is_under_way| {
-        Gaps::from([(
-            path.clone(),
-            Gap { files: card.files.max(1), is_under_way, ..Gap::new(reason, Some(&shoot)) },
-        )])
-    };
-    let unfinished =
-        whole("this memory card is not copied yet. If it was pulled out, plug it in again", true);
-    shell.backlog.report(vec![(inlet.clone(), unfinished)]).await;
+    let open = gaps::open(shell, vec![(card.path.as_path().to_owned(), card.files.max(1))], &shoot).await;
     let request = Ingest { paths: vec![card.path], shoot: shoot.clone(), ..Ingest::default() };
-    let gaps = match ingest(shell, request, reporter).await.map(|done| done.document) {
+    let problem = match ingest(shell, request, reporter).await.map(|done| done.document) {
         Ok(done) => {
-            let problem = done.working_copy.and_then(|copy| copy.problem);
-            shell.watches.note(Subject::Cards, Course { problem, ..Course::default() });
-            gaps_of(&done.files_failed, &shoot)
+            let failed = open.into_iter().map(|(_, inlet)| (inlet, gaps_of(&done.files_failed, &shoot)));
+            shell.backlog.report(failed.collect()).await;
+            done.working_copy.and_then(|copy| copy.problem)
         }
         Err(failure) => {
-            whole(&format!("keep this memory card, and plug it in again: {}", failure.message), false)
+            gaps::abandon(shell, open).await;
+            Some(failure.message)
         }
     };
-    shell.backlog.report(vec![(inlet, gaps)]).await;
+    shell.watches.note(Subject::Cards, Course { problem, ..Course::default() });
 }

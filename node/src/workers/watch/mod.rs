@@ -171,7 +171,7 @@ impl Watches {
                 Subject::Working => format!("edits in the working folder are not taken in: {why}"),
                 Subject::Recent => format!("a recent shoot is not whole in the working folder: {why}"),
                 Subject::Cards => {
-                    format!("a memory card is stored, but not whole in the working folder: {why}")
+                    format!("keep your memory card, and take it in with `safelight ingest`: {why}")
                 }
             }));
             warnings.extend(course.open_catalog.as_ref().map(|path| {
