@@ -2,16 +2,18 @@
 //! deleted and taken back, on another node, and when nothing but drives is left. On a screen no name is more than text.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use crate::deletion::{paths, trash};
-use crate::support::Cluster;
 use crate::support::cluster::{failures, no_failures, shoot_of};
+use crate::support::http::Http;
 use crate::support::photos::write;
 use crate::support::process::{Job, command};
 use crate::support::terminal::Terminal;
+use crate::support::{Cluster, column};
 use crate::words;
 
 type Names = BTreeMap<String, String>;
@@ -210,4 +212,43 @@ fn a_question_shows_a_name_as_text() {
     terminal.enter("n");
     let (exit, screen) = terminal.finish();
     assert!(exit == Some(1) && !screen.contains('\u{202e}'), "{screen:?}");
+}
+
+#[test]
+fn names_that_are_not_utf8_and_look_alike_can_each_be_named() {
+    let cluster = Cluster::easily_safe();
+    let ask = |args: &[OsString]| cluster.ask("studio", args).done();
+    let add = |name: &[u8], content: &str| {
+        fs::create_dir(cluster.place(content)).expect("made");
+        fs::write(cluster.place(content).join(OsStr::from_bytes(name)), content).expect("written");
+        cluster.ingest("studio", &cluster.place(content), "w");
+    };
+    add(b"caf\xe9.jpg", "acute");
+    assert_eq!(paths(&cluster, "w"), ["caf\u{fffd}.jpg"]);
+    add(b"caf\xe8.jpg", "grave");
+    let [grave, acute] = ["caf%E8.jpg", "caf%E9.jpg"];
+    assert_eq!(paths(&cluster, "w"), [grave, acute]);
+    assert_eq!(column(&ask(&words!["find", acute])["files"], "path"), [acute]);
+    assert_eq!(ask(&words!["send", "w", grave])["files"], 1);
+    let http = Http::of(&cluster, "studio");
+    assert_eq!(http.get("/dav/library/w/caf%25E8.jpg").text(), "grave");
+    let found = http.get("/shoots?q=caf%25E9").text();
+    let photo = found
+        .split('"')
+        .find(|link| link.starts_with("/shoots/") && link.contains("/photo"))
+        .expect("a link");
+    assert_eq!(http.get(&photo.replacen("/photo", "/download", 1)).text(), "acute");
+    ask(&words!["restore", "w", "--include", acute, "--to", cluster.place("back")]);
+    let back =
+        fs::read_dir(cluster.place("back")).expect("made").map(|file| file.expect("listed").file_name());
+    assert_eq!(back.collect::<Vec<_>>(), [OsStr::from_bytes(b"caf\xe9.jpg")]);
+
+    cluster.ask("studio", &words!["delete", "w", "caf\u{fffd}.jpg"]).refused(&["nothing was changed"]);
+    assert_eq!(ask(&words!["delete", "w", acute])["files"], 1);
+    assert_eq!(paths(&cluster, "w"), [grave]);
+    assert_eq!(ask(&words!["undelete", "w", acute])["files"], 1);
+
+    add(acute.as_bytes(), "really called so");
+    ask(&words!["shoot", "split", "w", "caf%%E9.jpg", "--into", "other"]);
+    assert_eq!(paths(&cluster, "w"), ["caf%%E8.jpg", acute]);
 }

@@ -134,7 +134,7 @@ impl Album {
             group.iter().for_each(|at| files[*at].photo = group[0]);
         }
         for (at, file) in listed.iter().enumerate().filter(|(_, file)| file.is_earlier) {
-            let name = String::from_utf8_lossy(&file.latest_path()).into_owned();
+            let name = listing.latest_name(file);
             if let Ok(latest) = files.binary_search_by(|file| file.name.cmp(&name)) {
                 files[at].photo = files[latest].photo;
             }

@@ -156,7 +156,7 @@ pub fn name(shoot: &ShootView) -> String {
             hasher.update(&place.to_le_bytes());
         }
     }
-    format!("index1-{}", &hasher.finalize().to_hex()[..32])
+    format!("index2-{}", &hasher.finalize().to_hex()[..32])
 }
 
 /// The files of a shoot; nothing while one of its lists is still on its way here.

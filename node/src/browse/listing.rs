@@ -1,5 +1,7 @@
 //! The files of a shoot under the names that people see: the same for lists, restores and deletions, on every node.
 
+mod escape;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -11,6 +13,7 @@ use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::RollId;
 use safelight_proto::record::{Hlc, Roll};
 
+use self::escape::Escape;
 use crate::commands::failure::Failure;
 use crate::commands::restore::work::blocking;
 use crate::commands::shoots::ShootView;
@@ -31,12 +34,13 @@ struct Recorded {
 pub struct Listing {
     lists: Vec<(RollId, Catalog)>,
     files: Vec<NamedFile>,
+    escape: Escape,
 }
 
 /// A file of a shoot.
 #[derive(Debug, Clone)]
 pub struct Listed<'a> {
-    /// Its name, for people.
+    /// Its name, for people. No other file of the shoot has the same.
     pub name: String,
     /// Its path in the shoot: any bytes with `/` between names.
     pub path: &'a [u8],
@@ -122,7 +126,13 @@ impl Listing {
             })
             .collect();
         let files = name_files(&lists_in_time);
-        Self { lists, files }
+        let escape = Escape::for_paths(files.iter().map(|file| file.path.as_slice()));
+        Self { lists, files, escape }
+    }
+
+    /// The name of a file's latest version.
+    pub fn latest_name(&self, file: &Listed<'_>) -> String {
+        self.escape.text(&file.latest_path())
     }
 
     /// The files with a place that is `wanted`, and only these places of theirs.
@@ -142,9 +152,8 @@ impl Listing {
         self.files.iter().filter_map(move |file| {
             let places = file.places.iter().filter_map(place);
             let places: Vec<Place<'_>> = places.filter(|place| wanted(&place.roll, place.number)).collect();
-            let name = || String::from_utf8_lossy(&file.path).into_owned();
             (!places.is_empty()).then(|| Listed {
-                name: name(),
+                name: self.escape.text(&file.path),
                 path: &file.path,
                 places,
                 is_earlier: file.is_earlier,
@@ -167,11 +176,11 @@ impl Listing {
     /// The lists, each file under the name that is its own.
     pub fn into_lists(mut self) -> Vec<(RollId, Catalog)> {
         for file in self.files {
-            let name = String::from_utf8_lossy(&file.path);
+            let name = self.escape.text(&file.path);
             for (list, number) in file.places {
                 let list = self.lists.get_mut(list).map(|(_, catalog)| &mut catalog.entries);
                 if let Some(entry) = list.and_then(|entries| entries.get_mut(number as usize)) {
-                    entry.path = name.clone().into_owned();
+                    entry.path.clone_from(&name);
                 }
             }
         }

@@ -154,7 +154,7 @@ pub(super) async fn files(
         let mut files: Vec<_> = groups(&listed).into_iter().flat_map(with_photo).collect();
         files.sort_by_key(|(file, _)| &file.name);
         if let Some(part) = request.versions_of {
-            files.retain(|(file, _)| has(&String::from_utf8_lossy(&file.latest_path()), &part));
+            files.retain(|(file, _)| has(&listing.latest_name(file), &part));
             files.sort_by_cached_key(|(file, _)| {
                 (file.latest_path(), file.is_earlier, Reverse(file.places[0].ingested_ms))
             });
@@ -162,12 +162,17 @@ pub(super) async fn files(
                 return Err(RestoringError::NoSuchFile { files: format!("'{part}'"), whole: request.shoot });
             }
         }
-        Ok(files.into_iter().map(|(file, photo)| document(file, photo, &takers)).collect())
+        Ok(files.into_iter().map(|(file, photo)| document(&listing, file, photo, &takers)).collect())
     });
     Ok(Outcome::done(FilesDoc { files: files.await? }))
 }
 
-fn document(file: &Listed<'_>, photo: &Listed<'_>, takers: &BTreeMap<RollId, String>) -> FileDoc {
+fn document(
+    listing: &Listing,
+    file: &Listed<'_>,
+    photo: &Listed<'_>,
+    takers: &BTreeMap<RollId, String>,
+) -> FileDoc {
     let Place { roll, entry, ingested_ms, .. } = file.places[0];
     FileDoc {
         path: file.name.clone(),
@@ -175,7 +180,7 @@ fn document(file: &Listed<'_>, photo: &Listed<'_>, takers: &BTreeMap<RollId, Str
         hash: entry.hash.to_string(),
         taken_in_by: takers.get(&roll).cloned(),
         taken_in: Some(rfc3339(ingested_ms)),
-        version_of: file.is_earlier.then(|| String::from_utf8_lossy(&file.latest_path()).into_owned()),
+        version_of: file.is_earlier.then(|| listing.latest_name(file)),
         group: Some(photo.name.clone()),
         details: DetailsDoc::of(entry),
     }
