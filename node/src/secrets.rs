@@ -7,6 +7,9 @@ use std::ops::Deref;
 use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use zeroize::Zeroizing;
 
+/// Windows programs put it at the start of a text file.
+pub const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// Keeps the memory of this process to itself. After a crash a core dump would carry the keys to a disk, or to whoever the
 /// system reports crashes to; and other programs of the same user could simply read them.
 ///
@@ -18,6 +21,24 @@ pub fn close_memory() -> io::Result<()> {
     // A system that hands its dumps to a program asks for no limit, but for this.
     let closed = set_dumpable_behavior(DumpableBehavior::NotDumpable);
     limited.and(closed).map_err(io::Error::from)
+}
+
+/// The text of a file as editors on any system save it: UTF-8 or UTF-16, with or without a byte order mark. Anything else in
+/// it becomes U+FFFD.
+pub fn decode_text(bytes: &[u8]) -> Zeroizing<String> {
+    let wide = |unit: fn([u8; 2]) -> u16| {
+        let characters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
+        let mut text = Zeroizing::new(String::with_capacity(2 * bytes.len()));
+        text.extend(characters.map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)));
+        text
+    };
+    let mut text = match bytes {
+        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => wide(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => wide(u16::from_be_bytes),
+        _ => Zeroizing::new(String::from_utf8_lossy(bytes).into_owned()),
+    };
+    text.retain(|c| c != BYTE_ORDER_MARK);
+    text
 }
 
 /// Bytes with a secret among them. They are wiped when this is dropped, and where they outgrow their room.

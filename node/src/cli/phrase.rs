@@ -2,15 +2,14 @@
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufRead, IsTerminal, Read, Write};
-use std::os::fd::AsFd;
+use std::io::{self, BufRead, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 use safelight_core::seal::phrase::{WORDS, phrase_words};
 use zeroize::Zeroizing;
 
+use super::secret::{self, INTERRUPT, LINE, MAX_FILE, Silence};
 use crate::commands::failure::Failure;
 use crate::commands::phrase::places_to_ask;
 use crate::commands::typed::PhraseText;
@@ -18,77 +17,19 @@ use crate::screen::tell;
 
 mod exposed;
 
-/// Longest file that is taken for a phrase, in bytes.
-const MAX_FILE: u64 = 64 << 10;
-
-/// Longest line that a terminal gives, in bytes.
-const LINE: usize = 4096;
-
-/// Ctrl-C, as a terminal sends it.
-pub const INTERRUPT: u8 = 3;
-
 /// Most that a word takes on the page beyond its letters, in bytes.
 const WIDTH: usize = 16;
 
 /// The phrase in `source`, or on standard input where that is `-`; a person at a terminal is asked for it.
 pub fn read(source: &Path) -> Result<PhraseText, Failure> {
-    let wrong = |error: io::Error| {
-        Failure::new(format!("the recovery phrase cannot be read from {}: {error}", source.display()))
-            .next("write the 24 words into a text file, and name it with --phrase-file")
-    };
-    let input = io::stdin();
-    let file = match source.as_os_str() == "-" {
-        true if input.is_terminal() => {
-            tell(&format!("Type or paste the {WORDS} words of the recovery phrase."));
-            return ask();
-        }
-        // Past the buffer of the standard library, which is never wiped.
-        true => input.as_fd().try_clone_to_owned().map(File::from).map_err(wrong)?,
-        false => {
-            let file = File::open(source).map_err(wrong)?;
-            exposed::point_out(source, &file);
-            file
-        }
-    };
-    // Room for all of it, so that no copy stays behind.
-    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * MAX_FILE as usize));
-    (&file).take(MAX_FILE).read_to_end(&mut bytes).map_err(wrong)?;
-    if let Some(kind) = no_plain_text(&bytes) {
-        return Err(Failure::new(format!("{} is {kind}, and no plain text", source.display()))
-            .next("copy the 24 words into a plain text file, and name that with --phrase-file"));
+    if secret::is_typed(source) {
+        tell(&format!("Type or paste the {WORDS} words of the recovery phrase."));
+        return ask();
     }
-    parse(&text_of(&bytes))
-}
-
-/// What people take for a text file, and is none.
-fn no_plain_text(bytes: &[u8]) -> Option<&'static str> {
-    const KINDS: [(&[u8], &str); 5] = [
-        (b"PK\x03\x04", "a document of an office program"),
-        (b"\xd0\xcf\x11\xe0", "a document of an office program"),
-        (b"%PDF", "a PDF"),
-        (b"\xff\xd8\xff", "a picture"),
-        (b"\x89PNG", "a picture"),
-    ];
-    KINDS.iter().find(|(start, _)| bytes.starts_with(start)).map(|(_, kind)| *kind)
-}
-
-/// The text in a file, as editors on any system save it. What is no text in it becomes a mark between words.
-fn text_of(bytes: &[u8]) -> Zeroizing<String> {
-    let wide = |high_first: bool| {
-        let unit = |pair: &[u8]| match high_first {
-            true => u16::from_be_bytes([pair[0], pair[1]]),
-            false => u16::from_le_bytes([pair[0], pair[1]]),
-        };
-        let characters = char::decode_utf16(bytes.chunks_exact(2).map(unit));
-        let mut text = Zeroizing::new(String::with_capacity(2 * bytes.len()));
-        text.extend(characters.map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)));
-        text
-    };
-    match bytes {
-        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => wide(false),
-        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => wide(true),
-        _ => Zeroizing::new(String::from_utf8_lossy(bytes).into_owned()),
-    }
+    let text = secret::text(source, "the recovery phrase", |file| exposed::point_out(source, file));
+    parse(&text.map_err(|failure| {
+        failure.next("write the 24 words into a plain text file, and name it with --phrase-file")
+    })?)
 }
 
 /// The phrase as a person types it on the terminal, in one line or in many. It does not show.
@@ -117,29 +58,6 @@ pub fn ask() -> Result<PhraseText, Failure> {
     }
     drop(silence);
     parse(&text)
-}
-
-/// A terminal that does not show what is typed, until this is dropped.
-pub struct Silence(Termios);
-
-impl Silence {
-    pub fn begin() -> io::Result<Self> {
-        let input = io::stdin();
-        let before = tcgetattr(&input)?;
-        let mut silent = before.clone();
-        // Ctrl-C comes as a line of its own: a signal would end this program and leave the terminal silent.
-        silent.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-        silent.special_codes[SpecialCodeIndex::VEOL] = INTERRUPT;
-        tcsetattr(&input, OptionalActions::Now, &silent)?;
-        Ok(Self(before))
-    }
-}
-
-impl Drop for Silence {
-    fn drop(&mut self) {
-        // It fails only on a terminal that is gone.
-        let _ = tcsetattr(io::stdin(), OptionalActions::Now, &self.0);
-    }
 }
 
 /// The words of the phrase in `text`; they may be wrong, and whoever needs their keys says which.

@@ -5,62 +5,120 @@ use std::io::{self, IsTerminal, Read};
 use std::os::fd::AsFd;
 use std::path::Path;
 
+use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+use safelight_core::shown::is_unseen;
 use zeroize::Zeroizing;
 
-use crate::cli::phrase::{INTERRUPT, Silence};
 use crate::commands::failure::Failure;
 use crate::commands::typed::PhraseText;
 use crate::notify::ways::Secret;
 use crate::screen::tell;
+use crate::secrets::decode_text;
 
 /// Longest file that is read for a secret, in bytes.
-const MAX_FILE: u64 = 16 << 10;
+pub const MAX_FILE: u64 = 64 << 10;
+
 /// Longest line that a terminal gives, in bytes.
-const LINE: usize = 4096;
+pub const LINE: usize = 4096;
+
+/// Ctrl-C, as a terminal sends it.
+pub const INTERRUPT: u8 = 3;
+
+const SAVE_AS_TEXT: &str = "save it as plain text (UTF-8), and name that file";
 
 /// The first line of `source`.
 pub fn password(source: &Path) -> Result<PhraseText, Failure> {
-    Ok(PhraseText::new(read(source, "the password")?[0].as_str()))
+    let lines = read(source, "the password")?;
+    if lines.len() > 1 {
+        tell("Warning: the password file has several lines. Only the first is the password.");
+    }
+    Ok(PhraseText::new(lines[0].as_str()))
 }
 
 /// The lines of `source`, or of standard input where that is `-`; a person at a terminal is asked for `what`.
 pub fn read(source: &Path, what: &str) -> Result<Vec<Secret>, Failure> {
-    let wrong = |error: io::Error| {
-        Failure::new(format!("{what} cannot be read from {}: {error}", source.display()))
-            .next("write it into a text file, and name that file")
-    };
-    let input = io::stdin();
-    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * MAX_FILE as usize));
-    match source.as_os_str() == "-" {
-        true if input.is_terminal() => ask(what, &mut bytes).map_err(wrong)?,
-        // Past the buffer of the standard library, which is never wiped.
-        true => {
-            let input = input.as_fd().try_clone_to_owned().map(File::from).map_err(wrong)?;
-            input.take(MAX_FILE).read_to_end(&mut bytes).map(drop).map_err(wrong)?;
-        }
-        false => {
-            let file = File::open(source).map_err(wrong)?;
-            file.take(MAX_FILE).read_to_end(&mut bytes).map(drop).map_err(wrong)?;
-        }
+    let text = if is_typed(source) { ask(what)? } else { text(source, what, |_| {})? };
+    let lines =
+        text.split(['\n', '\r']).map(|line| line.trim_matches(|c: char| c.is_whitespace() || is_unseen(c)));
+    let lines: Vec<Secret> = lines.filter(|line| !line.is_empty()).map(Secret::new).collect();
+    // Unlike the phrase, these have no checksum that would show a wrong guess at the encoding.
+    let is_garbled = |c: char| c == char::REPLACEMENT_CHARACTER || (c.is_control() && !c.is_whitespace());
+    if text.starts_with("{\\rtf") || lines.iter().any(|line| line.as_str().contains(is_garbled)) {
+        return Err(Failure::usage(format!("{what} is not plain text in UTF-8 or UTF-16")).next(SAVE_AS_TEXT));
     }
-    if bytes.contains(&INTERRUPT) {
-        return Err(Failure::new("nothing was changed"));
-    }
-    let text = std::str::from_utf8(&bytes).map_err(|_| Failure::usage(format!("{what} is no text")))?;
-    let lines: Vec<Secret> =
-        text.lines().map(str::trim).filter(|line| !line.is_empty()).map(Secret::new).collect();
     match lines.is_empty() {
         true => Err(Failure::usage(format!("{what} is missing"))),
         false => Ok(lines),
     }
 }
 
+/// Whether `source` means a person at a terminal.
+pub fn is_typed(source: &Path) -> bool {
+    source.as_os_str() == "-" && io::stdin().is_terminal()
+}
+
+/// The text of any secret file, or of standard input where `source` is `-`. `opened` is shown a file before it is read.
+pub fn text(source: &Path, what: &str, opened: impl FnOnce(&File)) -> Result<Zeroizing<String>, Failure> {
+    let file = match source.as_os_str() == "-" {
+        // Past the buffer of the standard library, which is never wiped.
+        true => io::stdin().as_fd().try_clone_to_owned().map(File::from),
+        false => File::open(source).inspect(opened),
+    };
+    // Room for all of it, so that no copy stays behind.
+    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * MAX_FILE as usize));
+    let reason =
+        match (file.and_then(|file| file.take(MAX_FILE).read_to_end(&mut bytes)), no_plain_text(&bytes)) {
+            (Ok(_), None) => return Ok(decode_text(&bytes)),
+            (Ok(_), Some(kind)) => format!("{} is {kind}, and no plain text", source.display()),
+            (Err(error), _) => format!("{what} cannot be read from {}: {error}", source.display()),
+        };
+    Err(Failure::new(reason).next(SAVE_AS_TEXT))
+}
+
+/// What people take for a text file, and is none.
+fn no_plain_text(bytes: &[u8]) -> Option<&'static str> {
+    const KINDS: [(&[u8], &str); 5] = [
+        (b"PK\x03\x04", "a document of an office program"),
+        (b"\xd0\xcf\x11\xe0", "a document of an office program"),
+        (b"%PDF-", "a PDF"),
+        (b"\xff\xd8\xff", "a picture"),
+        (b"\x89PNG", "a picture"),
+    ];
+    KINDS.iter().find(|(start, _)| bytes.starts_with(start)).map(|(_, kind)| *kind)
+}
+
 /// One line that does not show on the screen.
-fn ask(what: &str, bytes: &mut Vec<u8>) -> io::Result<()> {
+fn ask(what: &str) -> Result<Zeroizing<String>, Failure> {
+    let broke = |error: io::Error| Failure::new(format!("{what} cannot be read: {error}")).next(SAVE_AS_TEXT);
+    let _silence = Silence::begin().map_err(broke)?;
     tell(&format!("Type or paste {what}. It does not show on the screen."));
-    let _silence = Silence::begin()?;
     let mut line = Zeroizing::new([0; LINE]);
-    let read = rustix::io::read(io::stdin(), &mut line[..])?;
-    bytes.extend_from_slice(&line[..read]);
-    Ok(())
+    let read = rustix::io::read(io::stdin(), &mut line[..]).map_err(|error| broke(error.into()))?;
+    match line[..read].contains(&INTERRUPT) {
+        true => Err(Failure::new("nothing was changed")),
+        false => Ok(decode_text(&line[..read])),
+    }
+}
+
+/// A terminal that does not show what is typed, until this is dropped.
+pub struct Silence(Termios);
+
+impl Silence {
+    pub fn begin() -> io::Result<Self> {
+        let input = io::stdin();
+        let before = tcgetattr(&input)?;
+        let mut silent = before.clone();
+        // Ctrl-C comes as a line of its own: a signal would end this program and leave the terminal silent.
+        silent.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
+        silent.special_codes[SpecialCodeIndex::VEOL] = INTERRUPT;
+        tcsetattr(&input, OptionalActions::Now, &silent)?;
+        Ok(Self(before))
+    }
+}
+
+impl Drop for Silence {
+    fn drop(&mut self) {
+        // It fails only on a terminal that is gone.
+        let _ = tcsetattr(io::stdin(), OptionalActions::Now, &self.0);
+    }
 }

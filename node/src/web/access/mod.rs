@@ -133,7 +133,7 @@ impl Access {
         self.attempts.begin(caller.ip)?;
         let Some(person) = roster.person(name) else {
             // An unknown name takes as long as a known one.
-            passwords::hash(password.as_str().into()).await?;
+            passwords::pretend(password.as_str().into()).await;
             return Err(WebError::WrongSignIn.into());
         };
         let proof = blake3::keyed_hash(

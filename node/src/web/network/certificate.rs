@@ -15,6 +15,7 @@ use zeroize::Zeroizing;
 use super::error::Reason;
 use crate::driver::wall_millis;
 use crate::notify::send::tls::certificates;
+use crate::secrets::decode_text;
 
 /// What an authority speaks that checks a name (RFC 8737).
 pub const ACME_PROTOCOL: &[u8] = b"acme-tls/1";
@@ -92,12 +93,14 @@ pub fn read(paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Pem, Re
     let mut text = Pem::default();
     for path in paths {
         let path = path.as_ref();
+        let mut bytes = Zeroizing::new(Vec::new());
         // To open a pipe would wait for ever.
         let read = path.metadata().and_then(|found| match found.is_file() {
-            true => File::open(path)?.take(MAX_FILE).read_to_string(&mut text),
+            true => File::open(path)?.take(MAX_FILE).read_to_end(&mut bytes),
             false => Err(io::Error::other("it is no file")),
         });
         read.map_err(|error| format!("{}: {error}", path.display()))?;
+        text.push_str(&decode_text(&bytes));
         text.push('\n');
     }
     Ok(text)
