@@ -22,6 +22,7 @@ use crate::net::Endpoint;
 use crate::notify::pace::Pace;
 use crate::shell::Shell;
 use crate::store::{KEYRING, Store};
+use crate::units::understood::{self, Understood};
 use crate::web::network;
 use crate::workers::drives;
 use crate::working::{fill, staging};
@@ -32,7 +33,7 @@ pub mod web;
 
 use list::{
     ANNOUNCE, BRAKE, GRACE_NODE, GRACE_SITE, HOURS, KEEP_LOCAL, Kind, OFF, ON, PHRASE_PERIOD,
-    PHRASE_PERIOD_DEFAULT, RELEASE, SETTINGS, Setting, VOLUME_AGE, VOLUME_AGE_DEFAULT, YIELD,
+    PHRASE_PERIOD_DEFAULT, QUARANTINE, RELEASE, SETTINGS, Setting, VOLUME_AGE, VOLUME_AGE_DEFAULT, YIELD,
 };
 pub use list::{NONE, WORKING_FOLDER};
 
@@ -62,7 +63,10 @@ pub async fn get(shell: &Shell, key: Option<&str>) -> Result<Outcome<ConfigDoc>,
             key => shell.store.setting(key),
         };
         let set = set.filter(|value| value != setting.default);
+        let understood = understand(setting, set.as_deref().unwrap_or(setting.default));
         settings.push(SettingDoc {
+            meaning: understood.as_ref().map(|understood| understood.meaning.clone()),
+            warning: understood.and_then(|understood| understood.warning),
             key: setting.key.to_owned(),
             default: set.is_none(),
             value: set.unwrap_or_else(|| setting.default.to_owned()),
@@ -72,6 +76,36 @@ pub async fn get(shell: &Shell, key: Option<&str>) -> Result<Outcome<ConfigDoc>,
     match key {
         Some(key) if settings.is_empty() => Err(unknown(key)),
         _ => Ok(Outcome::done(ConfigDoc { settings })),
+    }
+}
+
+/// How a value that was typed for `key` is understood, in a sentence.
+pub fn explained(key: &str, value: &str) -> Option<String> {
+    let setting = SETTINGS.iter().find(|setting| setting.key == key)?;
+    Some(understand(setting, value)?.after(&format!("{value} means")))
+}
+
+/// Nothing for values that have no unit to mistake.
+fn understand(setting: &Setting, value: &str) -> Option<Understood> {
+    match setting.kind {
+        Kind::Rate => Some(Understood::rate(value, rate(value).ok()??)),
+        Kind::Inbox if value != NONE => inbox::limit(value).ok()?.map(Understood::size),
+        Kind::Percent => {
+            Some(Understood { meaning: format!("{} percent", percent(value).ok()?), warning: None })
+        }
+        Kind::Span => {
+            // A time that is off by default is a long one when it is on.
+            let usual = span(setting.default).ok().filter(|usual| !usual.is_zero()).unwrap_or(SPAN_MOST);
+            let span = span(value).ok()?;
+            let mut read = Understood::span(value, span, usual);
+            if setting.key == QUARANTINE && span < understood::DAY {
+                let more = read.warning.map(|warning| format!(" Note that {warning}")).unwrap_or_default();
+                read.warning =
+                    Some(format!("after this short time, deleted photos can be erased for good.{more}"));
+            }
+            Some(read)
+        }
+        _ => None,
     }
 }
 
@@ -185,7 +219,7 @@ pub async fn apply(shell: &Shell) {
         scrub_period: span_of("scrub.period", default.scrub_period),
         audit_period: span_of("audit.period", default.audit_period),
         drill_period: span_of("drill.period", default.drill_period),
-        quarantine: span_of("quarantine", default.quarantine),
+        quarantine: span_of(QUARANTINE, default.quarantine),
         brake_percent: brake.unwrap_or(default.brake_percent),
         within_hours,
         longest_gap: default.longest_gap,

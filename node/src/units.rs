@@ -1,5 +1,7 @@
 //! Sizes, counts, times and paths as people read them.
 
+pub mod understood;
+
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::time::Duration;

@@ -39,7 +39,8 @@ pub fn config(args: ConfigArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 pub(super) fn page(document: &ConfigDoc) -> String {
     let row = |setting: &SettingDoc| {
         let mark = if setting.default { "" } else { "changed" };
-        vec![setting.key.clone(), setting.value.clone(), mark.to_owned(), setting.about.clone()]
+        let meaning = setting.meaning.as_ref().map(|meaning| format!(" ({meaning})")).unwrap_or_default();
+        vec![setting.key.clone(), setting.value.clone() + &meaning, mark.to_owned(), setting.about.clone()]
     };
     let rows: Vec<_> = document.settings.iter().map(row).collect();
     table(&[("setting", Left), ("value", Left), ("", Left), ("", Left)], &rows)

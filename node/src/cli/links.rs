@@ -12,6 +12,8 @@ use super::table::table;
 use super::{complete, secret, values};
 use crate::commands::failure::Failure;
 use crate::commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
+use crate::screen::tell;
+use crate::units::understood::{DAY, Understood};
 use crate::units::{bytes, counted, moment, number, plain};
 use crate::web::addresses::Reach;
 
@@ -26,8 +28,8 @@ pub struct SendArgs {
     #[arg(value_name = "FILE")]
     files: Vec<String>,
     /// How long the link works
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = values::duration)]
-    expires: Duration,
+    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = |text: &str| values::explained_duration(text, 30 * DAY))]
+    expires: (Duration, Understood),
     /// A file with a password that the client has to type; - asks for it
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     password_file: Option<PathBuf>,
@@ -54,9 +56,11 @@ enum LinksVerb {
 
 /// `send`.
 pub fn send(args: SendArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let SendArgs { shoot, files, expires, password_file, max_downloads } = args;
+    let SendArgs { shoot, files, expires: (expires, understood), password_file, max_downloads } = args;
     let password = password_file.as_deref().map(secret::password).transpose()?;
-    global.ask(LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads }, sent)
+    global
+        .ask(LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads }, sent)
+        .inspect(|_| tell(&understood.after("The link works for")))
 }
 
 /// `links`.

@@ -15,6 +15,9 @@ use crate::commands::notify::{
     NotifyAdd, NotifyDoc, NotifyList, NotifyRemove, NotifyTest, NotifyTestDoc, TestDoc, WayDoc,
 };
 use crate::notify::ways::{Encryption, How, Secret};
+use crate::screen::tell;
+use crate::secrets::decode_text;
+use crate::units::understood::{DAY, Understood};
 use crate::units::{moment, plain, quoted};
 
 use Align::{Left, Right};
@@ -89,8 +92,8 @@ pub enum AddVerb {
         #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
         secret_file: PathBuf,
         /// Time between two calls
-        #[arg(long, value_name = "TIME", default_value = "1h", value_parser = values::duration)]
-        every: Duration,
+        #[arg(long, value_name = "TIME", default_value = "1h", value_parser = |text: &str| values::explained_duration(text, DAY / 24))]
+        every: (Duration, Understood),
         #[command(flatten)]
         web: WebArgs,
     },
@@ -162,9 +165,10 @@ fn add(verb: AddVerb) -> Result<NotifyAdd, Failure> {
             let key = one(&secret_file, "the key")?;
             (web.named.name, How::Webhook { url, key, certificate: certificate(web.certificate)? })
         }
-        AddVerb::Ping { secret_file, every, web } => {
+        AddVerb::Ping { secret_file, every: (every, understood), web } => {
             let url = one(&secret_file, "the web address")?;
             let certificate = certificate(web.certificate)?;
+            tell(&understood.after("The time between two pings is"));
             (web.named.name, How::Ping { url, every_seconds: every.as_secs(), certificate })
         }
     };
@@ -206,7 +210,7 @@ fn one(source: &Path, what: &str) -> Result<Secret, Failure> {
 
 fn certificate(path: Option<PathBuf>) -> Result<Option<String>, Failure> {
     let read = |path: PathBuf| {
-        std::fs::read_to_string(&path).map_err(|error| {
+        std::fs::read(&path).map(|bytes| decode_text(&bytes).to_string()).map_err(|error| {
             Failure::new(format!("the certificate {} cannot be read: {error}", path.display()))
         })
     };

@@ -39,6 +39,7 @@ pub fn salvage(args: SalvageArgs, global: &GlobalArgs) -> Result<Shown, Failure>
     let SalvageArgs { dirs, phrase_file, to, name_template } = args;
     let phrase = parse_phrase(&phrase::read(&phrase_file)?)?;
     let outcome = attend(global.timeout, |reporter| {
+        name_template.iter().for_each(|template| reporter.notice(template.explained()));
         read_drives(&dirs, &phrase, &to, name_template.as_ref(), reporter)
     })?;
     Ok(Shown::new(outcome.encode(), page).with(|document| note_owner(document, &to)))

@@ -8,6 +8,7 @@ use std::{fmt, io};
 use safelight_proto::vocabulary::{Role, Rule, Site};
 
 use crate::net::{Address, Endpoint};
+use crate::units::understood::Understood;
 
 /// Longest name of a node or a shoot, in bytes.
 const MAX_NAME: usize = 255;
@@ -76,6 +77,11 @@ pub fn host_port(text: &str) -> Result<HostPort, String> {
 /// `30d`, `24h`, `1s`, and what else humantime reads.
 pub fn duration(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(text).map_err(|e| format!("{e}; write a time such as 60s, 24h or 30d"))
+}
+
+/// A time, and how it is understood in a place where `usual` is the default.
+pub fn explained_duration(text: &str, usual: Duration) -> Result<(Duration, Understood), String> {
+    duration(text).map(|span| (span, Understood::span(text, span, usual)))
 }
 
 /// The life of an invite.

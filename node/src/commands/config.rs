@@ -41,8 +41,10 @@ impl Action for ConfigSet {
     type Document = ConfigDoc;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<ConfigDoc>, Failure> {
-        settings::set(shell, &self.key, &self.value).await
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<ConfigDoc>, Failure> {
+        let done = settings::set(shell, &self.key, &self.value).await?;
+        settings::explained(&self.key, &self.value).into_iter().for_each(|text| reporter.notice(text));
+        Ok(done)
     }
 }
 
@@ -60,6 +62,12 @@ pub struct SettingDoc {
     pub key: String,
     /// Its value as it would be typed.
     pub value: String,
+    /// A time, size, rate or share in words, such as `6 minutes`; null for other values.
+    #[serde(default)]
+    pub meaning: Option<String>,
+    /// Why the value is probably a mistake.
+    #[serde(default)]
+    pub warning: Option<String>,
     /// It was never changed.
     pub default: bool,
     /// What it does, in a few words.

@@ -42,11 +42,7 @@ pub struct LandingAdd {
 impl Action for LandingAdd {
     type Document = LandingsDoc;
 
-    async fn perform(
-        self,
-        shell: &Arc<Shell>,
-        _reporter: &Reporter,
-    ) -> Result<Outcome<LandingsDoc>, Failure> {
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<LandingsDoc>, Failure> {
         studio_only(shell, "receive photos")?;
         let name = normal_name(&self.folder);
         let is_plain = !name.starts_with('.') && !name.contains('/') && tame_name(OsStr::new(&name)) == *name;
@@ -58,6 +54,7 @@ impl Action for LandingAdd {
         if naming.is_some() && working_folder(&shell.store).is_none() {
             return Err(WorkingError::NoWorkingFolder.into());
         }
+        naming.iter().for_each(|template| reporter.notice(template.explained()));
         let new = Folder { name, shoot: shoot_name(&self.shoot)?, naming };
         let add = |folders: &mut Vec<Folder>| {
             folders.retain(|folder| folder.name != new.name);

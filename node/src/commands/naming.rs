@@ -44,7 +44,8 @@ impl Action for NamingSet {
     type Document = Rules;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+        self.template.iter().for_each(|template| reporter.notice(template.explained()));
         let (mut rules, store) = (Rules::of(&shell.store, None), Arc::clone(&shell.store));
         let refused = |reason: String| Failure::from(SettingError::NotAValue { reason });
         match (self.camera, self.template) {

@@ -1,5 +1,6 @@
 //! Names for files in plain folders: the working folder, and restores that ask for them. The library keeps the card's names.
 
+mod example;
 pub mod template;
 
 use std::collections::{BTreeMap, HashMap, HashSet};

@@ -53,6 +53,8 @@ pub(super) const GRACE_NODE: &str = "grace.node";
 pub(super) const GRACE_SITE: &str = "grace.site";
 /// The setting of what else this computer is called, from outside.
 pub(super) const ANNOUNCE: &str = "announce";
+/// The setting of how long the trash keeps photos.
+pub(super) const QUARANTINE: &str = "quarantine";
 /// The setting of the brake.
 pub(super) const BRAKE: &str = "brake";
 /// The setting of the hours for transfers.
@@ -200,7 +202,7 @@ pub(super) const SETTINGS: &[Setting] = &[
         about: "how often all that is on this computer's drives is read and checked",
     },
     Setting {
-        key: "quarantine",
+        key: QUARANTINE,
         kind: Kind::Span,
         default: "30d",
         about: "how long deleted photos can be taken back; only time in which Safelight runs counts",

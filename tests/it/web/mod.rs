@@ -8,5 +8,6 @@ mod links;
 mod network;
 mod pages;
 mod phones;
+mod typed;
 mod upload;
 mod zip;

@@ -123,6 +123,7 @@ pub async fn restore_files(
         return Err(RightsError::VaultCannotRead.into());
     }
     let (to, without) = (request.to.as_path().to_owned(), who::sites(&request.without)?);
+    request.name_template.iter().for_each(|template| reporter.notice(template.explained()));
     let mut filter = Filter::new(&request.include, &request.exclude);
     let sites = shell.core.ask(|node| node.sites()).await?;
     if let Some(unknown) = without.iter().find(|site| !sites.contains(site)) {

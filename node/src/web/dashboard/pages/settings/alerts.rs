@@ -31,6 +31,22 @@ pub fn routes() -> Routes {
         .route("/settings/alerts/test", test)
 }
 
+/// What pages say while this computer has no way to send a message.
+fn lack(page: &Page) -> Option<&'static str> {
+    let ways = page.shell().desk.ways();
+    if ways.is_empty() {
+        return Some("No alerts are set on this computer, so it tells nobody when photos are at risk.");
+    }
+    let only_pings =
+        "Only a service that notices silence is set. This computer sends no alerts that say what is wrong.";
+    (!ways.iter().any(|way| way.how.carries_messages())).then_some(only_pings)
+}
+
+/// For other pages: says so while no alert is set, and leads here.
+pub fn no_alerts(page: &Page) -> Markup {
+    html! { @if let Some(lack) = lack(page) { p.soft { (lack) " " a href=(HERE) { "Set one up" } "." } } }
+}
+
 async fn alerts(page: Page) -> Shown {
     let ways = page.ask(NotifyList {}).await?.ways;
     let way = |kind, title, fields: Markup| {
@@ -43,8 +59,10 @@ async fn alerts(page: Page) -> Shown {
             ),
         )
     };
+    let about = lack(&page)
+        .unwrap_or("Safelight tells you when a shoot is at risk, a drive fails, or a card may be formatted.");
     let body = html! {
-        (heading("Alerts", "Safelight tells you when a shoot is at risk, a drive fails, or a card may be formatted."))
+        (heading("Alerts", about))
         (list("Your alerts", &ways, |way| html! {
             (item(&way.name, html! { (way.to) @if let Some(reason) = &way.reason { ". Nothing arrives: " (reason) } }))
             (page.button("Send a test", "/settings/alerts/test", &[("name", &way.name)]))

@@ -149,6 +149,7 @@ fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&Workin
             @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
             (input("Naming rule", "naming_rule").value(&rules.template).optional()
                 .hint(&format!("In braces: {TOKENS}. Empty brings back the usual rule.")))
+            small { (rules.template.explained()) }
             (input("For this camera alone", "camera").optional())
             button.button.main { "Save the naming rule" }
         })))

@@ -12,6 +12,7 @@ use axum::{Json, Router};
 use maud::{Markup, html};
 use safelight_proto::vocabulary::Rule;
 
+pub use self::alerts::no_alerts;
 use crate::commands::config::{ConfigDoc, ConfigGet, ConfigSet};
 use crate::commands::rule::{RuleSet, RuleShow};
 use crate::commands::support_bundle::SupportBundle;
@@ -53,6 +54,7 @@ pub fn routes() -> Routes {
 async fn subjects(page: Page) -> Shown {
     let body = html! {
         (heading("Settings", format!("Safelight {} at {}.", env!("CARGO_PKG_VERSION"), page.shell().site)))
+        (no_alerts(&page))
         section.cards {
             @for (path, title, about, on_vaults) in SUBJECTS {
                 @if on_vaults || !page.is_vault() { a.card.stack href={ "/settings/" (path) } { h2 { (title) } small { (about) } } }
@@ -84,7 +86,8 @@ fn setting(page: &Page, config: &ConfigDoc, subject: &str, key: &str, label: &st
             (page.form("/settings", html! {
                 (hidden("subject", subject)) (hidden("key", key))
                 div.row { (input(label, "value").value(&one.value)) button.button aria-label={ "Save " (label) } { "Save" } }
-                small { (sentence(&one.about)) }
+                small { (sentence(&one.about)) @if let Some(meaning) = &one.meaning { " Now: " (meaning) "." } }
+                @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
             }))
         }
     }
