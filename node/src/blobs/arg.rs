@@ -6,6 +6,7 @@ use std::str::FromStr;
 use safelight_proto::vocabulary::{Media, Site, UnknownWord};
 
 use crate::disk::device::DriveName;
+use crate::units::understood::Understood;
 
 /// A volume as it was typed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,6 +21,15 @@ pub struct VolumeArg {
     pub site: Option<Site>,
     /// What the drive below it is called, where it was said; an empty word takes its name away.
     pub drive: Option<Option<DriveName>>,
+}
+
+impl VolumeArg {
+    /// How its limit was understood, if it has one.
+    pub fn limit(&self) -> Option<String> {
+        Some(
+            Understood::size(self.capacity?).after(&format!("In {}, Safelight may use", self.path.display())),
+        )
+    }
 }
 
 /// A text that names no volume.

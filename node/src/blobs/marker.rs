@@ -89,6 +89,16 @@ impl Marker {
         Self::change(dir, |marker| marker.site = Some(site.clone()))
     }
 
+    /// Writes down the kind and the limit of the volume in `dir`, as far as they are given. They apply when it is next opened.
+    pub fn set_terms(dir: &Path, media: Option<Media>, capacity: Option<u64>) -> Result<(), StoreError> {
+        let changed = |marker: &Self| (media.unwrap_or(marker.media), capacity.or(marker.capacity));
+        // A drive that can only be read is still welcome where nothing changes.
+        if Self::read(dir)?.is_some_and(|marker| changed(&marker) == (marker.media, marker.capacity)) {
+            return Ok(());
+        }
+        Self::change(dir, |marker| (marker.media, marker.capacity) = changed(marker))
+    }
+
     /// Writes down what the drive below the volume in `dir` is called; `None` takes its name away.
     pub fn set_drive(dir: &Path, drive: Option<&DriveName>) -> Result<(), StoreError> {
         Self::change(dir, |marker| marker.drive = drive.cloned())

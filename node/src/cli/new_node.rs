@@ -8,6 +8,7 @@ use super::question::{ask_for, typed_path};
 use super::values;
 use crate::commands::failure::Failure;
 use crate::commands::new_node::make::NodePlan;
+use crate::screen::tell;
 
 /// Who and where a new node is.
 #[derive(Debug, Clone, Default, Args)]
@@ -77,7 +78,7 @@ impl NewNodeArgs {
                 "the name or the place of this computer is missing; nothing was made",
             ));
         };
-        NodePlan::parse(&name, &site, &volumes)
+        NodePlan::parse(&name, &site, &volumes).inspect(|plan| plan.limits().for_each(|limit| tell(&limit)))
     }
 }
 

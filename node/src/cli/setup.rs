@@ -58,6 +58,7 @@ enum Way {
 const RECOVER: &str = "\
 To get a library back, you need its 24 words and the address of any computer that is left.
 The page from `safelight kit` has both; `safelight nodes` on that computer shows the address, too.
+They are the way in. The photos come from all places that survive, so have all of those switched on.
 Next: safelight recover --phrase-file - --peer HOST --to FOLDER
 Then: safelight service install
 No computer is left, but drives are? safelight salvage --help
@@ -229,7 +230,7 @@ fn page(document: &SetupDoc) -> String {
     }
     if document.new {
         text.push_str(
-            "\nKeep the 24 words on paper, away from this computer: they bring everything back.\n\
+            "\nKeep the 24 words on paper, away from this computer: without them nothing can be recovered.\n\
              Photos are only safe in several places. Let a second one in: safelight invite\n",
         );
     }

@@ -32,6 +32,15 @@ const PHOTOS: &str = "DCIM";
 const FILMS: [&str; 7] =
     ["PRIVATE/AVCHD", "PRIVATE/M4ROOT", "M4ROOT", "XDROOT", "BPAV", "CONTENTS/CLIPS001", "CONTENTS/VIDEO"];
 
+/// More signs of a card, too weak to take it in unasked: other folders of video cameras, the endings of what RED and Blackmagic
+/// write at its top, and how the labels begin that cameras give when they format.
+const OTHER_FOLDERS: [&str; 7] =
+    ["AVCHD", "MP_ROOT", "CRM", "XFVC", "PRIVATE/XDROOT", "PRIVATE/SONY", "PRIVATE/PANA_GRP"];
+const CLIP_ENDINGS: [&str; 2] = [".RDM", ".BRAW"];
+const LABELS: [&str; 4] = ["EOS_DIGITAL", "CANON_DC", "NIKON ", "LUMIX"];
+/// So many names at the top of a drive are searched for these signs.
+const MAX_TOP_NAMES: usize = 1000;
+
 /// So many photos of a card are asked for their camera.
 const MAX_SAMPLES: usize = 32;
 /// A longer film is not read just to see whether the card is known.
@@ -81,6 +90,17 @@ pub struct CardDoc {
 /// Where cards are mounted, each with a mark that tells it from the next one there. Blocks.
 pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
     removable().into_iter().filter(|(folder, _)| !of_cameras(folder).is_empty()).collect()
+}
+
+/// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
+pub fn may_be_card(folder: &Path) -> bool {
+    let upper = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().to_uppercase();
+    let top = folder.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten();
+    let is_sign = |name: String| name == PHOTOS || CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending));
+    !of_cameras(folder).is_empty()
+        || OTHER_FOLDERS.iter().any(|name| folder.join(name).is_dir())
+        || LABELS.iter().any(|label| upper(folder).starts_with(label))
+        || top.map(|entry| upper(&entry.path())).any(is_sign)
 }
 
 fn of_cameras(folder: &Path) -> Vec<PathBuf> {

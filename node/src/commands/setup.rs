@@ -7,6 +7,7 @@ use safelight_proto::vocabulary::Media;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::commands::cards::may_be_card;
 use crate::commands::new_node::MemberDoc;
 use crate::commands::service::ServiceDoc;
 use crate::disk::device::{Device, Space, mounted};
@@ -38,14 +39,15 @@ pub struct DriveChoice {
 }
 
 /// A folder on each mounted drive that this user may write to, the one with the most room first. On the drive of the `own`
-/// folder it is below that one.
+/// folder it is below that one. Camera cards are left out: they get formatted.
 pub fn drives(own: &Path) -> Vec<DriveChoice> {
     let mounts = mounted();
     // The drive with the user's own folder is the mount that leads the furthest to it.
     let at_home =
         mounts.iter().filter(|mount| own.starts_with(mount)).max_by_key(|mount| mount.components().count());
     let parents = mounts.iter().map(|mount| if Some(mount) == at_home { own } else { mount });
-    let mut choices: Vec<_> = parents.filter_map(choice).collect();
+    let mut choices: Vec<_> =
+        parents.filter(|parent| *parent == own || !may_be_card(parent)).filter_map(choice).collect();
     choices.sort_by_key(|choice| std::cmp::Reverse(choice.space.free));
     choices
 }

@@ -8,7 +8,7 @@ use safelight_proto::id::NodeId;
 
 use super::list::{NONE, OFF, ON};
 use crate::net::Endpoint;
-use crate::store::Store;
+use crate::store::{Store, StoreError};
 
 pub const LISTEN: &str = "web.listen";
 pub const NAME: &str = "web.name";
@@ -19,12 +19,16 @@ pub const ACME_TRUST: &str = "web.acme.trust";
 pub const GATEWAY: &str = "web.gateway";
 pub const GATEWAY_LISTEN: &str = "gateway.listen";
 pub const GATEWAY_ADDRESS: &str = "gateway.address";
+/// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
+const SETUP_HOST: &str = "web.setup-host";
 
 /// All of them, as they are set. [`super::list`] says what each means.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WebSettings {
     pub listen: Option<SocketAddr>,
     pub name: Option<Endpoint>,
+    /// The name or address under which a browser set this computer up.
+    pub setup_host: Option<String>,
     pub certificate: Option<PathBuf>,
     pub key: Option<PathBuf>,
     /// The address of the authority's directory.
@@ -40,6 +44,7 @@ impl WebSettings {
         Self {
             listen: parsed(store, LISTEN),
             name: parsed(store, NAME),
+            setup_host: store.setting(SETUP_HOST),
             certificate: parsed(store, CERTIFICATE),
             key: parsed(store, KEY),
             acme: store.setting(ACME).and_then(|value| directory(&value).ok()?),
@@ -54,6 +59,12 @@ impl WebSettings {
     pub fn domain(&self) -> Option<String> {
         self.name.as_ref().filter(|name| name.name().is_some()).map(Endpoint::host)
     }
+}
+
+/// Makes the dashboard answer where the setup did, and under the same name. Blocks.
+pub fn keep_setup(store: &Store, listen: SocketAddr, host: Option<&str>) -> Result<(), StoreError> {
+    host.map_or(Ok(()), |host| store.set(SETUP_HOST, host))?;
+    store.set(LISTEN, &listen.to_string())
 }
 
 /// Whether a setting is one of these.

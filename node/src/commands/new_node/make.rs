@@ -10,7 +10,7 @@ use zeroize::Zeroize;
 
 use crate::blobs::arg::VolumeArg;
 use crate::blobs::marker::Marker;
-use crate::blobs::{FsVolume, StoreError, Unavailable, VolumeSpec};
+use crate::blobs::{FsVolume, StoreError, Unavailable, VolumeSpec, blocking};
 use crate::commands::failure::Failure;
 use crate::commands::new_node::error::NewNodeError;
 use crate::home::Home;
@@ -43,6 +43,11 @@ impl NodePlan {
         };
         let volumes = volumes.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
         Ok(Self { name: name.to_owned(), site: site.clone(), volumes, seeding: false })
+    }
+
+    /// How the limits of its drives were understood.
+    pub fn limits(&self) -> impl Iterator<Item = String> {
+        self.volumes.iter().filter_map(VolumeArg::limit)
     }
 }
 
@@ -110,6 +115,7 @@ async fn make_volume(volume: &VolumeArg, library: LibraryId) -> Result<VolumeId,
             // One that is in use on this machine does not open.
             let (open, _) = FsVolume::open(&path, found, library, &[]).await.map_err(failed)?;
             open.shutdown().await;
+            blocking(move || Marker::set_terms(&path, media, capacity)).await.map_err(failed)?;
             Ok(found)
         }
         Err(error) => Err(failed(error)),

@@ -25,12 +25,12 @@ use crate::web::setup::Setup;
 /// The image sets it.
 const MARK: &str = "SAFELIGHT_CONTAINER";
 const CODE: &str = "SAFELIGHT_CODE";
-const NAME: &str = "SAFELIGHT_NAME";
-const PLACE: &str = "SAFELIGHT_PLACE";
+pub const NAME: &str = "SAFELIGHT_NAME";
+pub const PLACE: &str = "SAFELIGHT_PLACE";
 /// Where a container without a code serves its first pages. The image sets it.
 const SETUP: &str = "SAFELIGHT_SETUP";
 /// More drives have more behind it: `SAFELIGHT_DRIVE_2`.
-pub const DRIVE: &str = "SAFELIGHT_DRIVE";
+const DRIVE: &str = "SAFELIGHT_DRIVE";
 
 /// Between two looks whether somebody made a home by hand.
 const LOOK: Duration = Duration::from_secs(3);
@@ -114,6 +114,7 @@ async fn stopped(terminate: &mut Signal, interrupt: &mut Signal) {
 async fn join(dir: &Path, patience: Duration) -> Result<(), Failure> {
     let (code, plan) = plan(env::vars_os())?;
     tell("Joining the library that the code is for.");
+    plan.limits().for_each(|limit| tell(&limit));
     let (reporter, _reports) = Reporter::new(patience);
     let joining = Joining::begin(dir.to_owned(), plan, open(&code, &reporter).await?)?;
     if let Some(compare) = joining.knock(&reporter).await? {
@@ -122,14 +123,25 @@ async fn join(dir: &Path, patience: Duration) -> Result<(), Failure> {
     joining.finish(&reporter).await.map(drop)
 }
 
-/// The code and the node that `variables` tell of.
-fn plan(variables: impl Iterator<Item = (OsString, OsString)>) -> Result<(String, NodePlan), Failure> {
+/// The variables that are not empty, sorted by name.
+fn filled(variables: impl Iterator<Item = (OsString, OsString)>) -> Vec<(String, String)> {
     let text = |(name, value): (OsString, OsString)| {
         let value = value.to_string_lossy().trim().to_owned();
         name.into_string().ok().filter(|_| !value.is_empty()).map(|name| (name, value))
     };
     let mut variables: Vec<_> = variables.filter_map(text).collect();
     variables.sort();
+    variables
+}
+
+/// The drives that `variables` name, as they are written there.
+pub fn drives(variables: impl Iterator<Item = (OsString, OsString)>) -> Vec<String> {
+    filled(variables).into_iter().filter(|(name, _)| is_drive(name)).map(|(_, value)| value).collect()
+}
+
+/// The code and the node that `variables` tell of.
+fn plan(variables: impl Iterator<Item = (OsString, OsString)>) -> Result<(String, NodePlan), Failure> {
+    let variables = filled(variables);
     let said = |wanted: &str| variables.iter().find(|(name, _)| name == wanted).map(|(_, value)| value);
     let missing: Vec<_> =
         [CODE, NAME, PLACE, DRIVE].into_iter().filter(|name| said(name).is_none()).collect();
@@ -143,7 +155,7 @@ fn plan(variables: impl Iterator<Item = (OsString, OsString)>) -> Result<(String
 }
 
 /// Whether a variable of this name tells of a drive.
-pub(super) fn is_drive(name: &str) -> bool {
+fn is_drive(name: &str) -> bool {
     name.strip_prefix(DRIVE).is_some_and(|more| more.is_empty() || more.starts_with('_'))
 }
 

@@ -10,7 +10,7 @@ use rustix::process::geteuid;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::container::{is_drive, is_one};
+use super::container::{self, is_one};
 use crate::commands::failure::{Explain, Failure};
 use crate::commands::outcome::Exit;
 use crate::disk::access::{Account, give};
@@ -43,9 +43,12 @@ pub fn become_owner(home: &Path) -> Result<(), Failure> {
 
 /// The folders that the variables name.
 fn drives() -> Vec<PathBuf> {
-    let drives = env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_drive));
-    let folder = |value: std::ffi::OsString| value.to_str()?.split(',').next().map(|path| path.trim().into());
-    drives.filter_map(|(_, value)| folder(value)).filter(|path: &PathBuf| path.is_absolute()).collect()
+    let folder = |drive: &String| drive.split(',').next().map(|path| path.trim().into());
+    container::drives(env::vars_os())
+        .iter()
+        .filter_map(folder)
+        .filter(|path: &PathBuf| path.is_absolute())
+        .collect()
 }
 
 /// Gives away what is ours on a drive, and the folder itself if nothing else is in it: the rest belongs to others.

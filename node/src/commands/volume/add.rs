@@ -76,6 +76,10 @@ pub async fn add(
     };
     let marked = arg.clone();
     blocking(move || mark(&marked)).await.map_err(failed)?;
+    arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
+    if shell.volumes.get(&id).is_some() && (arg.media.is_some() || arg.capacity.is_some()) {
+        reporter.notice("This drive is in use: a new limit or kind applies once Safelight is restarted.");
+    }
     if shell.volumes.get(&id).is_none() {
         let (store, path) = (Arc::clone(&shell.store), arg.path.clone());
         blocking(move || store.add_volume(id, &path)).await?;
@@ -107,6 +111,7 @@ async fn check_name(shell: &Arc<Shell>, arg: &VolumeArg) -> Result<(), Failure> 
 
 /// Writes down on the drive what was said of it.
 fn mark(arg: &VolumeArg) -> Result<(), StoreError> {
+    Marker::set_terms(&arg.path, arg.media, arg.capacity)?;
     if let Some(site) = &arg.site {
         Marker::set_site(&arg.path, site)?;
     }

@@ -122,11 +122,12 @@ impl Keeper {
             None => Origin { is_secure: true, host: hosts[0].clone(), port: bound.port() },
         };
         hosts.extend(name.map(Endpoint::host));
-        hosts.retain(|host| authority::is_private(host));
-        let (me, named) = (shell.me, hosts.clone());
+        hosts.extend(settings.setup_host.clone());
+        let certified: Vec<_> = hosts.iter().filter(|host| authority::is_private(host)).cloned().collect();
+        let (me, named) = (shell.me, certified.clone());
         let (pem, authority) =
             self.kept(shell, AUTHORITY, String::new(), |_| true, move || authority::found(me)).await?;
-        let fits = |own: &Certificate| !own.is_due() && hosts.iter().all(|host| own.covers(host));
+        let fits = |own: &Certificate| !own.is_due() && certified.iter().all(|host| own.covers(host));
         let issue = move || authority::issue(me, &pem, &named);
         let (_, own) = self.kept(shell, OWN, authority.fingerprint(), fits, issue).await?;
         state.dashboard = Some(Dashboard { origin, is_public, hosts, authority, own });

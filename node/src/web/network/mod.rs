@@ -38,6 +38,7 @@ use tokio_util::sync::CancellationToken;
 use self::certificate::Certificate;
 use self::error::Trouble;
 use self::keeper::Keeper;
+pub use self::pages::asked;
 use self::port::Visit;
 use self::state::State;
 use super::caller::{Caller, Via};

@@ -33,7 +33,7 @@ pub struct Dashboard {
     pub origin: Origin,
     /// Browsers trust the certificate at `origin` as they come.
     pub is_public: bool,
-    /// The names and addresses in `own`.
+    /// The names and addresses that it answers under. `own` covers the private ones.
     pub hosts: Vec<String>,
     pub authority: Certificate,
     pub own: Certificate,

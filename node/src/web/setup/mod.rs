@@ -3,6 +3,7 @@
 //! One browser gets in, with a one-time code. When the home stands, this server makes way for the node, on the same port, and
 //! that browser is signed in there.
 
+mod drives;
 mod pages;
 mod steps;
 
@@ -40,6 +41,7 @@ use crate::driver::wall_millis;
 use crate::home::Home;
 use crate::people::{People, new_secret};
 use crate::screen::tell;
+use crate::settings::web::keep_setup;
 use crate::store::Store;
 
 /// Between two looks whether the home stands.
@@ -69,6 +71,8 @@ pub struct Setup {
 #[derive(Default)]
 struct Course {
     is_code_used: bool,
+    /// What the browser that has the code calls this computer.
+    host: Option<String>,
     /// The last form, so that one wrong word does not cost all 24.
     typed: Fields,
     draft: Option<Draft>,
@@ -148,10 +152,11 @@ impl Setup {
     async fn hand_over(&self, listen: Option<SocketAddr>) -> Result<(), Failure> {
         let (database, owner) = (Home::open(&self.dir)?.database(), self.course().wishes.owner.take());
         let notes = self.course().notes();
+        let host = self.course().host.clone();
         let store = blocking(move || {
             let store = Store::open(&database)?;
             store.keep_document(NOTES, &(wall_millis(), notes))?;
-            listen.map_or(Ok(()), |address| store.set("web.listen", &address.to_string())).map(|()| store)
+            listen.map_or(Ok(()), |address| keep_setup(&store, address, host.as_deref())).map(|()| store)
         });
         let people = People::new(Arc::new(store.await?));
         let signed_in = people.change(|roster| {
@@ -212,6 +217,7 @@ async fn admit(
         return Ok(Redirect::to("/enter").into_response());
     }
     cookie::check_csrf(&mut request, &setup.csrf()).await?;
+    setup.course().host = network::asked(&request).map(|origin| origin.host);
     Ok(next.run(request).await)
 }
 

@@ -6,17 +6,14 @@ use axum::Extension;
 use axum::extract::State;
 use maud::{Markup, html};
 
-use super::{RELOAD_SECONDS, Setup, WORKING};
-use crate::blobs::blocking;
+use super::{RELOAD_SECONDS, Setup, WORKING, drives};
 use crate::commands::people::MIN_PASSWORD_CHARS;
 use crate::commands::run::container;
-use crate::commands::setup::drives;
-use crate::units::bytes;
 use crate::web::caller::{Caller, Via};
 use crate::web::error::WebError;
-use crate::web::forms::{checkbox, drive_options, form, input, phrase};
+use crate::web::forms::{checkbox, form, input, phrase};
 use crate::web::frame::{Refusal, failed, plain, plain_with};
-use crate::web::widgets::{self, heading, how_far, item, reloading};
+use crate::web::widgets::{self, heading, how_far, reloading};
 
 pub async fn first() -> Markup {
     let ways = [
@@ -40,23 +37,20 @@ fn step(title: &str, about: &str, body: Markup) -> Markup {
 
 /// The questions that all three ways ask.
 async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
-    let mut choices = blocking(|| drives(&std::env::home_dir().unwrap_or_default())).await;
     let typed = setup.course().typed.clone();
-    let named = std::env::var(container::DRIVE).unwrap_or_default();
-    choices.retain(|drive| !drive.folder.starts_with(&setup.dir));
+    let drives = drives::fieldset(&setup.dir, &typed).await;
+    let preset = |variable, usual: &str| {
+        std::env::var(variable)
+            .ok()
+            .filter(|value| !value.trim().is_empty())
+            .unwrap_or_else(|| usual.to_owned())
+    };
+    let name = preset(container::NAME, &rustix::system::uname().nodename().to_string_lossy());
     html! {
-        (input("Name of this computer", "name").value(rustix::system::uname().nodename().to_string_lossy()).typed(&typed))
-        (input("Place", "place").value(place).typed(&typed).hint("Such as studio, home or a friend's name. One building is one place."))
-        fieldset.stack {
-            legend { "Drives that keep the photos" }
-            @for drive in choices {
-                @let folder = drive.folder.display().to_string();
-                (checkbox(item(&folder, format!("{} free", bytes(drive.space.free))), "drive", &folder, typed.all("drive").contains(&folder)))
-            }
-            (input("A folder of your choice", "folder").value(named.split(',').next().unwrap_or_default()).typed(&typed).optional()
-                .hint("Safelight fills it and touches nothing else."))
-            (drive_options(&typed))
-        }
+        (input("Name of this computer", "name").value(name).typed(&typed))
+        (input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)
+            .hint("Such as studio, home or a friend's name. One building is one place."))
+        (drives)
         @if setup.can_start { (checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
         @if caller.via != Via::Loopback {
             (input("Your name, to sign in with", "owner").typed(&typed))
@@ -76,7 +70,7 @@ pub async fn create(State(setup): State<Arc<Setup>>, Extension(caller): Extensio
 
 pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
     let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
-    let about = "They bring everything back if this computer is gone, and nothing can replace them. Keep them on paper, at another place.";
+    let about = "If this computer is gone, they unlock the photos that your other places keep. Nothing can replace them. Keep them on paper, at another place.";
     let body = html! { (widgets::words(&draft.phrase)) a.button.main href="/setup/check" { "I have them on paper" } };
     Ok(step("Write down these 24 words", about, body))
 }
@@ -85,6 +79,7 @@ pub async fn check(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
     let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
     let fields = html! {
         @for at in draft.asked { (input(&format!("Word {}", at + 1), &format!("word_{}", at + 1))) }
+        @for limit in draft.plan.limits() { p.soft { (limit) } }
         div.row { button.button.main { "Create the library" } a.button href="/setup/words" { "Show the words again" } }
     };
     Ok(step("Check your sheet", "Type three of the words.", form(&setup.csrf(), "/setup/check", fields)))
@@ -115,7 +110,8 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         button.button.main { "Find my library" }
         small { "No computer is left, but drives are? " code { "safelight salvage --help" } " shows the way." }
     };
-    let about = "Next you see what survives, and choose what comes back first.";
+    let about = "Your words and one computer's address are the way in. The photos come from all places that survive, so have \
+                 those switched on. Next you choose what comes back first.";
     step("Recover a library", about, form(&setup.csrf(), "/setup/recover", fields))
 }
 

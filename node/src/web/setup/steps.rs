@@ -10,7 +10,7 @@ use safelight_proto::vocabulary::Site;
 use serde_json::Value;
 use tokio::runtime::Handle;
 
-use super::{RECOVERING, Setup, WORKING};
+use super::{RECOVERING, Setup, WORKING, drives};
 use crate::blobs::blocking;
 use crate::commands::DEFAULT_TIMEOUT;
 use crate::commands::failure::{Failure, NodeError};
@@ -40,7 +40,7 @@ type Next = Result<Redirect, Refusal>;
 /// A library that is made once its words are on paper.
 #[derive(Clone)]
 pub struct Draft {
-    plan: NodePlan,
+    pub plan: NodePlan,
     wishes: Wishes,
     pub phrase: PhraseText,
     /// The words that are asked for, from 0.
@@ -60,12 +60,7 @@ pub struct Wishes {
 async fn read(setup: &Setup, fields: &Fields, caller: Caller) -> Result<(NodePlan, Wishes), Refusal> {
     setup.course().typed = fields.clone();
     let site = Site::new(fields.exact("place")).ok_or_else(|| wrong("place", "it is empty or too long"))?;
-    let mut drives: Vec<_> =
-        fields.all("drive").into_iter().map(|folder| folder + &fields.drive_options()).collect();
-    drives.extend(fields.has("folder").then(|| fields.drive("folder")).transpose()?);
-    if drives.is_empty() {
-        return Err(wrong("drives", "tick one, or type a folder"));
-    }
+    let drives = drives::chosen(fields)?;
     let plan =
         NodePlan { seeding: fields.has("seeding"), ..NodePlan::parse(fields.exact("name"), &site, &drives)? };
     let owner = PeopleAdd {
@@ -137,6 +132,7 @@ pub async fn join(
 ) -> Next {
     let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
     begin(&setup, wishes, JOIN_PATIENCE, |reporter| async move {
+        plan.limits().for_each(|limit| reporter.notice(limit));
         let joining = Joining::begin(dir, plan, open(fields.exact("code").trim(), &reporter).await?)?;
         if let Some(compare) = joining.knock(&reporter).await? {
             reporter.notice(format!("Tell these six digits to the person who invited you: {}", compare.code));
@@ -155,6 +151,7 @@ pub async fn recover(
     let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
     let recovery = Recovery { home: setup.dir.clone(), plan, peers, to: None, name_template: None };
     begin(&setup, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
+        recovery.plan.limits().for_each(|limit| reporter.notice(limit));
         recover::recover(recovery, &phrase, &reporter).await
     });
     Ok(Redirect::to(RECOVERING))

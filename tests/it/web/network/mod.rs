@@ -4,6 +4,7 @@ mod acme;
 mod bounds;
 mod certificates;
 mod gateway;
+mod setup;
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
