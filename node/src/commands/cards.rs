@@ -17,12 +17,14 @@ use crate::browse::locate::shoots_with;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::describe::examiner;
+use crate::commands::ingest::listed::Listed;
+use crate::commands::ingest::survey::{Found, sources};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::commands::typed::RawPath;
 use crate::disk::content::Content;
 use crate::disk::device::removable;
-use crate::disk::times::nanoseconds;
+use crate::disk::times::{Times, nanoseconds};
 use crate::disk::walk::{Kind, walk};
 use crate::shell::Shell;
 
@@ -83,7 +85,7 @@ pub struct CardDoc {
     pub day: Option<String>,
     /// The cameras that wrote to it.
     pub cameras: BTreeSet<String>,
-    /// A shoot that has its newest photo. It says nothing of its other files.
+    /// A shoot that seems to have all its photos. Only the newest was read.
     pub looks_like: Option<String>,
 }
 
@@ -125,9 +127,25 @@ pub async fn card_at(shell: &Arc<Shell>, folder: &Path, reporter: &Reporter) -> 
     })
     .await?;
     if let Some(newest) = newest {
-        card.looks_like = shoots_with(shell, newest).await.unwrap_or_default().pop().map(|(shoot, _)| shoot);
+        for (shoot, _) in shoots_with(shell, newest).await.unwrap_or_default().into_iter().rev() {
+            if has_all_frames(shell, &shoot, card.path.as_path().to_owned()).await {
+                return Some(CardDoc { looks_like: Some(shoot), ..card });
+            }
+        }
     }
     Some(card)
+}
+
+/// By names, sizes and dates. The newest alone proves nothing: it may be left over from a camera whose clock is ahead.
+async fn has_all_frames(shell: &Arc<Shell>, shoot: &str, card: PathBuf) -> bool {
+    let listed = Listed::of(shell, shoot).await.unwrap_or_default();
+    let is_listed = move |(_, found)| match found {
+        Found::File(file) if FileKind::of(file.name_bytes()).is_frame() => {
+            file.path.metadata().is_ok_and(|meta| listed.like(&file, Times::of(&meta)).is_some())
+        }
+        _ => true,
+    };
+    blocking(move || sources(&[card]).all(is_listed)).await
 }
 
 /// A card by its listing, and the newest photo or film of each of its folders; the newest of all last.

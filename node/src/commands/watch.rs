@@ -31,7 +31,7 @@ pub struct WatchAdd {
 impl Action for WatchAdd {
     type Document = WatchDoc;
 
-    async fn perform(self, shell: &Arc<Shell>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+    async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
         studio_only(shell, "watch folders: it cannot see what it has taken in")?;
         let folder = self.folder.path.as_path().to_owned();
         let path = folder.display().to_string();
@@ -41,6 +41,7 @@ impl Action for WatchAdd {
         if self.folder.name_template.is_some() && working_folder(&shell.store).is_none() {
             return Err(WorkingError::NoWorkingFolder.into());
         }
+        self.folder.name_template.iter().for_each(|template| reporter.notice(template.explained()));
         change(shell, |Watching { folders, .. }| {
             folders.retain(|folder| folder.path != self.folder.path);
             folders.push(self.folder);

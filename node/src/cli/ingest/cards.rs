@@ -48,7 +48,7 @@ fn told(card: &CardDoc) -> String {
     quoted(&text)
 }
 
-/// The shoot that has the newest photo of the cards; else its day, and the job of the `last` shoot.
+/// The shoot that has the photos of the newest card; else its day, and the job of the `last` shoot.
 fn proposal(cards: &[CardDoc], last: Option<&str>) -> Option<String> {
     let newest = cards.iter().max_by_key(|card| (&card.day, &card.looks_like))?;
     let job = last

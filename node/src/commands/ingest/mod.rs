@@ -94,6 +94,7 @@ use crate::naming::template::Template;
 use crate::notify::cards::Card;
 use crate::settings::working_folder;
 use crate::shell::Shell;
+use crate::units::understood::span_in_words;
 use crate::working::fill::{CopiedDoc, WorkingCopy};
 use crate::working::plan::Wish;
 
@@ -147,6 +148,12 @@ impl Action for Ingest {
     type Document = IngestDoc;
 
     async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
+        self.options.name_template.iter().for_each(|template| reporter.notice(template.explained()));
+        for (camera, seconds) in &self.options.clocks {
+            let span = span_in_words(std::time::Duration::from_secs(seconds.unsigned_abs()));
+            let way = if *seconds < 0 { "earlier" } else { "later" };
+            reporter.notice(format!("Photos of {camera} are dated {span} {way}."));
+        }
         ingest(shell, self, reporter).await
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::{job, places, shoots, to_do};
+use super::{job, places, settings, shoots, to_do};
 use crate::commands::drill::document::CertificateDoc;
 use crate::commands::nodes::NodeState;
 use crate::commands::people::Role;
@@ -53,6 +53,7 @@ pub async fn overview(page: Page) -> Shown {
                 }
             }
             (to_do::to_do(&page, &glance))
+            @if page.may_decide() { (settings::no_alerts(&page)) }
             @if !latest.is_empty() { (what_if(&glance)) }
             (places::cards(&glance.status))
             (job::running(&page))
