@@ -19,7 +19,7 @@ use crate::support::{Cluster, assert_same, disk, tree};
 use crate::words;
 
 /// One folder for each release.
-const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/testdata/released");
+pub const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/testdata/released");
 
 /// Pause before something is asked again.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -161,6 +161,7 @@ fn a_release_and_this_version_answer_alike() {
             let said: Vec<String> = list(&step["words"]).iter().map(filled).collect();
             match said[0].as_str() {
                 "damage" => disk::flip(&disk::shards(Path::new(&said[1]))[0]),
+                "write" => write(&here, &said[1], said[2].as_bytes()),
                 "stop" => cluster.kill(node),
                 "run" => {
                     cluster.start(node);
@@ -193,16 +194,19 @@ fn is_corrected(step: &Value) -> bool {
 }
 
 fn learn(known: &mut Known, node: &str, verb: &str, document: &Value) {
-    if verb == "invite"
-        && let Some(code) = document["code"].as_str()
-    {
-        known.insert("$code", code.to_owned());
+    for (by, key, name) in [("invite", "code", "$code"), ("send", "id", "$link"), ("open", "local", "$web")] {
+        if verb == by
+            && let Some(value) = document[key].as_str()
+        {
+            known.insert(name, value.trim_start_matches("http://").to_owned());
+        }
     }
     let own = document["nodes"].as_array().and_then(|nodes| nodes.iter().find(|other| other["name"] == node));
     if verb == "nodes"
         && let Some(address) = own.and_then(|own| own["addresses"][0].as_str())
     {
         known.insert("$peer", address.to_owned());
+        known.insert("$port", address.split('/').nth(4).expect("a port").to_owned());
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use rustix::process::geteuid;
 
-use crate::released::{releases, unpack};
+use crate::released::{RELEASES, unpack};
 use crate::support::Cluster;
 use crate::support::disk::files;
 use crate::support::photos::{noise, write};
@@ -54,27 +54,25 @@ fn files_come_back_with_the_rights_they_had() {
 
 #[test]
 fn files_whose_rights_nobody_knows_are_private() {
-    // An earlier release took no rights in.
-    for release in releases() {
-        let cluster = Cluster::new();
-        unpack(&release, &cluster);
-        let (to, phrase) = (cluster.place("salvaged"), cluster.phrase());
-        let drives = [("studio", "ssd"), ("studio", "hdd"), ("friend", "nas"), ("cloud", "cloud")];
-        let mut salvage = words!["salvage", "--phrase-file", phrase, "--to", to].to_vec();
-        salvage.extend(drives.map(|(node, medium)| cluster.volume(node, medium).into_os_string()));
-        salvage.push("--json".into());
-        // Whoever calls `sudo` is not whom the files belong to.
-        let mut command = command(None, &salvage);
-        command.env("SUDO_UID", "4000000002");
-        let salvaged = Job::spawn(&cluster.place("logs"), command).finish().done();
-        let advice = format!("To hand them over: sudo chown -R 4000000002: {}", to.display());
-        assert!(salvaged["hand_over"].as_str().is_some_and(|said| said.ends_with(&advice)), "{salvaged}");
-        let back = files(&to);
-        assert!(!back.is_empty());
-        for file in back {
-            assert_eq!(rights(&file), 0o600, "{}", file.display());
-            assert_eq!(rights(file.parent().expect("a folder")), 0o700, "{}", file.display());
-        }
+    // The first release took no rights in.
+    let cluster = Cluster::new();
+    unpack(&Path::new(RELEASES).join("0c50036"), &cluster);
+    let (to, phrase) = (cluster.place("salvaged"), cluster.phrase());
+    let drives = [("studio", "ssd"), ("studio", "hdd"), ("friend", "nas"), ("cloud", "cloud")];
+    let mut salvage = words!["salvage", "--phrase-file", phrase, "--to", to].to_vec();
+    salvage.extend(drives.map(|(node, medium)| cluster.volume(node, medium).into_os_string()));
+    salvage.push("--json".into());
+    // Whoever calls `sudo` is not whom the files belong to.
+    let mut command = command(None, &salvage);
+    command.env("SUDO_UID", "4000000002");
+    let salvaged = Job::spawn(&cluster.place("logs"), command).finish().done();
+    let advice = format!("To hand them over: sudo chown -R 4000000002: {}", to.display());
+    assert!(salvaged["hand_over"].as_str().is_some_and(|said| said.ends_with(&advice)), "{salvaged}");
+    let back = files(&to);
+    assert!(!back.is_empty());
+    for file in back {
+        assert_eq!(rights(&file), 0o600, "{}", file.display());
+        assert_eq!(rights(file.parent().expect("a folder")), 0o700, "{}", file.display());
     }
 }
 

@@ -5,10 +5,9 @@ import re
 import shlex
 import time
 from concurrent.futures import ThreadPoolExecutor
-from http.client import HTTPConnection
 from pathlib import Path
 
-from nodes import PATIENCE, Nodes, must, run, words_of_help
+from nodes import PATIENCE, Nodes, api_of, http, must, run, words_of_help
 
 COMMANDS = Path(__file__).parent.parent / "testdata" / "released" / "commands"
 
@@ -29,7 +28,8 @@ def words(program):
     while left:
         command = left.pop()
         text = words_of_help(program, command)
-        flags = re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)( <)?", text, re.MULTILINE)
+        # An example may name a flag again, without its `<VALUE>`.
+        flags = dict(sorted(re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)( <)?", text, re.MULTILINE))).items()
         found[" ".join(command)] = sorted(flag + ("=" if value else "") for flag, value in flags)
         listed = text.partition("\nCommands:\n")[2].partition("\n\n")[0]
         left += [(*command, name) for name in re.findall(r"^  ([a-z-]+)", listed, re.MULTILINE) if name != "help"]
@@ -64,6 +64,9 @@ def answers(program, folder, asked, files, client):
             node = node or nodes.add(program, folder, step["node"])
             if said[0] == "damage":
                 damage(Path(said[1]))
+            elif said[0] == "write":
+                (folder / said[1]).parent.mkdir(parents=True, exist_ok=True)
+                (folder / said[1]).write_text(said[2])
             elif said[0] == "stop":
                 node.kill()
             elif said[0] == "run":
@@ -99,12 +102,8 @@ def damage(volume):
 
 def request(home, method, path, body=""):
     """Status of an answer of a node's HTTP API, and its last line."""
-    api = json.loads((home / "api.json").read_text())
-    connection = HTTPConnection(api["address"], timeout=PATIENCE)
-    connection.request(method, path, body.encode(), {"Authorization": f"Bearer {api['token']}"})
-    reply = connection.getresponse()
-    last = reply.read().decode().strip().splitlines()[-1]
-    connection.close()
+    reply, content = http(home, method, path, body.encode(), {"Authorization": f"Bearer {api_of(home)['token']}"})
+    last = content.decode().strip().splitlines()[-1]
     return reply.status, json.loads(last) if last.startswith("{") else last
 
 
@@ -119,7 +118,12 @@ def learned(node, said, document):
     if said[0] == "invite" and "code" in document:
         return {"$code": document["code"]}
     if said[0] == "nodes" and "nodes" in document:
-        return {"$peer": next(other["addresses"][0] for other in document["nodes"] if other["name"] == node.name)}
+        peer = next(other["addresses"][0] for other in document["nodes"] if other["name"] == node.name)
+        return {"$peer": peer, "$port": peer.split("/")[4]}
+    if said[0] == "send" and "id" in document:
+        return {"$link": document["id"]}
+    if said[0] == "open" and "local" in document:
+        return {"$web": document["local"].removeprefix("http://")}
     return {}
 
 

@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import time
+from http.client import HTTPConnection
 from pathlib import Path
 
 # Longest wait for anything that has to come true, in seconds.
@@ -32,6 +33,21 @@ def run(program, *words, home=None):
     done = subprocess.run(command, env=ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                           timeout=PATIENCE)
     return done.returncode, json.loads(done.stdout) if done.stdout.startswith("{") else "text", done.stderr
+
+
+def api_of(home):
+    """Address and token of a running node's HTTP API."""
+    return json.loads((home / "api.json").read_text())
+
+
+def http(home, method, path, body, headers):
+    """A node's answer to a request, and its body."""
+    connection = HTTPConnection(api_of(home)["address"], timeout=PATIENCE)
+    connection.request(method, path, body, headers)
+    reply = connection.getresponse()
+    content = reply.read()
+    connection.close()
+    return reply, content
 
 
 def words_of_help(program, command):
@@ -126,6 +142,15 @@ class Nodes(list):
     def add(self, *about):
         self.append(Node(*about))
         return self[-1]
+
+
+def has_all(found, kept):
+    """Whether a document has all that it had; later versions may say more."""
+    if isinstance(kept, dict):
+        return isinstance(found, dict) and all(key in found and has_all(found[key], kept[key]) for key in kept)
+    if isinstance(kept, list):
+        return isinstance(found, list) and len(found) == len(kept) and all(map(has_all, found, kept))
+    return found == kept
 
 
 def files_in(folder):

@@ -5,7 +5,8 @@ import socket
 import time
 from pathlib import Path
 
-from nodes import Node, Nodes, came_back, files_in, must, run
+import web
+from nodes import Node, Nodes, came_back, files_in, has_all, must, run
 
 
 def alone():
@@ -64,6 +65,8 @@ def check(program, folder):
         studio, *vaults = sorted(nodes, key=lambda node: len(node.volumes), reverse=True)
         studio.until_safe(kept.shoots, len(nodes))
         restore(studio, kept, back)
+        if (kept.folder / "setup.json").exists():
+            web.check(studio, kept)
         undelete(studio, kept, back)
         studio.burn()
         recover(program, kept, nodes, vaults[0], back)
@@ -74,15 +77,6 @@ def salvage(program, kept, back):
     code, document, said = run(program, "salvage", *drives, "--phrase-file", kept.phrase, "--to", back / "salvaged")
     must(code == 0, f"salvage ends with {code}: {document} {said}")
     came_back(document, back / "salvaged", kept.expected, "salvage")
-
-
-def has_all(found, kept):
-    """Whether a document has all that it had; later versions may say more."""
-    if isinstance(kept, dict):
-        return isinstance(found, dict) and all(key in found and has_all(found[key], kept[key]) for key in kept)
-    if isinstance(kept, list):
-        return isinstance(found, list) and len(found) == len(kept) and all(map(has_all, found, kept))
-    return found == kept
 
 
 def restore(studio, kept, back):
