@@ -39,7 +39,7 @@ use crate::store::{Store, StoreError};
 use crate::volumes::Volumes;
 use crate::workers::scrub::{self, Scrubs};
 use crate::workers::watch::{self as watching, Watches};
-use crate::workers::{browse, carry, drives, errands, housekeeping, index, notify, pack};
+use crate::workers::{browse, carry, drives, errands, housekeeping, index, lists, notify, pack};
 
 /// How long each part of a node is waited for that is to end.
 const STOPPING: Duration = Duration::from_secs(4);
@@ -189,6 +189,7 @@ fn start_workers(tasks: &mut JoinSet<()>, shell: &Arc<Shell>, name: String) {
     tasks.spawn(index::keep(Arc::clone(shell)));
     tasks.spawn(scrub::keep(Arc::clone(shell)));
     tasks.spawn(drill::keep(Arc::clone(shell)));
+    tasks.spawn(lists::keep(Arc::clone(shell)));
     tasks.spawn(pack::keep(Arc::clone(shell)));
     tasks.spawn(watching::keep(Arc::clone(shell)));
     tasks.spawn(landing::worker::keep(Arc::clone(shell)));

@@ -13,7 +13,8 @@ use crate::store::files::KnownFile;
 /// Of many equal files so many are looked at.
 const LOOKED_AT: usize = 32;
 
-/// The names of shoots that show such a file, each with whether it can be rebuilt now.
+/// The names of shoots that show such a file, each with whether it can be relied on: it can be rebuilt now, and is in no
+/// parcel that may still be refused.
 pub async fn shoots_with(shell: &Arc<Shell>, content: Content) -> Result<Vec<(String, bool)>, Failure> {
     let first = KnownFile {
         bytes: content.bytes,
@@ -31,7 +32,9 @@ pub async fn shoots_with(shell: &Arc<Shell>, content: Content) -> Result<Vec<(St
             let is_shown = manifest.is_shown(roll) && !manifest.hidden(roll).contains(&file.place);
             let name =
                 asked.names.of(asked.library, roll, asked.reading_key.as_ref()).filter(|_| is_shown)?;
-            Some((name, roll.references.iter().chain([&roll.roll]).all(|roll| node.is_readable_now(roll))))
+            let is_readable =
+                roll.references.iter().chain([&roll.roll]).all(|roll| node.is_readable_now(roll));
+            Some((name, is_readable && manifest.unaccepted_from(&roll.roll).is_none()))
         };
         equal.iter().filter_map(name).collect()
     });

@@ -1,12 +1,14 @@
 //! What a command says before it ends, and what it knows of its caller.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
+
+use crate::browse::places::Places;
 
 /// How far a command is. Unknown totals are left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -46,6 +48,8 @@ pub struct Reporter {
     pending: Arc<Mutex<Pending>>,
     cancel: CancellationToken,
     patience: Duration,
+    /// An ingest leaves the files of its cards here, for a caller that judges them again later.
+    pub card: Arc<OnceLock<Places>>,
 }
 
 /// The other end of a [`Reporter`]. Dropping it cancels the command.
@@ -73,7 +77,7 @@ impl Reporter {
         let pending = Arc::<Mutex<Pending>>::default();
         let cancel = parent.child_token();
         let reports = Reports { pending: Arc::clone(&pending), cancel: cancel.clone() };
-        (Self { pending, cancel, patience }, reports)
+        (Self { pending, cancel, patience, card: Arc::default() }, reports)
     }
 
     /// Says how far the command is. Cheap: only the newest is kept until it is taken.

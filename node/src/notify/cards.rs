@@ -1,9 +1,11 @@
-//! Memory cards that were taken in and may not be formatted yet. Names are not kept: the ids of the shoot are enough.
+//! Memory cards that were taken in and may not be formatted yet. Names are not kept.
 
 use std::collections::BTreeSet;
 
 use safelight_proto::id::ShootId;
 use serde::{Deserialize, Serialize};
+
+use crate::browse::places::Places;
 
 /// Most cards that are waited for; the oldest are forgotten first.
 const MAX_CARDS: usize = 32;
@@ -13,13 +15,16 @@ const NEWS: u64 = 86_400_000;
 const FORGOTTEN: u64 = 60 * NEWS;
 
 /// What one ingest took in.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Card {
     /// By this it is told from others: random.
     pub number: u64,
     /// The shoot that its files went to.
     pub shoot: BTreeSet<[u8; 16]>,
     pub files: u64,
+    /// Where they are listed; None if an earlier version noted the card.
+    #[serde(default)]
+    pub places: Option<Places>,
     /// When it was taken in, milliseconds since 1970.
     pub taken_in: u64,
     /// When it was first safe to format.
@@ -74,7 +79,7 @@ mod tests {
     fn a_card_is_news_for_a_day_and_waited_for_no_longer_than_two_months() {
         let mut cards = Cards::default();
         for number in 0..40 {
-            cards.add(Card { number, shoot: BTreeSet::new(), files: 1, taken_in: 0, safe_since: None });
+            cards.add(Card { number, files: 1, ..Card::default() });
         }
         assert_eq!(cards.waiting().map(|card| card.number).min(), Some(8), "the oldest made room");
         cards.settle(&[9], NEWS);

@@ -14,6 +14,8 @@ pub mod housekeeping;
 pub mod index;
 /// Shards that drives bring along.
 pub mod intake;
+/// Moves that wait, and lists of files that need mending.
+pub mod lists;
 /// Messages to people.
 pub mod notify;
 /// Rolls written anew without what was deleted.

@@ -10,7 +10,8 @@ use tokio::task::JoinSet;
 
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
-use crate::commands::{ingest, status};
+use crate::commands::ingest::card::{files_of, judge};
+use crate::commands::status;
 use crate::disk::reserve::LAST;
 use crate::driver::wall_millis;
 use crate::notify::cards::Card;
@@ -56,11 +57,16 @@ pub async fn keep(shell: Arc<Shell>, name: String) {
                 Err(error) => tracing::debug!("nobody can be told of anything now: {error}"),
             }
         }
-        let keeper = Arc::clone(&shell);
-        let kept = blocking(move || keeper.store.reserve().spend(LAST, || keeper.desk.keep_notes()));
-        if let Err(error) = kept.await {
-            tracing::debug!("what people were told is not written down yet: {error}");
-        }
+        keep_notes(&shell).await;
+    }
+}
+
+/// Writes down what was told and which cards wait. A failure is made up for at the next look.
+pub async fn keep_notes(shell: &Arc<Shell>) {
+    let keeper = Arc::clone(shell);
+    let kept = blocking(move || keeper.store.reserve().spend(LAST, || keeper.desk.keep_notes()));
+    if let Err(error) = kept.await {
+        tracing::debug!("what people were told is not written down yet: {error}");
     }
 }
 
@@ -92,7 +98,11 @@ async fn look(shell: &Arc<Shell>, name: &str) -> Result<Vec<Parcel>, Failure> {
 async fn cards(shell: &Arc<Shell>, now: u64) -> Result<Vec<Card>, Failure> {
     let mut safe = Vec::new();
     for card in shell.desk.waiting_cards() {
-        if ingest::may_format(shell, card.shoot_ids()).await? {
+        let mut files = match card.places {
+            Some(files) => files,
+            None => files_of(shell, card.shoot_ids(), card.taken_in).await?,
+        };
+        if judge(shell, &mut files).await?.may_format {
             safe.push(card.number);
         }
     }

@@ -116,6 +116,13 @@ impl Manifest {
         })
     }
 
+    /// The rolls that were packed from `roll`, directly or not.
+    pub fn descendants(&self, roll: &RollId) -> impl Iterator<Item = &RollId> {
+        let family =
+            self.me_of(roll).and_then(|root| self.lineages.families.get(&root)).into_iter().flatten();
+        family.filter(move |other| self.relative(other).is_some_and(|other| other.ancestors.contains(roll)))
+    }
+
     fn me_of(&self, roll: &RollId) -> Option<RollId> {
         self.relative(roll).map(|relative| relative.root)
     }
@@ -130,7 +137,7 @@ impl Manifest {
     }
 
     /// All places that hold the file at `place` of `roll`.
-    pub(crate) fn carriers(&self, roll: &RollId, place: u32) -> Vec<(RollId, u32)> {
+    pub fn carriers(&self, roll: &RollId, place: u32) -> Vec<(RollId, u32)> {
         let file = |relative: &Relative| relative.files.get(place as usize).copied();
         let Some((relative, file)) = self.relative(roll).and_then(|r| Some((r, file(r)?))) else {
             return vec![(*roll, place)];
@@ -168,7 +175,8 @@ impl Manifest {
         if !self.was(&author, Role::Vault) || self.relative(roll).is_some() {
             return None;
         }
-        let accepted = self.packed_entry(roll).is_some_and(stands);
+        let mut words = self.range(Key::Packed(*roll, LOW_NODE)..=Key::Packed(*roll, HIGH_NODE));
+        let accepted = words.any(|(_, word)| stands(word));
         let needed = || self.ever_referring_to(roll).any(|(_, by)| self.was(&by, Role::Studio));
         (!accepted && !needed()).then_some(author)
     }
@@ -208,7 +216,7 @@ impl Manifest {
     }
 
     /// What `roll` says that it replaces: a studio's word.
-    fn replaced(&self, roll: &RollId) -> Option<&Replaced> {
+    pub(super) fn replaced(&self, roll: &RollId) -> Option<&Replaced> {
         let (said, author) = self.roll(roll)?;
         said.replaces.as_ref().filter(|_| self.was(&author, Role::Studio))
     }

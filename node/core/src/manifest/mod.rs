@@ -26,6 +26,7 @@ use view::{HIGH_NODE, LOW_NODE};
 
 mod drill;
 mod entries;
+mod files;
 mod firsthand;
 mod index;
 mod legacy;

@@ -264,6 +264,7 @@ impl Node {
             let writes = step.writes.len();
             self.trash.review(&roll);
             state.meet_shoot(&roll, step);
+            state.keep_accepted(roll, step);
             state.review_inbox(roll);
             state.accept_the_rest(roll, step);
             // What these two change makes the roll one to look at again.
@@ -306,7 +307,9 @@ impl Node {
             // It came a moment before the gate was closed to it.
             return;
         }
-        state.connected.insert(peer);
+        if state.connected.insert(peer) {
+            state.unheard.insert(peer);
+        }
         state.hear(peer, step);
         state.find_again(step);
         self.exchange.meet(state, peer);
@@ -317,6 +320,7 @@ impl Node {
 
     fn disconnect(&mut self, peer: NodeId, step: &mut Step) {
         self.state.connected.remove(&peer);
+        self.state.unheard.remove(&peer);
         self.state.part(peer, step);
         self.exchange.part(peer);
         self.transfer.wants.part(&peer, self.state.now.steady + transfer::RETRY_MS);

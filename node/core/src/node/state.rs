@@ -48,6 +48,8 @@ pub struct State {
     pub(super) presence: Presence,
     /// Members whose whole set of records was taken in at least once since this node started.
     pub(super) heard_out: BTreeSet<NodeId>,
+    /// Connected members whose records have not been fetched since they connected.
+    pub(super) unheard: BTreeSet<NodeId>,
 
     /// The volumes that rolls are planned with, and what was found out about them.
     pub(super) ground: Ground,
@@ -104,6 +106,7 @@ impl State {
             connected: BTreeSet::new(),
             presence: Presence::default(),
             heard_out: BTreeSet::new(),
+            unheard: BTreeSet::new(),
             ground: Ground::default(),
             shoots: Names::default(),
             inbox: Inbox::default(),

@@ -9,7 +9,7 @@ use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::shown::{last_word, option};
 use safelight_proto::id::{NodeId, RollId};
-use safelight_proto::record::Roll;
+use safelight_proto::record::{Body, Packed, Roll};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +21,8 @@ use crate::commands::reporter::Reporter;
 use crate::commands::restore::Selection;
 use crate::commands::rights::studio_only;
 use crate::commands::shoots::{ShootView, find_shoot};
-use crate::commands::trash::delete;
 use crate::commands::trash::document::DeletionDoc;
+use crate::commands::trash::{ONE, delete};
 use crate::commands::who::named_among;
 use crate::shell::Shell;
 use crate::units::short;
@@ -117,19 +117,38 @@ async fn accept(
     list(shell, accepted).await
 }
 
+/// Accepts a vault's roll, because this studio takes in a file that it lists. False if it was refused a moment ago.
+pub async fn rely_on(shell: &Shell, roll: RollId) -> Result<bool, Failure> {
+    let _one = ONE.lock().await;
+    let asked = shell.core.ask(move |node| {
+        let (list, _) = node.manifest().roll(&roll).filter(|(list, _)| !node.manifest().is_trashed(list))?;
+        Some(node.accepting(list.references.iter().copied().chain([roll])))
+    });
+    let Some(records) = asked.await? else { return Ok(false) };
+    if !records.is_empty() {
+        shell.core.settle(Event::Say(records)).await?;
+    }
+    Ok(true)
+}
+
 async fn refuse(
     shell: &Arc<Shell>,
     shoot: String,
     from: Option<String>,
 ) -> Result<Outcome<DeletionDoc>, Failure> {
     studio_only(shell, "refuse photos")?;
+    let _one = ONE.lock().await;
     let chosen = ask(shell, move |node, all| {
         let chosen = choose(node, all, "refuse", &Selection::Shoot(shoot.clone()), from.as_deref())?;
         let line = lines(node, &chosen).into_iter().next();
         line.zip(chosen.into_iter().next()).ok_or_else(|| nothing_of(&shoot))
     });
     let (line, found) = chosen.await??;
-    let document = delete::delete_all_of(shell, found, (line.files, line.bytes)).await?;
+    // The second record marks this as a refusal, which gives way to another studio's acceptance.
+    let refusal =
+        |roll: &Roll| [delete::whole(roll.roll), Body::Packed(Packed { roll: roll.roll, stands: false })];
+    let records = found.rolls.iter().flat_map(refusal).collect();
+    let document = delete::discard(shell, found, records, (line.files, line.bytes)).await?;
     // Where its name cannot be read, its id brings it back.
     let shoot = document.shoot.or_else(|| Some(short(&line.id)));
     Ok(Outcome::done(DeletionDoc { shoot, taken_in_by: Some(line.taken_in_by), ..document }))

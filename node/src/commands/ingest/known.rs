@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
+use std::time::Duration;
 
 use safelight_core::node::Node;
 use safelight_proto::catalog::{Catalog, Entry, Extent};
@@ -10,8 +11,11 @@ use safelight_proto::record::Roll;
 use tokio::runtime::Handle;
 
 use crate::browse::listing::{Listing, Place, shown};
+use crate::browse::places::Places;
 use crate::commands::failure::Failure;
+use crate::commands::inbox::rely_on;
 use crate::commands::ingest::survey::Source;
+use crate::commands::shoot::pending::leaving;
 use crate::commands::shoots::shoot_called;
 use crate::names::normal_name;
 use crate::shell::Shell;
@@ -25,6 +29,10 @@ const OPEN: usize = 4;
 const LOOKED_AT: usize = 256;
 /// So many are read from the index at once.
 const AT_ONCE: usize = 16;
+
+/// A node that has just come back waits this long at most to hear what was deleted or packed meanwhile.
+const CATCH_UP: Duration = Duration::from_secs(5);
+const CATCH_UP_ROUND: Duration = Duration::from_millis(50);
 
 /// A name and what is in the file, in short: equal for equal files of the same name alone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -89,6 +97,8 @@ pub struct Library {
     hidden: BTreeMap<RollId, BTreeSet<u32>>,
     /// The files of the shoot, once somebody asked.
     own: Option<Own>,
+    /// The entries that this ingest has written or recognised.
+    pub taken: Places,
 }
 
 impl Library {
@@ -104,6 +114,7 @@ impl Library {
             readable: BTreeMap::new(),
             hidden: BTreeMap::new(),
             own: None,
+            taken: Places::default(),
         }
     }
 
@@ -128,7 +139,11 @@ impl Library {
         for listed in [Listed::Here, Listed::Edited, Listed::Earlier] {
             for (roll, place, _) in own.iter().filter(|(_, _, own)| *own == listed) {
                 let file = KnownFile { bytes, head, hash, roll: *roll, place: *place };
-                if let Some(known) = self.known(&file, listed)? {
+                if let Some(known) = self.known(&file, listed)?
+                    && (self.taken.0.contains_key(roll)
+                        || self.runtime.block_on(rely_on(&self.shell, *roll))?)
+                {
+                    self.taken.add(*roll, [*place]);
                     return Ok(Some(known));
                 }
             }
@@ -153,6 +168,7 @@ impl Library {
 
     /// Takes note of a roll that this ingest has recorded.
     pub fn note(&mut self, roll: RollId, entries: &[Entry]) {
+        self.taken.add(roll, 0..entries.len() as u32);
         let Some(own) = &mut self.own else { return };
         for (place, entry) in (0..).zip(entries) {
             own.entry(NamedContent::of(entry)).or_default().push((roll, place, Listed::Here));
@@ -252,15 +268,27 @@ impl Library {
     }
 }
 
+async fn catch_up(shell: &Shell) -> Result<(), Failure> {
+    let deadline = tokio::time::Instant::now() + CATCH_UP;
+    while !shell.core.ask(|node| node.has_heard_all()).await? && tokio::time::Instant::now() < deadline {
+        tokio::time::sleep(CATCH_UP_ROUND).await;
+    }
+    Ok(())
+}
+
 /// The files of a shoot, none if there is no such shoot yet.
 async fn files_of(shell: &Arc<Shell>, shoot: &str, are_edits: bool) -> Result<Own, Failure> {
-    let mut own = Own::new();
+    catch_up(shell).await?;
+    let (mut own, leaving) = (Own::new(), leaving(&shell.store));
     if let Some(shoot) = shoot_called(shell, shoot).await? {
         let listing = Listing::of(shell, &shoot, Vec::new()).await?;
         let edited = listing.files(shown(&shoot)).filter(|file| file.entry().details.is_edit);
         let edited: BTreeSet<&[u8]> = edited.map(|file| file.path).collect();
         // An edit that goes back to an earlier version is listed anew, with its date.
-        for file in listing.files(|_, _| true).filter(|file| !(are_edits && file.is_earlier)) {
+        for file in listing
+            .files(|roll, place| !leaving.has(roll, place))
+            .filter(|file| !(are_edits && file.is_earlier))
+        {
             let listed = match file.is_earlier {
                 true if edited.contains(file.latest_path().as_slice()) => Listed::Edited,
                 true => Listed::Earlier,

@@ -1,23 +1,25 @@
-//! From "stored" to "safe": the shoot's verdict, and waiting for it.
+//! From "stored" to "safe": waiting for the files of an ingest.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_core::node::Node;
-use safelight_core::place::RollView;
-use safelight_proto::id::{NodeId, ShootId};
-use safelight_proto::record::Roll;
+use safelight_proto::id::{NodeId, RollId, ShootId};
 
+use crate::browse::places::Places;
 use crate::commands::failure::Failure;
-use crate::commands::ingest::Wait;
+use crate::commands::ingest::card::{Judged, files_of, judge};
 use crate::commands::ingest::error::IngestError;
+use crate::commands::ingest::{Ingest, Wait};
 use crate::commands::reporter::{Progress, Reporter};
-use crate::commands::shoots::strictest;
 use crate::commands::status::transfers::left;
 use crate::commands::verdict::Verdict;
+use crate::driver::wall_millis;
+use crate::notify::cards::Card;
 use crate::shell::Shell;
-use crate::units::bytes;
+use crate::units::{bytes, counted};
+use crate::workers::notify::keep_notes;
 
 /// The verdict is asked for this often.
 const ROUND: Duration = Duration::from_millis(500);
@@ -26,10 +28,11 @@ const ROUND: Duration = Duration::from_millis(500);
 /// yet which drives it has.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// How a shoot stands.
+/// The same for files that seem deleted: another studio may have moved them, and its list is not indexed here yet.
+const PATIENCE_WITH_MISSING: Duration = Duration::from_secs(8);
+
+/// What the files still wait for.
 struct Standing {
-    /// None when there is no such shoot.
-    verdict: Option<Verdict>,
     /// Bytes still to be brought to where they are wanted.
     pending: u64,
     /// The nodes that wait for them, by name.
@@ -40,39 +43,82 @@ struct Standing {
     unaccepted: u64,
 }
 
-/// The verdict of the shoot of these ids; with `--wait safe` once it is safe, or as soon as nothing can make it so. `stored` says whether
-/// anything went to it.
-pub async fn verdict(
+/// People are told when the card may be formatted, should they not look here any more.
+pub async fn expect_card(
     shell: &Arc<Shell>,
-    ids: &BTreeSet<ShootId>,
-    stored: bool,
+    shoot: &BTreeSet<ShootId>,
+    places: &Places,
+    files: u64,
+    reporter: &Reporter,
+) {
+    reporter.card.get_or_init(|| places.clone());
+    if let Ok(number) = getrandom::u64() {
+        let (shoot, places) = (shoot.iter().map(|id| id.0).collect(), Some(places.clone()));
+        shell.desk.expect(Card { number, shoot, files, places, taken_in: wall_millis(), safe_since: None });
+        keep_notes(shell).await;
+    }
+}
+
+/// How an ingest ends.
+pub struct Protection {
+    /// The shoot's verdict, or that of the files if it is worse.
+    pub verdict: Verdict,
+    /// What was waited for has come.
+    pub reached: bool,
+    pub may_format: bool,
+}
+
+/// Judges the `files` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
+pub async fn protect(
+    shell: &Arc<Shell>,
+    shoot: BTreeSet<ShootId>,
+    mut files: Places,
+    request: &Ingest,
+    reporter: &Reporter,
+) -> Result<Protection, Failure> {
+    if request.by_listing {
+        // Any of the shoot's files may be among those that were passed over.
+        for (roll, places) in files_of(shell, shoot.clone(), u64::MAX).await?.0 {
+            files.add(roll, places);
+        }
+    }
+    let Judged { verdict, may_format, .. } = wait_for(shell, files, request.wait, reporter).await?;
+    let reached = request.wait == Wait::Stored || verdict == Verdict::Safe;
+    if request.by_listing {
+        return Ok(Protection { verdict, reached, may_format: false });
+    }
+    let shoot = judge(shell, &mut files_of(shell, shoot, u64::MAX).await?).await?;
+    Ok(Protection { verdict: verdict.max(shoot.verdict), reached, may_format })
+}
+
+async fn wait_for(
+    shell: &Arc<Shell>,
+    mut files: Places,
     wait: Wait,
     reporter: &Reporter,
-) -> Result<Verdict, Failure> {
+) -> Result<Judged, Failure> {
     let (mut most, mut hopeless_since) = (0, None);
     loop {
-        let (asked, wanted) = (Arc::clone(shell), ids.clone());
-        let now = shell.core.ask(move |node| standing(node, &asked, &wanted)).await.map_err(Failure::from)?;
-        let Some(verdict) = now.verdict else {
-            if stored {
-                reporter.notice("The shoot was deleted meanwhile, these files with it: keep the card.");
-            }
-            return Ok(if stored { Verdict::AtRisk } else { Verdict::Safe });
-        };
-        let hopeless = (verdict == Verdict::AtRisk).then(|| *hopeless_since.get_or_insert_with(Instant::now));
-        if hopeless.is_none() {
-            hopeless_since = None;
-        }
+        let judged = judge(shell, &mut files).await?;
+        let (asked, rolls, verdict) = (Arc::clone(shell), judged.rolls.clone(), judged.verdict);
+        let now = shell.core.ask(move |node| standing(node, &asked, rolls)).await?;
+        hopeless_since = (verdict == Verdict::AtRisk).then(|| hopeless_since.unwrap_or_else(Instant::now));
+        let patience = if judged.missing > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
         let may_change =
-            verdict == Verdict::CatchingUp || hopeless.is_some_and(|since| since.elapsed() < PATIENCE);
+            verdict == Verdict::CatchingUp || hopeless_since.is_some_and(|since| since.elapsed() < patience);
         if wait == Wait::Stored || !may_change {
+            if judged.missing > 0 {
+                let files = counted(judged.missing, "of these files was", "of these files were");
+                let how = if shell.reading_key.is_some() { "deleted" } else { "moved or deleted" };
+                reporter.notice(format!("{files} {how} meanwhile: keep the card."));
+            }
             if let Some(absent) = waits_for(&now.absent).filter(|_| verdict != Verdict::Safe) {
                 reporter.notice(format!("The shoot is not safe yet: it {absent}."));
             }
             if now.unaccepted > 0 && verdict != Verdict::Safe {
                 reporter.notice(waits_for_a_studio(now.unaccepted, shell.reading_key.is_some()));
             }
-            return Ok(verdict);
+            return Ok(judged);
         }
         most = now.pending.max(most);
         reporter.progress(progress(&now, most, shell.gate.opens_at()));
@@ -85,14 +131,7 @@ pub async fn verdict(
     }
 }
 
-fn standing(node: &Node, shell: &Shell, ids: &BTreeSet<ShootId>) -> Standing {
-    let shown = |roll: &&Roll| node.manifest().is_shown(roll);
-    let rolls: Vec<&Roll> = ids.iter().flat_map(|id| node.manifest().rolls_of(*id)).filter(shown).collect();
-    let verdict = (!rolls.is_empty()).then(|| judged(node, ids));
-    // What only waits to be written down is not safe yet.
-    let verdict = if shell.core.is_held_up() { verdict.max(Some(Verdict::CatchingUp)) } else { verdict };
-    let rolls: BTreeSet<_> =
-        rolls.iter().flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
+fn standing(node: &Node, shell: &Shell, rolls: BTreeSet<RollId>) -> Standing {
     let unaccepted = rolls.iter().filter(|roll| node.waits_in_inbox(roll));
     let unaccepted =
         unaccepted.filter_map(|roll| node.manifest().roll(roll)).map(|(roll, _)| node.real_bytes(roll));
@@ -102,26 +141,10 @@ fn standing(node: &Node, shell: &Shell, ids: &BTreeSet<ShootId>) -> Standing {
     let waiting = left.iter().filter(|(_, bytes)| **bytes > 0).map(|(id, _)| id);
     let (near, absent): (Vec<&NodeId>, Vec<&NodeId>) = waiting.partition(|id| node.is_near(id));
     Standing {
-        verdict,
         pending: left.values().sum(),
         waiting: near.into_iter().map(name).collect(),
         absent: absent.into_iter().map(name).collect(),
         unaccepted,
-    }
-}
-
-/// The verdict of one shoot. What a vault has taken in counts only when another node has checked it: as long as that can make
-/// the shoot safe, or let it become so, it is catching up.
-fn judged(node: &Node, ids: &BTreeSet<ShootId>) -> Verdict {
-    let (sight, rule) = (node.sight(), strictest(node, ids));
-    let verdict = |rolls: &[RollView]| Verdict::from(node.find(&sight, &rule, None, rolls).judgement.verdict);
-    let now = verdict(&node.rolls_with_references(ids));
-    if now != Verdict::AtRisk {
-        return now;
-    }
-    match verdict(&node.rolls_once_proven(ids)) {
-        Verdict::Safe | Verdict::CatchingUp => Verdict::CatchingUp,
-        Verdict::AtRisk | Verdict::Lost => now,
     }
 }
 
@@ -170,13 +193,7 @@ mod tests {
 
     fn standing(waiting: &[&str], absent: &[&str]) -> Standing {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-        Standing {
-            verdict: Some(Verdict::CatchingUp),
-            pending: 60,
-            waiting: names(waiting),
-            absent: names(absent),
-            unaccepted: 0,
-        }
+        Standing { pending: 60, waiting: names(waiting), absent: names(absent), unaccepted: 0 }
     }
 
     #[test]

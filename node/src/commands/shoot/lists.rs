@@ -6,12 +6,14 @@ use std::sync::Arc;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::REFERENCES;
+use safelight_proto::record::Replaced;
 use tokio::runtime::Handle;
 
 use super::MoveError;
 use super::together::{NewList, Sets, keep_together};
 use crate::blobs::blocking;
 use crate::browse::listing::taken_in;
+use crate::browse::places::Places;
 use crate::commands::failure::Failure;
 use crate::commands::files::catalogs;
 use crate::commands::ingest::{Ground, Shoot, Size, Stream, random};
@@ -21,7 +23,7 @@ use crate::commands::trash::choose::Chosen;
 use crate::shell::Shell;
 use crate::workers::index;
 
-/// Lists the `chosen` files of one shoot in another, durably.
+/// Lists the `chosen` files of one shoot in another, durably. Returns each new list with the entries that it stands for.
 pub async fn write(
     shell: &Arc<Shell>,
     from: &ShootView,
@@ -29,7 +31,7 @@ pub async fn write(
     sets: &Sets,
     into: &Shoot,
     reporter: &Reporter,
-) -> Result<(), Failure> {
+) -> Result<Vec<([u8; 32], Places)>, Failure> {
     let mut rolls = from.rolls.clone();
     let in_order = shell.core.ask(move |node| {
         rolls.sort_by_key(|roll| taken_in(node.manifest(), &roll.roll));
@@ -37,21 +39,23 @@ pub async fn write(
     });
     let lists = catalogs(shell, &in_order.await?, reporter).await?;
     let (_writing, mut contents) = (shell.volumes.begin("moving photos"), BTreeSet::<Hash>::new());
-    let mut new = Vec::new();
+    let (mut new, mut old) = (Vec::new(), Vec::new());
     for (roll, list) in lists {
         let mut list = moved(roll, list, chosen.places.get(&roll), into);
         contents.extend(list.entries.iter().map(|entry| entry.hash));
         list.repeats.retain(|repeat| contents.contains(&repeat.hash));
         if !list.entries.is_empty() || !list.repeats.is_empty() {
             let places = chosen.places.get(&roll).into_iter().flat_map(BTreeMap::keys);
+            old.push(places.clone().map(|place| (roll, *place)).collect::<Places>());
             new.push(NewList { list, sets: places.map(|place| sets[&(roll, *place)].clone()).collect() });
         }
     }
     keep_together(shell, &into.name, &mut new).await?;
-    for NewList { list, .. } in new {
-        store(shell, into, list).await?;
+    let mut written = Vec::new();
+    for (NewList { list, .. }, old) in new.into_iter().zip(old) {
+        written.push((store(shell, into, list, None).await?.0, old));
     }
-    Ok(())
+    Ok(written)
 }
 
 fn moved(roll: RollId, mut list: Catalog, places: Option<&BTreeMap<u32, u64>>, into: &Shoot) -> Catalog {
@@ -65,7 +69,12 @@ fn moved(roll: RollId, mut list: Catalog, places: Option<&BTreeMap<u32, u64>>, i
 }
 
 /// Makes a roll that is a list and nothing else.
-async fn store(shell: &Arc<Shell>, shoot: &Shoot, list: Catalog) -> Result<(), Failure> {
+pub async fn store(
+    shell: &Arc<Shell>,
+    shoot: &Shoot,
+    list: Catalog,
+    replaces: Option<Replaced>,
+) -> Result<RollId, Failure> {
     let unstored = |reason: String| MoveError::ListNotStored { reason };
     if list.references().len() > REFERENCES {
         return Err(unstored(
@@ -81,11 +90,12 @@ async fn store(shell: &Arc<Shell>, shoot: &Shoot, list: Catalog) -> Result<(), F
     let placement = ground.place(size, 0).map_err(|error| unstored(error.to_string()))?;
     let (shell, shoot, runtime) = (Arc::clone(shell), shoot.clone(), Handle::current());
     blocking(move || {
-        let written =
+        let mut written =
             Stream::start(&shell, &shoot, placement, &mut random()?)?.finish(&shoot, &list, &runtime)?;
+        written.roll.replaces = replaces;
         runtime.block_on(written.record(&shell))?;
         index::enter(&shell, written.roll.roll, written.roll.catalog_hash, &list.entries);
-        Ok(())
+        Ok(written.roll.roll)
     })
     .await
 }

@@ -1,28 +1,33 @@
 //! `shoot rename`, `merge` and `split`: files move to another shoot, and no photo is copied for it.
 //!
 //! New lists of files refer to the bytes where they lie. Once these lists are as safe as the old ones, the files are deleted in
-//! the old shoot. So every version of Safelight sees the move, and one that breaks off leaves them in both.
+//! the old shoot. So every version of Safelight sees the move, and until then the files are in both.
 
 mod lists;
+pub mod pending;
+pub mod relink;
 mod together;
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use safelight_core::event::Event;
 use safelight_proto::record::{Body, RuleInfo};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::pending::PendingMove;
 use crate::blobs::blocking;
 use crate::browse::date::{Date, Period, millis};
 use crate::browse::groups::groups;
 use crate::browse::listing::{Listed, Listing, shown};
+use crate::browse::places::Places;
 use crate::browse::spelling::has;
 use crate::commands::Action;
 use crate::commands::failure::{Explain, Failure};
 use crate::commands::files::catalogs;
-use crate::commands::ingest::{Shoot, Wait, find_or_name, protect, random};
+use crate::commands::ingest::{Shoot, find_or_name, random};
 use crate::commands::landing;
 use crate::commands::links;
 use crate::commands::outcome::Outcome;
@@ -31,12 +36,17 @@ use crate::commands::restore::filter::Filter;
 use crate::commands::restore::title;
 use crate::commands::rights::studio_only;
 use crate::commands::shoots::{ShootView, find_shoot, shoot_named, shoots_now};
-use crate::commands::trash::choose::Chosen;
-use crate::commands::trash::delete::{delete_all_of, delete_chosen};
-use crate::commands::verdict::Verdict;
+use crate::commands::trash::choose::{Chosen, pieces_of_deleted};
 use crate::names::normal_name;
 use crate::shell::Shell;
 use crate::workers::watch::Watching;
+
+/// What people are told of a move that is pending.
+const IN_BOTH: &str =
+    "The old shoot shows them, too, until your other places have stored the change. That finishes by itself.";
+
+/// Between two looks whether a move can be finished.
+const ROUND: Duration = Duration::from_millis(250);
 
 /// Moves files of a shoot to another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -84,6 +94,9 @@ pub struct ShootMoveDoc {
     pub files: u64,
     /// Their bytes.
     pub bytes: u64,
+    /// The old shoot still shows them, until other places have the new list of files.
+    #[serde(default)]
+    pub pending: bool,
 }
 
 impl Action for ShootMove {
@@ -96,6 +109,7 @@ impl Action for ShootMove {
     ) -> Result<Outcome<ShootMoveDoc>, Failure> {
         studio_only(shell, "move photos between shoots")?;
         shell.home.take_photos()?;
+        let waiting = pending::finish(shell).await?;
         let (from, known) = self.ends(&shoots_now(shell).await?)?;
         let listing = Listing::of(shell, &from, catalogs(shell, &from.rolls, reporter).await?).await?;
         let (how, shown) = (self.how.clone(), shown(&from));
@@ -104,6 +118,7 @@ impl Action for ShootMove {
             how.choose(&files).map(|chosen| (chosen, together::sets(&files)))
         })
         .await?;
+        let begun = begun_before(waiting, &chosen, known.as_ref())?;
         let mut into = find_or_name(shell, &known.as_ref().map_or(self.into, title), &mut random()?).await?;
         carry_rule(shell, &from, known.as_ref(), &mut into).await?;
         let done = ShootMoveDoc {
@@ -111,24 +126,86 @@ impl Action for ShootMove {
             into: into.name.clone(),
             files: chosen.files,
             bytes: chosen.bytes,
+            pending: false,
         };
-        let before = protect::verdict(shell, &from.ids, true, Wait::Stored, reporter).await?;
-        lists::write(shell, &from, &chosen, &sets, &into, reporter).await?;
-        if before == Verdict::Safe
-            && protect::verdict(shell, &[into.id].into(), true, Wait::Safe, reporter).await? != Verdict::Safe
-        {
-            return Err(MoveError::InBoth { shoot: done.shoot, into: done.into }.into());
-        }
-        if matches!(self.how, Move::Split(_)) {
-            delete_chosen(shell, from, &chosen).await?;
-        } else {
+        let is_split = matches!(self.how, Move::Split(_));
+        let begun = match begun {
+            Some(begun) => begun,
+            None => {
+                let pieces = match is_split {
+                    true => pieces_of_deleted(&from, &chosen).iter().map(|roll| roll.0).collect(),
+                    false => {
+                        from.rolls.iter().filter(|roll| roll.files == 0).map(|roll| roll.roll.0).collect()
+                    }
+                };
+                let lists = lists::write(shell, &from, &chosen, &sets, &into, reporter).await?;
+                let new = PendingMove { lists, pieces };
+                new.begin(shell).await?;
+                new
+            }
+        };
+        if !is_split {
             follow_in_watches(shell, &done).await?;
             landing::follow(shell, &done.shoot, &done.into).await?;
             links::follow(shell, &done.shoot, &done.into).await?;
-            delete_all_of(shell, from, (done.files, done.bytes)).await?;
         }
-        Ok(Outcome::done(done))
+        let pending = !finishes_soon(shell, &begun, &done, reporter).await?;
+        if pending {
+            reporter.notice(IN_BOTH);
+        }
+        Ok(Outcome::done(ShootMoveDoc { pending, ..done }))
     }
+}
+
+/// The pending move of these very files to this very shoot. Any other move of them has to finish first.
+fn begun_before(
+    waiting: Vec<PendingMove>,
+    chosen: &Chosen,
+    into: Option<&ShootView>,
+) -> Result<Option<PendingMove>, MoveError> {
+    let chosen = Places(chosen.only_places());
+    let overlaps = |other: &PendingMove| {
+        other.new_lists().any(|list| chosen.0.contains_key(&list))
+            || other.old_entries().any(|(roll, place)| chosen.has(&roll, place))
+    };
+    let Some(other) = waiting.into_iter().find(overlaps) else { return Ok(None) };
+    let there: BTreeSet<_> = into.iter().flat_map(|into| &into.rolls).map(|roll| roll.roll).collect();
+    let is_same =
+        other.new_lists().any(|list| there.contains(&list)) && chosen == other.old_entries().collect();
+    if is_same { Ok(Some(other)) } else { Err(MoveError::StillMoving) }
+}
+
+/// Waits for a move while its lists travel, but not for the night or for computers that are off.
+async fn finishes_soon(
+    shell: &Shell,
+    begun: &PendingMove,
+    done: &ShootMoveDoc,
+    reporter: &Reporter,
+) -> Result<bool, Failure> {
+    let since = Instant::now();
+    while pending::finish(shell).await?.contains(begun) {
+        let lists: Vec<_> = begun.new_lists().collect();
+        let asked = shell.core.ask(move |node| {
+            let takers = node.pending(lists);
+            let needs_absent = match takers.is_empty() {
+                true => node.answering().volumes().len() < node.manifest().volumes().len(),
+                false => !takers.keys().any(|taker| node.is_near(taker)),
+            };
+            (!node.is_behind() && (needs_absent || !node.settings().within_hours), takers.is_empty())
+        });
+        let (takes_long, is_stuck) = asked.await?;
+        let is_late = since.elapsed() >= reporter.patience();
+        if takes_long || is_late || reporter.is_cancelled() {
+            // The last receipt may have come between the two looks.
+            let is_done = !pending::finish(shell).await?.contains(begun);
+            return match is_stuck && is_late && !takes_long && !is_done {
+                true => Err(MoveError::InBoth { shoot: done.shoot.clone(), into: done.into.clone() }.into()),
+                false => Ok(is_done),
+            };
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+    Ok(true)
 }
 
 impl ShootMove {
@@ -236,6 +313,8 @@ pub enum MoveError {
     ListNotStored { reason: String },
     #[error("'{into}' cannot be protected well enough now, so the photos stay in '{shoot}', too")]
     InBoth { shoot: String, into: String },
+    #[error("an earlier move of these photos still waits for your other places; nothing was changed")]
+    StillMoving,
 }
 
 impl Explain for MoveError {
@@ -245,7 +324,8 @@ impl Explain for MoveError {
             Self::NameTaken { .. } => "to make one of the two: safelight shoot merge SHOOT --into SHOOT",
             Self::NothingFits { .. } => "safelight files SHOOT",
             Self::ListNotStored { .. } => "safelight status",
-            Self::InBoth { .. } => "do what `safelight status` says; then delete them in the old shoot",
+            Self::InBoth { .. } => "do what `safelight status` says; the move then finishes by itself",
+            Self::StillMoving => "try again when `safelight status` says that both shoots are safe",
         };
         Some(next.to_owned())
     }

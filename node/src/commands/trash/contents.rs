@@ -53,7 +53,8 @@ pub fn contents(
     };
     let hidden = manifest.partly_hidden();
     let partly = |roll: &Roll| {
-        let some = (hidden.contains_key(&roll.roll) || was_moved(roll)) && !places(roll).is_empty();
+        let some =
+            (hidden.contains_key(&roll.roll) || was_moved(roll) && gone(roll)) && !places(roll).is_empty();
         some || (packed(roll) && gone(roll))
     };
     let (sparse, referred) = (node.sparse(), manifest.referred());

@@ -66,24 +66,6 @@ pub(super) async fn delete(
     Ok(if all_found { Outcome::done(document) } else { Outcome::attention(document) })
 }
 
-/// Deletes all these rolls of a shoot, so many files and their bytes.
-pub async fn delete_all_of(
-    shell: &Shell,
-    found: ShootView,
-    size: (u64, u64),
-) -> Result<DeletionDoc, Failure> {
-    let _one = ONE.lock().await;
-    let bodies = found.rolls.iter().map(|roll| whole(roll.roll)).collect();
-    discard(shell, found, bodies, size).await
-}
-
-/// Deletes some files of a shoot.
-pub async fn delete_chosen(shell: &Shell, found: ShootView, chosen: &Chosen) -> Result<DeletionDoc, Failure> {
-    let _one = ONE.lock().await;
-    let bodies = deleting(shell, &found, chosen).await?;
-    discard(shell, found, bodies, (chosen.files, chosen.bytes)).await
-}
-
 /// The words that delete some files of a shoot.
 async fn deleting(shell: &Shell, found: &ShootView, chosen: &Chosen) -> Result<Vec<Body>, Failure> {
     let (pieces, places) = (pieces_of_deleted(found, chosen), chosen.only_places());
@@ -97,7 +79,7 @@ pub fn whole(roll: RollId) -> Body {
 }
 
 /// Says `words` that delete so many files, and their bytes, of the shoot that was found.
-async fn discard(
+pub async fn discard(
     shell: &Shell,
     found: ShootView,
     words: Vec<Body>,

@@ -43,7 +43,7 @@ impl Action for ListTrash {
 }
 
 /// One at a time: each reads what is deleted of a roll, and says it anew.
-static ONE: Mutex<()> = Mutex::const_new(());
+pub static ONE: Mutex<()> = Mutex::const_new(());
 
 /// The command `trash`.
 pub async fn list(shell: &Arc<Shell>) -> Result<Outcome<TrashDoc>, Failure> {
@@ -71,6 +71,17 @@ async fn named(shell: &Arc<Shell>, rolls: &[Roll]) -> Result<BTreeMap<RollId, Ca
         named.extend(listing.into_lists());
     }
     Ok(named)
+}
+
+/// The catalogs of these rolls that are here.
+pub async fn readable_by_id(
+    shell: &Arc<Shell>,
+    ids: BTreeSet<RollId>,
+) -> Result<BTreeMap<RollId, Catalog>, Failure> {
+    let rolls = shell.core.ask(move |node| {
+        ids.iter().filter_map(|id| Some(node.manifest().roll(id)?.0.clone())).collect::<Vec<_>>()
+    });
+    Ok(readable(shell, &rolls.await?).await?.into_iter().collect())
 }
 
 /// The catalogs that are here.

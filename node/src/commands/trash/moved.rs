@@ -41,5 +41,17 @@ pub async fn moved(shell: &Arc<Shell>) -> Result<BTreeMap<RollId, BTreeSet<u32>>
     for (_, roll, at) in passed.into_iter().filter(|(origin, ..)| shown.contains(origin)) {
         moved.entry(roll).or_default().insert(at);
     }
-    Ok(moved)
+    // The old roll may have been packed while the move waited.
+    let with_carriers = shell.core.ask(move |node| {
+        let manifest = node.manifest();
+        let packed = moved.iter().filter(|(roll, _)| manifest.relative(roll).is_some());
+        let carriers: Vec<_> = packed
+            .flat_map(|(roll, places)| places.iter().flat_map(move |place| manifest.carriers(roll, *place)))
+            .collect();
+        for (roll, place) in carriers {
+            moved.entry(roll).or_default().insert(place);
+        }
+        moved
+    });
+    Ok(with_carriers.await?)
 }

@@ -1,6 +1,6 @@
 //! The jobs that people have begun since the node started.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
@@ -12,6 +12,7 @@ use super::rights;
 use super::task::{Task, View, Work};
 use crate::api::error::ApiError;
 use crate::api::server::MAX_COMMANDS;
+use crate::browse::places::Places;
 use crate::commands::failure::Failure;
 use crate::commands::new_node::random;
 use crate::commands::outcome::Outcome;
@@ -37,6 +38,8 @@ pub struct Begun {
     pub by: Visitor,
     pub at_ms: u64,
     pub job: Job,
+    /// See [`Reporter::card`].
+    pub card: Arc<OnceLock<Places>>,
 }
 
 impl Begun {
@@ -83,10 +86,12 @@ impl Jobs {
         if running >= MAX_COMMANDS {
             return Err(Failure::from(ApiError::Busy { most: MAX_COMMANDS }).into());
         }
+        let mut card = Arc::default();
         let job = Job::start(&self.stop, patience, |reporter| {
+            card = Arc::clone(&reporter.card);
             self.running.track_future(perform(work, shell, reporter))
         });
-        all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job }));
+        all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job, card }));
         Ok(Arc::clone(&all[0]))
     }
 

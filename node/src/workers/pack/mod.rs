@@ -134,17 +134,22 @@ async fn undo(written: Written) -> Result<(), Failure> {
     blocking(move || written.undo(&runtime)).await
 }
 
-/// The new roll, with the room that it needs on volumes that meet the rule.
-async fn start(shell: &Arc<Shell>, old: &Roll, outline: &Outline) -> Result<(Shoot, Stream), Failure> {
+/// The shoot of `old`, for a roll that replaces it.
+pub async fn shoot_of(shell: &Shell, old: &Roll, list: &Catalog) -> Result<Shoot, Failure> {
     let roll = old.clone();
     let asked = shell
         .core
         .ask(move |node| (node.rule_of(&roll), node.manifest().members().reading_public().copied()));
     let (rule, reader) = asked.await?;
     let reader = ReadingPublic(reader.ok_or_else(|| Failure::new("the library's public key is not known"))?);
-    let (name, sealed_name) = (outline.catalog.shoot_name.clone(), old.shoot_name.clone());
-    let shoot = Shoot { id: old.shoot, name, sealed_name, rule, reader };
-    let ground = Ground::now(shell, rule, &BTreeSet::new()).await?;
+    let (name, sealed_name) = (list.shoot_name.clone(), old.shoot_name.clone());
+    Ok(Shoot { id: old.shoot, name, sealed_name, rule, reader })
+}
+
+/// The new roll, with the room that it needs on volumes that meet the rule.
+async fn start(shell: &Arc<Shell>, old: &Roll, outline: &Outline) -> Result<(Shoot, Stream), Failure> {
+    let shoot = shoot_of(shell, old, &outline.catalog).await?;
+    let ground = Ground::now(shell, shoot.rule, &BTreeSet::new()).await?;
     let size = Size { data: outline.bytes, catalog: outline.catalog_bytes };
     let placement = ground
         .place_whole(size)

@@ -223,10 +223,10 @@ impl Exchange {
         step.effects.push(effect);
     }
 
-    /// Not before this node has heard the other once: what the other sends is what it finds missing here, and whether that
+    /// Not before this node has heard the other since they met: what the other sends is what it finds missing here, and whether that
     /// was all is known to its side alone. Postponed again and again, a recovery would wait for ever.
     fn postpone(&mut self, state: &mut State, peer: NodeId) {
-        if !state.has_heard(&peer) {
+        if !state.has_heard(&peer) || state.unheard.contains(&peer) {
             return;
         }
         self.follow_up(state);
@@ -307,6 +307,7 @@ impl Exchange {
         if rest.is_empty() {
             state.take_each(removals, step);
             state.heard_out.insert(from);
+            state.unheard.remove(&from);
             return Some(self.pause(state, &from));
         }
         let asked = rest[..rest.len().min(limit::FETCH_IDS)].to_vec();

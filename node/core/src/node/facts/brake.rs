@@ -89,6 +89,15 @@ impl State {
             if died.is_some() && !goes || !self.manifest.is_held(&roll.roll) {
                 continue;
             }
+            // A list that was written anew takes no photo with it, and nothing of it is to be erased here.
+            let is_replaced = || self.manifest.relative(&roll.roll).is_some_and(|old| !old.owners.is_empty());
+            if goes
+                && roll.data_bytes == 0
+                && is_replaced()
+                && self.ledger.of_roll(&roll.roll).next().is_none()
+            {
+                continue;
+            }
             add(&mut mass, (roll.files, roll.data_bytes), goes || more.contains(&roll.roll));
         }
         mass

@@ -227,9 +227,20 @@ impl State {
         let ingest = self.manifest.rolls_of(body.shoot).map(|other| &other.roll);
         let ingest =
             ingest.filter(|other| self.manifest.taken_in_by(other) == Some(by) && !self.is_dead(other));
-        let accepted = ingest.filter_map(own_word).map(|entry| entry.hlc.millis()).min();
+        let words = ingest.filter_map(own_word);
+        let accepted = words
+            .filter(|entry| matches!(entry.body, Body::Packed(Packed { stands: true, .. })))
+            .map(|entry| entry.hlc.millis())
+            .min();
         if accepted.is_some_and(|at| self.now.wall < at.saturating_add(ACCEPT_REST_MS)) {
             self.say(vec![Body::Packed(Packed { roll, stands: true })], step);
+        }
+    }
+
+    /// Takes `roll` back from the trash if one studio refused it while another, out of touch, accepted it.
+    pub(crate) fn keep_accepted(&mut self, roll: RollId, step: &mut Step) {
+        if let Some(trash) = self.manifest.undoing_refusal(&roll).filter(|_| self.is_studio(&self.me)) {
+            self.say(vec![Body::Packed(Packed { roll, stands: true }), Body::Trash(trash)], step);
         }
     }
 

@@ -33,7 +33,9 @@ impl State {
             if self.is_said_in_vain(&body, NodeId(key.verifying_key().to_bytes())) {
                 continue;
             }
-            let files = if orders_files(&body) { files } else { Hlc::default() };
+            // A refusal is told from a deletion by this record being no older than the trash record.
+            let refuses = matches!(&body, Body::Packed(packed) if !packed.stands);
+            let files = if orders_files(&body) || refuses { files } else { Hlc::default() };
             let hlc = self.clock.tick(self.now).max(self.just_after(&body, key)).max(files);
             let record = Record::sign(self.identity.library, hlc, body, key);
             step.effects.push(Effect::Publish(record.bytes.to_vec()));

@@ -1,8 +1,8 @@
 //! What vaults claim to hold, which of it is proven, and whose turn it is to ask.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use safelight_proto::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
+use safelight_proto::id::{CodingId, Hash, NodeId, RecordId, RollId, VolumeId};
 use safelight_proto::record::{self, Body, Hlc};
 use safelight_proto::vocabulary::Role;
 
@@ -117,10 +117,9 @@ impl State {
         Some(shards)
     }
 
-    /// The rolls of `shoots` and all they refer to, as if every claim of a vault that nobody has put to the proof yet were
+    /// The same rolls as if every claim of a vault that nobody has put to the proof yet were
     /// proven. A vault's own shards are among them for a moment after it took photos in.
-    pub fn rolls_once_proven(&self, shoots: &BTreeSet<ShootId>) -> Vec<RollView> {
-        let mut rolls = self.rolls_with_references(shoots);
+    pub fn once_proven(&self, mut rolls: Vec<RollView>) -> Vec<RollView> {
         for view in &mut rolls {
             let held = self.manifest.holdings(&view.roll);
             for (coding, id) in view.codings.iter_mut().zip(self.manifest.codings(&view.roll).keys()) {

@@ -160,7 +160,7 @@ fn at_its_machine(view: VolumeView) -> Option<VolumeView> {
 
 /// Whether the loss of each single site is survived `after` that was survived `before`. A site where nothing is to be any more
 /// can be lost.
-fn keeps_places(before: &RollStanding, after: &RollStanding) -> bool {
+pub(super) fn keeps_places(before: &RollStanding, after: &RollStanding) -> bool {
     let survives = |site| after.sites.iter().find(|(other, _)| other == site).is_none_or(|(_, it)| *it);
     let mut survived = before.sites.iter().filter(|(_, it)| *it).map(|(site, _)| site);
     !before.readable || after.readable && survived.all(survives)

@@ -160,6 +160,16 @@ impl State {
         waited || !others().any(|id| self.counts(id)) || others().any(|id| self.has_heard(id))
     }
 
+    /// Whether this node is in touch again and has not heard yet what happened meanwhile.
+    pub fn is_behind(&self) -> bool {
+        !self.connected.is_empty() && self.connected.is_subset(&self.unheard)
+    }
+
+    /// Whether every connected member has told what it knew when it connected.
+    pub fn has_heard_all(&self) -> bool {
+        self.unheard.is_empty()
+    }
+
     pub(crate) fn is_blind(&self) -> bool {
         !self.connected.is_empty() && !self.has_heard_anybody()
     }

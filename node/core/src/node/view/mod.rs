@@ -6,6 +6,7 @@ pub(crate) mod consent;
 pub(crate) mod departure;
 pub(crate) mod drill;
 pub(crate) mod forecast;
+pub(crate) mod handover;
 pub(crate) mod health;
 pub(crate) mod levels;
 pub(crate) mod literal;

@@ -1,8 +1,6 @@
 //! What verdicts are about: the drives that answer now, those that are expected back, and those that answered lately
 //! enough to format a card by. Repairs have their own patience ([`State::counts`]).
 
-use std::collections::BTreeSet;
-
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::VolumeInfo;
 use safelight_proto::vocabulary::Role;
@@ -77,12 +75,7 @@ impl State {
 
     /// Whether `roll` can be rebuilt from what answers now.
     pub fn is_readable_now(&self, roll: &RollId) -> bool {
-        self.manifest.holdings(roll).iter().any(|(coding, held)| {
-            let there = held
-                .iter()
-                .filter(|(volume, _)| self.answers(volume) && self.manifest.believed(roll, volume));
-            let shards: BTreeSet<u8> = there.flat_map(|(_, indexes)| indexes.iter().copied()).collect();
-            self.manifest.coding(roll, coding).is_some_and(|coding| shards.len() >= usize::from(coding.k))
-        })
+        self.manifest
+            .has_enough_on(roll, |volume| self.answers(volume) && self.manifest.believed(roll, volume))
     }
 }

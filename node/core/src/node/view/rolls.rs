@@ -72,6 +72,11 @@ impl State {
     pub fn rolls_with_references(&self, shoots: &BTreeSet<ShootId>) -> Vec<RollView> {
         let rolls = shoots.iter().flat_map(|shoot| self.manifest.rolls_of(*shoot));
         let own: Vec<&Roll> = rolls.filter(|roll| self.manifest.is_shown(roll)).collect();
+        self.with_references(&own)
+    }
+
+    /// These rolls, and every roll that they refer to.
+    pub fn with_references(&self, own: &[&Roll]) -> Vec<RollView> {
         let mut wanted: BTreeSet<RollId> = own.iter().map(|roll| roll.roll).collect();
         wanted.extend(own.iter().flat_map(|roll| &roll.references));
         let shown: BTreeSet<RollId> = own.iter().map(|roll| roll.roll).collect();

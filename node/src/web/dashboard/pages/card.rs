@@ -1,16 +1,14 @@
 //! A card on its way in, with its two lights: copied and verified here, and safe to format.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use crate::commands::failure::Failure;
+use crate::commands::ingest::card::{Judged, judge};
 use crate::commands::ingest::document::IngestDoc;
-use crate::commands::ingest::{COPIED, PROTECTING, may_format};
+use crate::commands::ingest::{COPIED, PROTECTING};
 use crate::commands::restore::document::FailedFileDoc;
-use crate::commands::shoots::{ids_named, rolls_named};
 use crate::units::{about, bytes, counted, moment, number, rfc3339};
 use crate::web::dashboard::jobs::Begun;
 use crate::web::dashboard::page::{Page, Shown};
@@ -50,21 +48,9 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
             section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure)) } (again) }
         });
     };
-    let is_safe = done.safe_to_format && is_still_safe(page, begun, &done.shoot).await?;
-    Ok(ended(&which, card, &done, is_safe, again))
-}
-
-/// People format a card long after its job has ended, so the green light is checked whenever it is shown.
-async fn is_still_safe(page: &Page, begun: &Begun, shoot: &str) -> Result<bool, Failure> {
-    let (shell, name, since_ms) = (Arc::clone(page.shell()), shoot.to_owned(), begun.at_ms);
-    let found = page.shell().core.ask(move |node| {
-        let lost_files = rolls_named(node, &shell, &name)
-            .filter_map(|roll| node.manifest().deletion(&roll.roll))
-            .any(|deletion| deletion.at.millis() >= since_ms);
-        (ids_named(node, &shell, &name), lost_files)
-    });
-    let (ids, lost_files) = found.await?;
-    Ok(!lost_files && may_format(page.shell(), ids).await?)
+    // People format a card long after its job has ended, so it is judged whenever it is shown.
+    let judged = judge(page.shell(), &mut begun.card.get().cloned().unwrap_or_default()).await?;
+    Ok(ended(&which, card, &done, &judged, again))
 }
 
 fn under_way(which: &str, now: &JobDoc) -> Markup {
@@ -82,7 +68,8 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
     html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
 }
 
-fn ended(which: &str, card: &Card, done: &IngestDoc, is_safe: bool, again: Markup) -> Markup {
+fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &Judged, again: Markup) -> Markup {
+    let is_safe = judged.may_format;
     let problems: Vec<&String> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
     let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
@@ -102,7 +89,11 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, is_safe: bool, again: Marku
         section.card.stack {
             (lights(light(is_whole), light(is_whole && is_safe)))
             @for problem in problems { p { (sentence(problem)) } }
-            @if is_whole && !is_safe { p { "The shoot's page says what is missing. Once it is safe, read the card again." } }
+            @if judged.missing > 0 {
+                p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
+            } @else if is_whole && !is_safe {
+                p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
+            }
             @if let Some(copy) = &done.working_copy {
                 @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
                 @if let Some(problem) = &copy.problem { p { "The working folder: " (problem) } }
@@ -123,7 +114,7 @@ pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
 fn lights(first: Light, second: Light) -> Markup {
     let lights = [
         (first, "Copied and verified here", "Every file is read back from the drives."),
-        (second, "Safe to format the card", "As soon as the shoot is kept as your rule asks."),
+        (second, "Safe to format the card", "As soon as its files are kept as your rule asks."),
     ];
     html! {
         @for (light, name, about) in lights {

@@ -1,0 +1,57 @@
+//! A set of files, each named by a roll and its place in that roll's catalog. It holds no names, so it may be stored in plain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_proto::id::RollId;
+use safelight_proto::limit::ENTRIES_MAX;
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Runs", into = "Runs")]
+pub struct Places(pub BTreeMap<RollId, BTreeSet<u32>>);
+
+/// The stored form: first and last place of each run. Most sets are whole rolls.
+type Runs = Vec<([u8; 32], Vec<(u32, u32)>)>;
+
+impl Places {
+    pub fn add(&mut self, roll: RollId, places: impl IntoIterator<Item = u32>) {
+        self.0.entry(roll).or_default().extend(places);
+    }
+
+    pub fn has(&self, roll: &RollId, place: u32) -> bool {
+        self.0.get(roll).is_some_and(|places| places.contains(&place))
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (RollId, u32)> {
+        self.0.iter().flat_map(|(roll, places)| places.iter().map(|place| (*roll, *place)))
+    }
+}
+
+impl FromIterator<(RollId, u32)> for Places {
+    fn from_iter<I: IntoIterator<Item = (RollId, u32)>>(files: I) -> Self {
+        let mut all = Self::default();
+        files.into_iter().for_each(|(roll, place)| all.add(roll, [place]));
+        all
+    }
+}
+
+impl From<Runs> for Places {
+    fn from(stored: Runs) -> Self {
+        let run = |(first, last): (u32, u32)| first..=last.min(ENTRIES_MAX as u32);
+        Self(
+            stored
+                .into_iter()
+                .map(|(roll, runs)| (RollId(roll), runs.into_iter().flat_map(run).collect()))
+                .collect(),
+        )
+    }
+}
+
+impl From<Places> for Runs {
+    fn from(places: Places) -> Self {
+        let runs = |places: Vec<u32>| {
+            places.chunk_by(|a, b| a + 1 == *b).map(|run| (run[0], run[run.len() - 1])).collect()
+        };
+        places.0.into_iter().map(|(roll, places)| (roll.0, runs(Vec::from_iter(places)))).collect()
+    }
+}

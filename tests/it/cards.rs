@@ -1,0 +1,90 @@
+//! "Safe to format" is about the card's files, wherever they belong by now.
+
+use serde_json::Value;
+
+use crate::deletion::{configure, ingested};
+use crate::hours::another_hour;
+use crate::notify::webhook;
+use crate::support::cluster::shoot_of;
+use crate::support::http::Http;
+use crate::support::photos::{noise, one, write};
+use crate::support::web::WebServer;
+use crate::support::{Cluster, assert_same, eventually, tree};
+use crate::words;
+
+/// A card with so many photos, named like it.
+fn card(cluster: &Cluster, name: &str, files: u64) -> std::path::PathBuf {
+    let card = cluster.place(name);
+    (0..files).for_each(|n| write(&card, &format!("{name}{n}.NEF"), &noise(740 + files, n, 20_000)));
+    card
+}
+
+#[test]
+fn a_waiting_card_follows_its_files() {
+    let cluster = Cluster::three_sites();
+    ingested(&cluster, "Smith", |card| one(card, "A.CR3", 740, 20_000));
+    configure(&cluster, "limit.hours", &another_hour());
+    let wait = |card| cluster.begin("studio", &words!["ingest", card, "--shoot", "Smith", "--wait", "safe"]);
+    let (mut moved, culled) = (wait(card(&cluster, "moved", 2)), wait(card(&cluster, "culled", 3)));
+    cluster.until("studio", "both cards are in", |status| {
+        shoot_of(status, "Smith").is_some_and(|shoot| shoot["files"] == 6)
+    });
+    let known = wait(cluster.place("card of Smith")).finish().done();
+    assert_eq!(known["safe_to_format"], true, "other cards of its shoot do not hold it up");
+
+    cluster.ask("studio", &words!["shoot", "split", "Smith", "*.NEF", "--into", "Jnoes"]).done();
+    cluster.ask("studio", &words!["shoot", "rename", "Jnoes", "Jones"]).done();
+    cluster.ask("studio", &words!["delete", "Jones", "culled0.NEF"]).done();
+    assert_eq!(culled.finish().exit(3)["safe_to_format"], false);
+    assert!(!moved.has_ended(), "its photos have not left the studio");
+    configure(&cluster, "limit.hours", "none");
+    assert_eq!(moved.finish().done()["safe_to_format"], true);
+    let back = cluster.restore_all("studio", "back", &["--without", "studio", "--exclude", "culled*"]);
+    assert_same(&tree(&cluster.place("moved")), &back.join("Jones"));
+}
+
+#[test]
+fn the_page_turns_green_by_itself_after_a_rename() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    let (owner, card) = (Http::of(&cluster, "studio"), card(&cluster, "card", 2));
+    let job = owner.post("/add/card", &[("folder", card.to_str().expect("UTF-8")), ("shoot", "Smiht")]);
+    let until = |words: &str| {
+        eventually(|| {
+            let page = owner.get(job.header("location")).text();
+            if page.contains(words) { Ok(()) } else { Err(page) }
+        });
+    };
+    until("Not safe yet");
+    cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smith"]).done();
+    cluster.join("friend", &["nas"]);
+    until("format the card: yes");
+    cluster.ask("studio", &words!["delete", "Smith", "card0.NEF"]).done();
+    until("1 file of this card was deleted");
+}
+
+#[test]
+fn alerts_follow_the_files_over_a_power_cut() {
+    let (mut cluster, hook) = (Cluster::new(), WebServer::start());
+    cluster.found("studio", &["hdd"]);
+    webhook(&cluster, "studio", &hook);
+    for (shoot, files) in [("old", 2), ("culled", 3), ("moved", 4)] {
+        cluster.ingest("studio", &card(&cluster, shoot, files), shoot);
+    }
+    cluster.kill("studio");
+    // An earlier version noted only the shoot of a card.
+    let file = cluster.home("studio").join("notified.json");
+    let mut notes: Value = serde_json::from_slice(&std::fs::read(&file).expect("written")).expect("JSON");
+    notes["cards"][0].as_object_mut().expect("a card").remove("places").expect("its files");
+    std::fs::write(file, notes.to_string()).expect("written");
+    cluster.start("studio");
+    for shoot in ["old", "moved"] {
+        cluster.ask("studio", &words!["shoot", "merge", shoot, "--into", "culled"]).done();
+    }
+    cluster.ask("studio", &words!["delete", "culled", "culled0.NEF"]).done();
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).json();
+    for told in ["(2 files) is SAFE", "(4 files) is SAFE"] {
+        hook.until(told, |arrived| arrived.body.contains(told));
+    }
+    assert!(!hook.arrived().iter().any(|arrived| arrived.body.contains("(3 files) is SAFE")));
+}
