@@ -11,7 +11,7 @@ use crate::support::{Cluster, assert_same};
 use crate::words;
 
 /// An hour of the day, twelve hours from now. The nodes of tests live by UTC.
-fn another_hour() -> String {
+pub fn another_hour() -> String {
     let minutes = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() / 60;
     let clock = |minutes: u64| format!("{:02}:{:02}", minutes / 60 % 24, minutes % 60);
     format!("{}-{}", clock(minutes + 720), clock(minutes + 780))

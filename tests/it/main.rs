@@ -3,10 +3,12 @@
 
 mod support;
 
+mod apart;
 mod archives;
 mod backlog;
 mod badinput;
 mod cables;
+mod cards;
 mod cli;
 mod clients;
 mod copies;

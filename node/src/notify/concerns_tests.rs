@@ -44,7 +44,7 @@ fn status() -> StatusDoc {
 
 fn with<T>(status: &StatusDoc, is_studio: bool, look: impl FnOnce(&Picture<'_>) -> T) -> T {
     let marker = Marker::new(&LibraryId([1; 32]), is_studio.then_some(&[2; 32]));
-    let card = Card { number: 9, shoot: Default::default(), files: 12, taken_in: NOW, safe_since: Some(NOW) };
+    let card = Card { number: 9, files: 12, taken_in: NOW, safe_since: Some(NOW), ..Card::default() };
     look(&Picture {
         status,
         marker: &marker,

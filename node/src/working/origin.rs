@@ -15,6 +15,7 @@ use crate::browse::kind::Kind;
 use crate::browse::listing::{Listing, shown};
 use crate::browse::locate::shoots_with;
 use crate::commands::failure::Failure;
+use crate::commands::shoot::pending::leaving;
 use crate::commands::shoots::shoot_called;
 use crate::naming::caseless;
 use crate::shell::Shell;
@@ -152,7 +153,9 @@ impl<'a> Origins<'a> {
         if let Entry::Vacant(slot) = self.shoots.entry(shoot.to_owned()) {
             let names = slot.insert(HashMap::new());
             let Some(view) = shoot_called(self.shell, shoot).await? else { return Ok(None) };
-            for listed in Listing::of(self.shell, &view, Vec::new()).await?.files(shown(&view)) {
+            let (shown, leaving) = (shown(&view), leaving(&self.shell.store));
+            let listing = Listing::of(self.shell, &view, Vec::new()).await?;
+            for listed in listing.files(|roll, place| shown(roll, place) && !leaving.has(roll, place)) {
                 names.entry(listed.entry().hash).or_default().push(listed.latest_path());
                 self.spellings
                     .insert((shoot.to_owned(), listed.path.to_ascii_lowercase()), listed.path.to_vec());

@@ -30,9 +30,9 @@ pub struct IngestDoc {
     pub rolls: Vec<RollDoc>,
     /// Every file that did not fail is stored here and was read back.
     pub stored: bool,
-    /// The shoot's verdict at the end.
+    /// The shoot's verdict at the end, or that of these files if it is worse.
     pub verdict: Verdict,
-    /// The card may be formatted: nothing failed and the shoot is safe.
+    /// The card may be formatted: nothing failed and its files are safe.
     pub safe_to_format: bool,
     /// What each of the named files and folders gave, in their order.
     #[serde(default)]

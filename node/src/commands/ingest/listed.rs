@@ -40,7 +40,14 @@ impl Listed {
     /// Catalogs that are not here name no files.
     pub async fn of(shell: &Arc<Shell>, shoot: &str) -> Result<Self, Failure> {
         let (asked, name) = (Arc::clone(shell), shoot.to_owned());
-        let rolls = shell.core.ask(move |node| rolls_named(node, &asked, &name).cloned().collect::<Vec<_>>());
+        let rolls = shell.core.ask(move |node| {
+            // A parcel may be refused, or has been: its files are read, which accepts it or stores them anew.
+            let rolls = rolls_named(node, &asked, &name);
+            rolls
+                .filter(|roll| node.manifest().unaccepted_from(&roll.roll).is_none())
+                .cloned()
+                .collect::<Vec<_>>()
+        });
         let rolls = rolls.await?;
         if rolls.is_empty() || shell.reading_key.is_none() {
             return Ok(Self::default());

@@ -27,6 +27,7 @@
 mod ahead;
 mod batch;
 mod beside;
+pub mod card;
 pub mod describe;
 pub mod document;
 pub mod error;
@@ -78,20 +79,18 @@ use crate::commands::ingest::batch::Tally;
 use crate::commands::ingest::document::IngestDoc;
 use crate::commands::ingest::error::IngestError;
 use crate::commands::ingest::listed::Listed;
+use crate::commands::ingest::protect::{Protection, expect_card, protect};
 use crate::commands::ingest::survey::Source;
 use crate::commands::ingest::worker::Worker;
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Reporter;
 use crate::commands::shoots::{ids_named, strictest};
 use crate::commands::typed::RawPath;
-use crate::commands::verdict::Verdict;
 use crate::commands::working::WorkingError;
 use crate::commands::{Action, DEFAULT_TIMEOUT};
-use crate::driver::wall_millis;
 use crate::names::{SHOOT_NAME, normal_name};
 use crate::naming::Rules;
 use crate::naming::template::Template;
-use crate::notify::cards::Card;
 use crate::settings::working_folder;
 use crate::shell::Shell;
 use crate::units::understood::span_in_words;
@@ -170,7 +169,7 @@ pub enum Wait {
     /// Every file is stored here, fsynced and read back.
     #[default]
     Stored,
-    /// The shoot meets its rule.
+    /// The files meet their rule.
     Safe,
 }
 
@@ -278,14 +277,16 @@ async fn ingest_with(
     let paths = request.paths();
     let copy = if request.options.no_working_copy { None } else { WorkingCopy::begin(shell, &paths).await };
     let (staging, writing) = (copy.as_ref().and_then(WorkingCopy::staging), shell.volumes.begin("an ingest"));
-    let taken = tokio::task::spawn_blocking(move || worker.run(&paths, staging))
+    let run =
+        move || worker.run(&paths, staging).map(|taken| (taken, std::mem::take(&mut worker.library.taken)));
+    let (taken, files) = tokio::task::spawn_blocking(run)
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
     if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
-        expect_card(shell, ids.clone(), taken.new + taken.known);
+        expect_card(shell, &ids, &files, taken.new + taken.known, reporter).await;
     }
     let working_copy = match copy {
         Some(copy) => {
@@ -299,31 +300,20 @@ async fn ingest_with(
     if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
         reporter.notice(COPIED);
     }
-    let verdict = protect::verdict(shell, &ids, stored, request.wait, reporter).await?;
-    let may_format = !request.by_listing && may_format(shell, ids).await?;
-    Ok(outcome(&shoot, taken, working_copy, verdict, may_format, request.wait))
-}
-
-/// People are told when the card may be formatted, should they not look here any more.
-fn expect_card(shell: &Shell, shoot: BTreeSet<ShootId>, files: u64) {
-    if let Ok(number) = getrandom::u64() {
-        let shoot = shoot.iter().map(|id| id.0).collect();
-        shell.desk.expect(Card { number, shoot, files, taken_in: wall_millis(), safe_since: None });
-    }
+    let protection = protect(shell, ids, files, &request, reporter).await?;
+    Ok(outcome(&shoot, taken, working_copy, protection))
 }
 
 fn outcome(
     shoot: &Shoot,
     mut taken: Tally,
     working_copy: Option<CopiedDoc>,
-    verdict: Verdict,
-    may_format: bool,
-    wait: Wait,
+    Protection { verdict, reached, may_format }: Protection,
 ) -> Outcome<IngestDoc> {
     let whole = taken.failed.is_empty();
     let found = taken.new + taken.known > 0;
     for source in &mut taken.sources {
-        source.safe_to_format = source.problem.is_none() && verdict == Verdict::Safe && may_format;
+        source.safe_to_format = source.problem.is_none() && may_format;
     }
     let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
     let document = IngestDoc {
@@ -338,10 +328,9 @@ fn outcome(
         stored: found,
         verdict,
         sources: taken.sources,
-        safe_to_format: whole && found && !taken.over_a_volume && verdict == Verdict::Safe && may_format,
+        safe_to_format: whole && found && !taken.over_a_volume && may_format,
         files_failed: taken.failed,
     };
-    let reached = wait == Wait::Stored || verdict == Verdict::Safe;
     Outcome::judged(whole && reached && is_copied, document)
 }
 
@@ -390,19 +379,6 @@ async fn ids_of(shell: &Arc<Shell>, shoot: &Shoot) -> Result<BTreeSet<ShootId>, 
     let mut ids = shell.core.ask(move |node| ids_named(node, &asked, &name)).await.map_err(Failure::from)?;
     ids.insert(shoot.id);
     Ok(ids)
-}
-
-/// Whether drives that answered lately keep the whole shoot of these ids by its rule.
-pub async fn may_format(shell: &Arc<Shell>, ids: BTreeSet<ShootId>) -> Result<bool, Failure> {
-    let asked = Arc::clone(shell);
-    let found = shell.core.ask(move |node| {
-        let rolls = node.rolls_with_references(&ids);
-        // Of one that was deleted meanwhile there is nothing.
-        !asked.core.is_held_up()
-            && !rolls.is_empty()
-            && node.find(&node.sight(), &strictest(node, &ids), None, &rolls).may_format
-    });
-    found.await.map_err(Failure::from)
 }
 
 /// Random numbers for ids and keys.
