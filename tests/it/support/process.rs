@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-/// The program under test.
+/// The program under test, unless `SAFELIGHT_TEST_PROGRAM` has the full path of another one, such as a release.
 const PROGRAM: &str = env!("CARGO_BIN_EXE_safelight");
 
 /// Pause between two looks at a process.
@@ -85,7 +85,8 @@ impl Reply {
 
 /// A command to run on a home, or on none.
 pub fn command<S: AsRef<OsStr>>(home: Option<&Path>, args: &[S]) -> Command {
-    let mut command = Command::new(PROGRAM);
+    let mut command =
+        Command::new(std::env::var_os("SAFELIGHT_TEST_PROGRAM").unwrap_or_else(|| PROGRAM.into()));
     command.args(args).stdin(Stdio::null());
     command.env_remove("SAFELIGHT_HOME").env_remove("RUST_LOG").env("SAFELIGHT_TRUST_DECLARED", "1");
     // Hours of the day are the same wherever the tests run.
