@@ -1,11 +1,14 @@
 //! Real photographs: a card of every maker's RAW, JPEG, HEIC and video, and a folder of broken files.
 //!
-//! They lie outside the repository. Where they are not, this says so and tests nothing.
+//! They lie outside the repository. Where they are not, this says so, and the main job is played with made files.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::support::photos::bytes;
-use crate::support::{Cluster, assert_same, column, tree};
+use serde_json::Value;
+
+use crate::support::photos::{bytes, wedding, write};
+use crate::support::{Cluster, Tree, assert_same, camera, column, eventually, tree};
 use crate::words;
 
 /// The collection, if it is here.
@@ -18,6 +21,90 @@ fn collection() -> Option<PathBuf> {
     }
     eprintln!("SKIPPED: no photographs in {}; name a folder with SAFELIGHT_PHOTOS", folder.display());
     None
+}
+
+/// Destroys the studio and recovers on a new computer; gives the folder with all shoots, and the answer.
+fn after_a_fire(cluster: &mut Cluster) -> (PathBuf, Value) {
+    let peer = cluster.address("cloud");
+    cluster.burn("studio");
+    let back = cluster.place("back");
+    let name = "studio-2";
+    let mut args = cluster.recover_words(name, &peer);
+    args.extend(words!["--to", back]);
+    args.extend(cluster.volume_words(name, &["ssd"]));
+    let recovered = cluster.ask(name, &args).done();
+    (back, recovered)
+}
+
+/// The real card, or one that also has loose, empty and equal files.
+fn card(cluster: &Cluster) -> PathBuf {
+    collection().map(|folder| folder.join("card")).unwrap_or_else(|| {
+        let card = cluster.place("card");
+        wedding(&card, 220);
+        camera::shoot(&card, "102NIKON/DSC_0001", "Z8", "2021:11:21 14:30:05");
+        write(&card, "notes.txt", b"a loose file");
+        card
+    })
+}
+
+/// Waits until `status` has nothing to complain of.
+fn until_all_is_safe(cluster: &Cluster) {
+    eventually(|| {
+        let status = cluster.ask("studio", &words!["status"]);
+        if status.code == Some(0) { Ok(()) } else { Err(status.out) }
+    });
+}
+
+// Each way in has a library of its own, so that none passes by what another one stored.
+
+#[test]
+fn a_card_that_is_safe_to_format_survives_the_studio() {
+    let mut cluster = Cluster::three_sites();
+    let card = card(&cluster);
+    let taken = cluster.ask("studio", &words!["ingest", card, "--shoot", "Smith", "--wait", "safe"]).done();
+    assert_eq!(taken["safe_to_format"], true, "{taken}");
+    assert_same(&tree(&card), &after_a_fire(&mut cluster).0.join("Smith"));
+}
+
+#[test]
+fn a_card_taken_in_as_an_archive_survives_the_studio() {
+    let mut cluster = Cluster::three_sites();
+    let card = card(&cluster);
+    cluster.ask("studio", &words!["ingest", card, "--shoot-per-folder", "--wait", "safe"]).done();
+    // Folders became shoots, and loose files got one too.
+    let by_name = |tree: Tree| {
+        let mut files: Vec<_> =
+            tree.into_iter().map(|(path, file)| (path.file_name().map(PathBuf::from), file)).collect();
+        files.sort();
+        files
+    };
+    let (went, came) = (by_name(tree(&card)), by_name(tree(&after_a_fire(&mut cluster).0)));
+    let lacking: Vec<_> = went.iter().filter(|file| !came.contains(file)).map(|(name, _)| name).collect();
+    assert!(went == came, "{} of {} files came back; not {lacking:?}", came.len(), went.len());
+}
+
+#[test]
+fn a_card_copied_into_the_working_folder_survives_the_studio() {
+    let mut cluster = Cluster::three_sites();
+    let (card, work) = (card(&cluster), cluster.place("work"));
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    let went = tree(&card);
+    for path in went.keys() {
+        write(
+            &work.join("Smith"),
+            path.to_str().expect("UTF-8"),
+            &fs::read(card.join(path)).expect("readable"),
+        );
+    }
+    eventually(|| {
+        let found = cluster.ask("studio", &words!["find", "--limit", "10000"]).json();
+        let listed = column(&found["files"], "path");
+        let lacking: Vec<_> =
+            went.keys().filter(|path| !listed.iter().any(|one| path.ends_with(one))).collect();
+        if lacking.is_empty() { Ok(()) } else { Err(format!("not taken in: {lacking:?}")) }
+    });
+    until_all_is_safe(&cluster);
+    assert_same(&went, &after_a_fire(&mut cluster).0.join("Smith"));
 }
 
 #[test]
@@ -39,14 +126,7 @@ fn real_photographs_and_broken_ones_come_back_byte_for_byte() {
     }
     let near = cluster.ask("studio", &words!["find", "--near", "-33.857,151.215", "--shoot", "card"]).done();
     assert_eq!(column(&near["files"], "path"), ["DCIM/110MISC/sydney_opera_house.jpg"]);
-    let peer = cluster.address("cloud");
-    cluster.burn("studio");
-    let back = cluster.place("back");
-    let name = "studio-2";
-    let mut args = cluster.recover_words(name, &peer);
-    args.extend(words!["--to", back]);
-    args.extend(cluster.volume_words(name, &["ssd"]));
-    let recovered = cluster.ask(name, &args).done();
+    let (back, recovered) = after_a_fire(&mut cluster);
     let total: u64 = went.iter().map(|(_, tree)| bytes(tree)).sum();
     assert_eq!(recovered["bytes"].as_u64(), Some(total), "{recovered}");
     for (shoot, before) in &went {
