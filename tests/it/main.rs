@@ -28,6 +28,7 @@ mod ingest;
 mod leaving;
 mod levelling;
 mod meeting;
+mod model;
 mod names;
 mod notify;
 mod packing;
