@@ -90,10 +90,11 @@ impl<'writer> FormatFields<'writer> for PlainFields {
     }
 }
 
+/// Libraries warn of things that are routine here, such as an address without a route, so they are shown only with `-v`.
 fn directives(detail: Detail, verbose: u8) -> &'static str {
     match (detail, verbose) {
-        (Detail::Command, 0) => "warn",
-        (Detail::Daemon, 0) => "warn,safelight=info,safelight_core=info",
+        (Detail::Command, 0) => "safelight=warn,safelight_core=warn",
+        (Detail::Daemon, 0) => "safelight=info,safelight_core=info",
         (Detail::Command, 1) => "warn,safelight=info,safelight_core=info",
         (Detail::Daemon, 1) | (Detail::Command, 2) => "info,safelight=debug,safelight_core=debug",
         _ => "debug,safelight=trace,safelight_core=trace",

@@ -3,6 +3,8 @@
 use std::thread;
 use std::time::Duration;
 
+use tokio::runtime::Runtime;
+
 use super::progress::Display;
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::reporter::Reporter;
@@ -32,9 +34,14 @@ pub fn attend<T: Send>(patience: Duration, work: impl FnOnce(&Reporter) -> T + S
 
 /// Does asynchronous work in a runtime of its own.
 pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    with_runtime(|runtime| runtime.block_on(work))
+}
+
+/// Lends a runtime to `work`, whose background tasks go on between its steps.
+pub fn with_runtime<T>(work: impl FnOnce(&Runtime) -> Result<T, Failure>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| NodeError::System { reason: error.to_string() })?;
-    let done = runtime.block_on(work);
+    let done = work(&runtime);
     // What still runs in the background has nothing to say any more.
     runtime.shutdown_timeout(SHUTDOWN);
     done

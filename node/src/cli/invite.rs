@@ -145,12 +145,12 @@ fn name_of(newcomer: &NewcomerDoc) -> String {
     format!("{} at {}", plain(&newcomer.name), plain(&newcomer.site))
 }
 
-/// The code; drawn, too, where a telephone could read it off the screen.
 /// What to do where nobody outside gets through.
 const ONLY_NEAR: &str = "\nFrom outside this home or office nobody gets through to this computer. If the other one is outside and can be \
     reached itself, as a\ncloud server can, type here while `join` waits there: safelight nodes call HOST\n\
     Otherwise `safelight doctor` says what to do.\n";
 
+/// The code; drawn, too, where a telephone could read it off the screen.
 pub(super) fn page(document: &InviteDoc) -> String {
     // Capitals take less room in a QR picture.
     let code = document.short_code.as_ref().map_or_else(|| document.code.clone(), |code| code.to_uppercase());

@@ -5,12 +5,11 @@ use std::time::Duration;
 use clap::Args;
 
 use super::args::GlobalArgs;
-use super::here::{attend, block_on};
+use super::here::{attend, with_runtime};
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
 use super::question::{ask, ask_for};
 use crate::commands::failure::Failure;
-use crate::commands::join::short::open;
 use crate::commands::join::{Compare, Joining, JoiningDoc};
 use crate::commands::new_node::make::NodePlan;
 use crate::commands::new_node::{MemberDoc, key};
@@ -65,32 +64,36 @@ pub(super) fn enter(args: JoinArgs, global: &GlobalArgs) -> Result<MemberDoc, Fa
     let plan = NodePlan { seeding: args.seeding, ..args.node.plan(global)? };
     // A person has to type something on the other computer where this one does not get through to it.
     let patience = if global.asks() { global.timeout.max(WAIT_FOR_PEOPLE) } else { global.timeout };
-    let invite = attend(patience, |reporter| block_on(open(&code, reporter)))?;
-    let joining = Joining::begin(global.home()?, plan, invite)?;
-    let compare = attend(patience, |reporter| block_on(joining.knock(reporter)))?;
-    if let Some(compare) = compare {
-        let Compare { code, attended, site } = &compare;
-        if !attended || !global.asks() {
-            tell(&compare.told());
-        } else if !ask(
-            &format!(
-                "The person who made the invite at {site} is asked, too. The short code is on the screen of `invite` there."
-            ),
-            &format!("Does the inviting screen show {code}?"),
-        )? {
-            attend(patience, |reporter| {
-                block_on(async {
-                    joining.decline(reporter).await;
-                    Ok(())
-                })
-            })?;
+    let home = global.home()?;
+    with_runtime(|runtime| {
+        let joining =
+            attend(patience, |reporter| runtime.block_on(Joining::begin(home, plan, &code, reporter)))?;
+        if let Some(compare) = attend(patience, |reporter| runtime.block_on(joining.knock(reporter)))?
+            && !is_accepted(&compare, global)?
+        {
+            attend(patience, |reporter| runtime.block_on(joining.decline(reporter)));
             return Err(Failure::new(
                 "the short codes are not the same: another computer may be in between; nothing was made here",
             )
             .next("ask for a new invite, in a way that nobody else can read"));
         }
+        attend(patience, |reporter| runtime.block_on(joining.finish(reporter)))
+    })
+}
+
+/// Asks whether both screens show the same short code. Where nobody can be asked, the inviting side alone decides.
+fn is_accepted(compare: &Compare, global: &GlobalArgs) -> Result<bool, Failure> {
+    let Compare { code, attended, site } = compare;
+    if !attended || !global.asks() {
+        tell(&compare.told());
+        return Ok(true);
     }
-    attend(patience, |reporter| block_on(joining.finish(reporter)))
+    ask(
+        &format!(
+            "The person who made the invite at {site} is asked, too. The short code is on the screen of `invite` there."
+        ),
+        &format!("Does the inviting screen show {code}?"),
+    )
 }
 
 pub(super) fn page(_: &MemberDoc) -> String {

@@ -18,7 +18,7 @@ use super::connection::Connection;
 use super::echo::Echo;
 use super::event::Channel;
 use super::limits;
-use super::own::{OwnPlace, Reached, Source};
+use super::own::{OwnPlace, Source};
 use super::signs::HeardPeers;
 use super::stream::{OpenError, ShardStream, Streams};
 
@@ -302,20 +302,7 @@ impl NetHandle {
     /// The ways here, for a short invite: those that others have come, the owner named or the router gave, from near by, through
     /// another member, and those that nobody has tried.
     pub fn doors(&self) -> Vec<Door> {
-        let rank = |own: &OwnPlace| match (&own.reached, own.source) {
-            (Reached::Yes, _) | (Reached::Unknown, Source::Owner | Source::Router) => Some(0),
-            (Reached::No(_), _) => None,
-            (Reached::Unknown, Source::Relay) => Some(2),
-            (Reached::Unknown, _) if own.is_reachable() => Some(3),
-            (Reached::Unknown, _) => (!own.is_public()).then_some(1),
-        };
-        let own = self.views.own.borrow();
-        let mut doors: Vec<_> =
-            own.iter().filter_map(|own| Some((rank(own)?, own.door(&self.node)?))).collect();
-        doors.sort_by_key(|(rank, _)| *rank);
-        let mut doors: Vec<Door> = doors.into_iter().map(|(_, door)| door).collect();
-        doors.dedup();
-        doors
+        super::own::doors(&self.views.own.borrow(), &self.node)
     }
 
     /// Whether others at other places may get here, directly or through another member.

@@ -171,6 +171,53 @@ impl OwnPlaces {
     }
 }
 
+/// The ways to this node for a short invite, which has room for only a few: those that serve the most newcomers come first.
+/// None if the only way from outside is a relay that a short invite cannot name, so that people are shown the long one.
+pub(super) fn doors(places: &[OwnPlace], me: &NodeId) -> Vec<Door> {
+    let ranked = |own: &OwnPlace| {
+        let door = own.door(me)?;
+        let rank = match (&own.reached, own.source, &door) {
+            (Reached::No(_), ..) | (Reached::Unknown, Source::Seen, _) => return None,
+            (Reached::Yes, ..) | (_, Source::Owner | Source::Router, _) => Rank::Open,
+            (_, Source::Relay, _) => Rank::Relay,
+            (.., Door::V4(..)) if own.is_public() => Rank::PublicV4,
+            (.., Door::V4(ip, _)) if ip.octets()[0] == 172 => Rank::ContainerV4,
+            (.., Door::V4(ip, _)) if !ip.is_loopback() => Rank::PrivateV4,
+            _ if own.is_public() => Rank::PublicV6,
+            _ => Rank::Other,
+        };
+        Some((rank, door))
+    };
+    let mut ranked: Vec<_> = places.iter().filter_map(ranked).collect();
+    ranked.sort_by_key(|(rank, door)| (*rank, matches!(door, Door::V6(..))));
+    if places.iter().any(|own| own.source == Source::Relay)
+        && ranked.iter().all(|(rank, _)| *rank > Rank::Relay)
+    {
+        return Vec::new();
+    }
+    let mut doors = Vec::new();
+    for (_, door) in ranked {
+        if !doors.contains(&door) {
+            doors.push(door);
+        }
+    }
+    doors
+}
+
+/// Kinds of doors, the most useful first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// Reached from outside, or opened for that.
+    Open,
+    Relay,
+    PublicV4,
+    PrivateV4,
+    /// 172.16.0.0/12, where Docker makes its networks. Some offices use it, too.
+    ContainerV4,
+    PublicV6,
+    Other,
+}
+
 impl OwnPlace {
     /// Whether it means the same everywhere.
     pub fn is_public(&self) -> bool {
@@ -187,7 +234,7 @@ impl OwnPlace {
     }
 
     /// The same as a way into a short invite. TCP and QUIC have the same port.
-    pub(super) fn door(&self, me: &NodeId) -> Option<Door> {
+    fn door(&self, me: &NodeId) -> Option<Door> {
         let mut parts = self.place.iter();
         let (host, Protocol::Tcp(port) | Protocol::Udp(port)) = (parts.next()?, parts.next()?) else {
             return None;
@@ -223,6 +270,16 @@ mod tests {
 
     fn at(text: &str) -> Multiaddr {
         text.parse().expect("a multiaddr")
+    }
+
+    #[tokio::test]
+    async fn there_is_no_short_invite_that_cannot_name_the_only_relay() {
+        let (mut own, now) = (OwnPlaces::default(), Instant::now());
+        own.set(Source::Machine, &[at("/ip4/192.168.1.2/tcp/1")], now);
+        own.set(Source::Relay, &[at("/ip6/2001:db8::1/tcp/1/p2p-circuit")], now);
+        assert_eq!(doors(own.all(), &FRIEND), []);
+        own.set(Source::Relay, &[at("/ip4/203.0.113.7/tcp/1/p2p-circuit")], now);
+        assert!(matches!(doors(own.all(), &FRIEND)[..], [Door::Relay(..), Door::V4(..)]));
     }
 
     #[tokio::test]

@@ -46,7 +46,11 @@ pub async fn ask_in(
     request: &JoinRequest,
     reporter: &Reporter,
 ) -> Result<(Vec<Record>, Option<[u8; 32]>), Failure> {
-    welcomed(request.library, call(secret, addresses, expected, request, reporter).await?)
+    let addresses = usable(addresses)?;
+    let (net, _events) = network(secret, request.library, false).await?;
+    let reply = converse(&net, &addresses, expected, request, reporter).await;
+    net.shutdown().await;
+    welcomed(request.library, reply?)
 }
 
 /// What a welcome brings.
@@ -69,22 +73,10 @@ pub(super) fn welcomed(
     }
 }
 
-/// What a member answers to a join request, over a network of its own.
-pub(super) async fn call(
-    secret: [u8; 32],
-    addresses: &[String],
-    expected: Option<NodeId>,
-    request: &JoinRequest,
-    reporter: &Reporter,
-) -> Result<JoinReply, Failure> {
+/// Those of the addresses that can be dialled; an error if none can.
+pub(super) fn usable(addresses: &[String]) -> Result<Vec<Address>, Failure> {
     let addresses: Vec<Address> = addresses.iter().filter_map(|text| text.parse().ok()).collect();
-    if addresses.is_empty() {
-        return Err(JoinError::NoAddress.into());
-    }
-    let (net, _events) = network(secret, request.library, false).await?;
-    let answer = converse(&net, &addresses, expected, request, reporter).await;
-    net.shutdown().await;
-    answer
+    if addresses.is_empty() { Err(JoinError::NoAddress.into()) } else { Ok(addresses) }
 }
 
 /// A network for a machine that is no member yet.
@@ -148,7 +140,7 @@ pub async fn neighbours(secret: [u8; 32], library: LibraryId) -> Result<Vec<Addr
 }
 
 /// Asks, and asks again while the people on the inviting side have not answered yet.
-async fn converse(
+pub(super) async fn converse(
     net: &NetHandle,
     addresses: &[Address],
     expected: Option<NodeId>,

@@ -2,10 +2,12 @@
 
 pub mod ask;
 mod error;
-pub mod short;
+mod short;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
+use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use safelight_proto::invite::{Invite, ShortCode};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
@@ -13,16 +15,23 @@ use safelight_proto::record::{Body, Hlc, Record, Seeding};
 use safelight_proto::vocabulary::{Role, Site};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc::Receiver;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::commands::failure::Failure;
-use crate::commands::join::ask::{call, checked, welcomed};
-use crate::commands::join::error::{JoinError, check_expiry, refused};
+use crate::commands::join::ask::{checked, converse, network, usable, welcomed};
+use crate::commands::join::error::{JoinError, refused};
+use crate::commands::join::short::{Code, UNKNOWN_LIBRARY, which_library};
 use crate::commands::new_node::folders::{Reusable, check};
 use crate::commands::new_node::make::{Keys, NodePlan, make};
 use crate::commands::new_node::{MemberDoc, key, node_id};
 use crate::commands::reporter::Reporter;
 use crate::driver::wall_millis;
+use crate::net::{Channel, NetEvent, NetHandle};
 use crate::units::plain;
+
+/// Between two requests that keep the connection open: well below the time after which a stranger's idle one is closed.
+const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
 /// `joining-id`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -32,6 +41,9 @@ pub struct JoiningDoc {
 }
 
 /// A machine on its way into the library that an invite opens.
+///
+/// All steps use one key and one network, and so need one runtime: a connection that the inviter made by `nodes call` cannot be
+/// made again from this side, and the inviter remembers the address for the key that answered.
 pub struct Joining {
     home: PathBuf,
     plan: NodePlan,
@@ -39,6 +51,10 @@ pub struct Joining {
     secret: [u8; 32],
     /// The home was not there before.
     fresh: bool,
+    net: NetHandle,
+    /// The network ends when this is dropped.
+    _events: Receiver<NetEvent>,
+    _keep_alive: AbortOnDropHandle<()>,
 }
 
 /// What people compare before a studio is let in.
@@ -65,14 +81,23 @@ impl Compare {
 }
 
 impl Joining {
-    /// Ready to join with an invite: nothing but the key of this attempt is written.
-    pub fn begin(home: PathBuf, plan: NodePlan, invite: Invite) -> Result<Self, Failure> {
-        check_expiry(invite.expires)?;
+    /// Ready to join with a short or long code: nothing but the key of this attempt is written.
+    pub async fn begin(
+        home: PathBuf,
+        plan: NodePlan,
+        code: &str,
+        reporter: &Reporter,
+    ) -> Result<Self, Failure> {
+        let code = Code::read(code)?;
+        let secret = key::joining_key(&home, &code.secret())?;
+        let (net, _events) = network(secret, UNKNOWN_LIBRARY, false).await?;
+        let invite = code.open(&net, reporter).await?;
         // Without a key no attempt has come so far as to make a volume.
         check(&home, &plan, &Reusable::Joined(invite.library))?;
         let fresh = !home.exists();
-        let secret = key::joining_key(&home, &invite)?;
-        Ok(Self { home, plan, invite, secret, fresh })
+        key::save(&home, &invite.secret, secret)?;
+        let _keep_alive = AbortOnDropHandle::new(tokio::spawn(keep_alive(net.clone(), invite.clone())));
+        Ok(Self { home, plan, invite, secret, fresh, net, _events, _keep_alive })
     }
 
     /// Comes to the inviting node's door. A studio is sent back with a short code to compare; a vault need not knock.
@@ -98,6 +123,7 @@ impl Joining {
         if let Err(failure) = self.call(Comparison::Different, reporter).await {
             reporter.notice(format!("the inviting side was not told: {failure}"));
         }
+        self.net.shutdown().await;
         key::forget(&self.home);
         if self.fresh {
             let _ = std::fs::remove_dir(&self.home);
@@ -108,7 +134,9 @@ impl Joining {
     /// on the inviting side.
     pub async fn finish(self, reporter: &Reporter) -> Result<MemberDoc, Failure> {
         let Self { home, plan, invite, secret, .. } = &self;
-        let (records, reading_key) = welcomed(invite.library, self.call(Comparison::Equal, reporter).await?)?;
+        let reply = self.call(Comparison::Equal, reporter).await;
+        self.net.shutdown().await;
+        let (records, reading_key) = welcomed(invite.library, reply?)?;
         let manifest = checked(invite.library, &records)?;
         let role = manifest.members().get(&node_id(secret)).map(|member| member.role);
         if role != Some(invite.role) || manifest.members().get(&invite.inviter).is_none() {
@@ -152,6 +180,17 @@ impl Joining {
             comparison,
             records: Vec::new(),
         };
-        call(self.secret, &self.invite.addresses, Some(self.invite.inviter), &request, reporter).await
+        converse(&self.net, &usable(&self.invite.addresses)?, Some(self.invite.inviter), &request, reporter)
+            .await
+    }
+}
+
+/// Keeps the connection to the inviter in use while a person here compares the short code.
+async fn keep_alive(net: NetHandle, invite: Invite) {
+    let question = Bytes::from(which_library(invite.secret).encode());
+    loop {
+        tokio::time::sleep(KEEP_ALIVE).await;
+        // The next step of joining reports a connection that is gone.
+        let _ = net.request(invite.inviter, Channel::Join, question.clone(), KEEP_ALIVE).await;
     }
 }

@@ -9,42 +9,75 @@ use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::vocabulary::Site;
 
 use crate::commands::failure::Failure;
-use crate::commands::join::ask::{CALL_ME, PAUSE, ask, network};
+use crate::commands::join::ask::{CALL_ME, PAUSE, ask};
 use crate::commands::join::error::{JoinError, check_expiry, refused};
-use crate::commands::new_node::random;
 use crate::commands::reporter::{Progress, Reporter};
 use crate::net::{Address, Endpoint, NetHandle};
 
-/// The whole invite that a code stands for. For a short one the inviter is asked.
-pub async fn open(code: &str, reporter: &Reporter) -> Result<Invite, Failure> {
-    match code.parse::<ShortInvite>() {
-        Ok(short) => {
+/// Stands for the library until the inviter has named it.
+pub(super) const UNKNOWN_LIBRARY: LibraryId = LibraryId([0; 32]);
+
+/// An invite as it was typed.
+pub(super) enum Code {
+    Short(ShortInvite),
+    Long(Invite),
+}
+
+impl Code {
+    /// Reads either form, and refuses one that has expired.
+    pub fn read(text: &str) -> Result<Self, Failure> {
+        if let Ok(short) = text.parse::<ShortInvite>() {
             check_expiry(short.expires)?;
-            let (net, _events) = network(random()?, LibraryId([0; 32]), false).await?;
-            let invite = ask_inviter(&net, &short, reporter).await;
-            net.shutdown().await;
-            invite
+            return if short.doors.is_empty() {
+                Err(JoinError::NoAddress.into())
+            } else {
+                Ok(Self::Short(short))
+            };
         }
-        Err(_) => {
-            code.parse().map_err(|error: InviteError| JoinError::BadCode { reason: error.to_string() }.into())
+        let long: Invite =
+            text.parse().map_err(|error: InviteError| JoinError::BadCode { reason: error.to_string() })?;
+        check_expiry(long.expires)?;
+        Ok(Self::Long(long))
+    }
+
+    pub fn secret(&self) -> [u8; 16] {
+        match self {
+            Self::Short(short) => ShortInvite::secret(&short.seed),
+            Self::Long(long) => long.secret,
         }
+    }
+
+    /// The whole invite. For a short code the inviter is asked.
+    pub async fn open(self, net: &NetHandle, reporter: &Reporter) -> Result<Invite, Failure> {
+        match self {
+            Self::Short(short) => ask_inviter(net, &short, reporter).await,
+            Self::Long(long) => Ok(long),
+        }
+    }
+}
+
+/// Asks which library an invite is for. It changes nothing at the inviter.
+pub(super) fn which_library(secret: [u8; 16]) -> JoinRequest {
+    JoinRequest {
+        library: UNKNOWN_LIBRARY,
+        proof: Proof::Invite(secret),
+        site: Site::new("new").expect("a fine name"),
+        name: "new".into(),
+        comparison: Comparison::Open,
+        records: Vec::new(),
     }
 }
 
 /// Finds the inviter through one of its doors, or is called by it, and learns which library it is.
 async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) -> Result<Invite, Failure> {
     let secret = ShortInvite::secret(&short.seed);
-    let request = JoinRequest {
-        library: LibraryId([0; 32]),
-        proof: Proof::Invite(secret),
-        site: Site::new("new").expect("a fine name"),
-        name: "new".into(),
-        comparison: Comparison::Open,
-        records: Vec::new(),
-    };
+    let request = which_library(secret);
     let deadline = Instant::now() + reporter.patience();
     let find = async || {
-        let (inviter, addresses) = find_inviter(net, short, deadline, reporter).await?;
+        let (inviter, addresses) = tokio::select! {
+            found = find_inviter(net, short, deadline, reporter) => found?,
+            found = until_called(net, short) => found,
+        };
         Ok((inviter, (inviter, addresses)))
     };
     match ask(net, &request, deadline, reporter, find).await? {
@@ -57,13 +90,24 @@ async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) 
     }
 }
 
+/// Waits for `nodes call` at the inviter.
+async fn until_called(net: &NetHandle, short: &ShortInvite) -> (NodeId, Vec<Address>) {
+    loop {
+        tokio::time::sleep(PAUSE).await;
+        if let Some((node, connection)) =
+            net.connected().into_iter().find(|(node, _)| node.0.starts_with(&short.inviter))
+        {
+            return (node, vec![connection.address]);
+        }
+    }
+}
+
 async fn find_inviter(
     net: &NetHandle,
     short: &ShortInvite,
     deadline: Instant,
     reporter: &Reporter,
 ) -> Result<(NodeId, Vec<Address>), Failure> {
-    let is_inviter = |node: &NodeId| node.0.starts_with(&short.inviter);
     let mut told = false;
     reporter.progress(Progress { phase: "reaching the other computer".into(), ..Progress::default() });
     loop {
@@ -72,10 +116,6 @@ async fn find_inviter(
             Ok((found, _)) => return Ok(found),
             Err(reason) => reason,
         };
-        // It may have called.
-        if let Some((node, connection)) = net.connected().into_iter().find(|(node, _)| is_inviter(node)) {
-            return Ok((node, vec![connection.address]));
-        }
         if Instant::now() >= deadline || reporter.is_cancelled() {
             return Err(JoinError::NotReached { reason }.into());
         }

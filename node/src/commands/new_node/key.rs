@@ -6,7 +6,6 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_proto::id::{Hash, NodeId};
-use safelight_proto::invite::Invite;
 use zeroize::Zeroizing;
 
 use crate::commands::failure::Failure;
@@ -34,14 +33,22 @@ pub fn joining_id(home: &Path) -> Result<NodeId, Failure> {
 }
 
 /// The key to join with: one whose id was asked for, that of an attempt with the same invite that broke off, or a new one.
-pub fn joining_key(home: &Path, invite: &Invite) -> Result<[u8; 32], Failure> {
-    let mark = blake3::derive_key("safelight joining mark v1", &invite.secret);
-    if let Some((_, secret)) = kept(home).filter(|(found, _)| [mark, ASKED_FOR].contains(found)) {
-        return Ok(secret);
-    }
-    let secret = random()?;
-    keep(home, mark, secret)?;
-    Ok(secret)
+/// `invite` is the invite's secret. Nothing is written yet.
+pub fn joining_key(home: &Path, invite: &[u8; 16]) -> Result<[u8; 32], Failure> {
+    kept_for(home, invite).map_or_else(random, Ok)
+}
+
+/// Saves the key that [`joining_key`] gave, for a second attempt.
+pub fn save(home: &Path, invite: &[u8; 16], secret: [u8; 32]) -> Result<(), Failure> {
+    if kept_for(home, invite) == Some(secret) { Ok(()) } else { keep(home, mark_of(invite), secret) }
+}
+
+fn mark_of(invite: &[u8; 16]) -> [u8; 32] {
+    blake3::derive_key("safelight joining mark v1", invite)
+}
+
+fn kept_for(home: &Path, invite: &[u8; 16]) -> Option<[u8; 32]> {
+    kept(home).filter(|(mark, _)| [mark_of(invite), ASKED_FOR].contains(mark)).map(|(_, secret)| secret)
 }
 
 /// Forgets the key. One that cannot be removed is that of a node that does not exist, or has it among its keys.
@@ -82,20 +89,12 @@ fn keep(home: &Path, mark: [u8; 32], secret: [u8; 32]) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use safelight_proto::id::LibraryId;
-    use safelight_proto::vocabulary::Role;
-
     use super::*;
 
-    fn invite(secret: u8) -> Invite {
-        Invite {
-            library: LibraryId([1; 32]),
-            inviter: NodeId([2; 32]),
-            addresses: Vec::new(),
-            secret: [secret; 16],
-            role: Role::Studio,
-            expires: 0,
-        }
+    fn attempt(home: &Path, invite: u8) -> [u8; 32] {
+        let secret = joining_key(home, &[invite; 16]).expect("a key");
+        save(home, &[invite; 16], secret).expect("saved");
+        secret
     }
 
     #[test]
@@ -115,14 +114,14 @@ mod tests {
     fn an_id_that_was_told_is_the_one_that_comes() {
         let temp = tempfile::tempdir().expect("temp");
         let home = temp.path().join("home");
-        let first = joining_key(&home, &invite(1)).expect("a key");
-        assert_eq!(joining_key(&home, &invite(1)).expect("kept"), first, "a second attempt is the same node");
-        let other = joining_key(&home, &invite(2)).expect("a key");
+        let first = attempt(&home, 1);
+        assert_eq!(attempt(&home, 1), first, "a second attempt is the same node");
+        let other = attempt(&home, 2);
         assert_ne!(other, first);
         let id = joining_id(&home).expect("an id");
         assert_eq!((id, joining_id(&home).expect("an id")), (node_id(&other), id), "what was begun goes on");
         for secret in [2, 3, 4] {
-            assert_eq!(joining_key(&home, &invite(secret)).expect("kept"), other);
+            assert_eq!(attempt(&home, secret), other);
         }
         forget(&home);
         assert_ne!(joining_id(&home).expect("an id"), id);

@@ -15,7 +15,6 @@ use tokio::time::sleep;
 
 use crate::commands::failure::{Explain, Failure, NodeError};
 use crate::commands::join::Joining;
-use crate::commands::join::short::open;
 use crate::commands::new_node::make::NodePlan;
 use crate::commands::reporter::Reporter;
 use crate::home::{Home, HomeError};
@@ -116,7 +115,7 @@ async fn join(dir: &Path, patience: Duration) -> Result<(), Failure> {
     tell("Joining the library that the code is for.");
     plan.limits().for_each(|limit| tell(&limit));
     let (reporter, _reports) = Reporter::new(patience);
-    let joining = Joining::begin(dir.to_owned(), plan, open(&code, &reporter).await?)?;
+    let joining = Joining::begin(dir.to_owned(), plan, &code, &reporter).await?;
     if let Some(compare) = joining.knock(&reporter).await? {
         tell(&compare.told());
     }
