@@ -9,6 +9,13 @@ groups:
         annotations:
           summary: "{{ $value }} shoots have been at risk for a day"
           description: "`safelight status` says what is missing and what to do."
+      - alert: SafelightFilesNotBackedUp
+        expr: safelight_files_not_backed_up > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} files are overdue and not in the library"
+          description: "Keep the originals. `safelight status` on that computer names them and says what to do."
       - alert: SafelightComputerSilent
         expr: max by (node, site) (safelight_node_online) == 0
         for: 2d
@@ -30,10 +37,11 @@ groups:
           summary: "Nobody has read the {{ $labels.media }} drive of {{ $labels.node }} through for two months"
           description: "On that computer: safelight verify."
       - alert: SafelightDrillFailed
-        expr: min by (without) (safelight_drill_passed) == 0
+        # `without` is a keyword of PromQL, so one cannot group by that label.
+        expr: min by (place) (label_replace(safelight_drill_passed, "place", "$1", "without", "(.*)")) == 0
         labels: {severity: critical}
         annotations:
-          summary: "The rehearsed loss of {{ $labels.without }} failed"
+          summary: "The rehearsed loss of {{ $labels.place }} failed"
           description: "To see which files: safelight drill --without PLACE."
       - alert: SafelightHomeDiskFull
         expr: safelight_home_free_bytes < 1e9

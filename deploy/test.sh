@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The whole story in real containers: three sites, a shoot, the studio lost with its drives, and every byte back from
-# the phrase and one vault. Needs a Docker engine with Compose and the image that build.sh made.
+# the phrase and both vaults. Needs a Docker engine with Compose and the image that build.sh made.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
@@ -105,7 +105,7 @@ friend=$(at friend nodes --json | tr -d '\n' | tr '{' '\n' | grep -E '"name": *"
 compose rm --stop --force -v studio >/dev/null 2>&1
 docker volume rm "${project}_studio-home" "${project}_studio-drives" "${project}_studio-photos" >/dev/null
 
-say "recover in a new container, from the phrase and one vault"
+say "recover in a new container, from the phrase and both vaults"
 recovery="$project-recovery"
 timeout "$patience" "${tool[@]}" --project-name "$project" --file compose.yaml run --name "$recovery" -T new-studio \
   recover --phrase-file - --peer "/dns4/friend/tcp/3210$friend" --name studio-2 --site "new studio" \
