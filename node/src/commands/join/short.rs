@@ -5,6 +5,7 @@ use std::time::Instant;
 use futures::future::select_ok;
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::invite::{Door, Invite, InviteError, ShortInvite};
+use safelight_proto::limit;
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::vocabulary::Site;
 
@@ -82,7 +83,14 @@ async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) 
     };
     match ask(net, &request, deadline, reporter, find).await? {
         (JoinReply::Library(library), (inviter, addresses)) => {
-            let addresses = addresses.iter().map(ToString::to_string).collect();
+            // The door that answered first need not be the best one, or stay open.
+            let direct =
+                short.doors.iter().filter(|door| !matches!(door, Door::Relay(..))).flat_map(endpoint_of);
+            let others = direct
+                .flat_map(|endpoint| endpoint.addresses(inviter))
+                .filter(|other| !addresses.contains(other));
+            let all = addresses.iter().cloned().chain(others).take(limit::ADDRESSES);
+            let addresses = all.map(|address| address.to_string()).collect();
             Ok(Invite { library, inviter, addresses, secret, role: short.role, expires: short.expires })
         }
         (JoinReply::Refused(reason), _) => Err(refused(&reason)),
@@ -128,11 +136,7 @@ async fn find_inviter(
 
 /// Connects through a door to the node whose id begins so; gives all of it, and where it is.
 async fn enter(net: &NetHandle, door: &Door, inviter: [u8; 16]) -> Result<(NodeId, Vec<Address>), String> {
-    let endpoint = match door {
-        Door::V4(ip, port) | Door::Relay(ip, port, _) => Endpoint::at((*ip).into(), *port),
-        Door::V6(ip, port) => Endpoint::at((*ip).into(), *port),
-        Door::Name(name, port) => format!("{name}:{port}").parse()?,
-    };
+    let endpoint = endpoint_of(door)?;
     let node = net.call(endpoint.clone()).await.map_err(|error| error.to_string())?;
     let Door::Relay(.., rest) = door else {
         let is_inviter = node.0.starts_with(&inviter);
@@ -145,4 +149,12 @@ async fn enter(net: &NetHandle, door: &Door, inviter: [u8; 16]) -> Result<(NodeI
         endpoint.addresses(node).iter().filter_map(|relay| relay.through_to(target)).collect();
     let reached = net.dial(through.clone()).await.map_err(|error| error.to_string())?;
     Ok((reached, through))
+}
+
+fn endpoint_of(door: &Door) -> Result<Endpoint, String> {
+    match door {
+        Door::V4(ip, port) | Door::Relay(ip, port, _) => Ok(Endpoint::at((*ip).into(), *port)),
+        Door::V6(ip, port) => Ok(Endpoint::at((*ip).into(), *port)),
+        Door::Name(name, port) => format!("{name}:{port}").parse(),
+    }
 }
