@@ -226,3 +226,24 @@ fn planted_bugs_are_looked_for_by_name() {
     assert_eq!(found.status.code(), Some(0));
     assert_eq!(simulations(&["mutants", "--only", "no such bug"]).status.code(), Some(2));
 }
+
+/// The topology that DURABILITY.md shows is the README's, so the figures of both pages come from that very text.
+#[test]
+fn the_readme_quotes_the_risk_of_its_three_places() {
+    let read = |page: &str| {
+        std::fs::read_to_string(format!("{}/{page}", env!("CARGO_MANIFEST_DIR"))).expect("a page")
+    };
+    let (readme, details) = (read("../README.md"), read("DURABILITY.md"));
+    let topology = details.split("```").find_map(|block| block.strip_prefix("toml")).expect("a topology");
+    let file = std::env::temp_dir().join(format!("three-places-{}.toml", std::process::id()));
+    for rule in ["3-2-1", "3-2-2"] {
+        std::fs::write(&file, topology.replace("3-2-1", rule)).expect("written");
+        let said = simulations(&["durability", "--topology", file.to_str().expect("UTF-8")]).stdout;
+        let said = String::from_utf8(said).expect("text");
+        let odds =
+            said.split("about 1 in ").nth(1).and_then(|rest| rest.split(' ').next()).expect("a figure");
+        let quoted = format!("1 in {odds} under {rule}");
+        assert!(readme.contains(&quoted) && details.contains(&quoted), "{quoted}:\n{said}");
+    }
+    std::fs::remove_file(file).expect("removed");
+}

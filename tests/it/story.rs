@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::support::cluster::{failures, no_failures, shoot_of};
 use crate::support::photos::{self, bytes, wedding};
+use crate::support::process::{Job, command};
 use crate::support::{Cluster, Reply, Tree, assert_same, tree};
 use crate::words;
 
@@ -54,7 +55,7 @@ fn sites_of(document: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn the_studio_burns_and_every_byte_comes_back_from_the_phrase_and_one_vault() {
+fn the_studio_burns_and_every_byte_comes_back_from_the_phrase_and_both_vaults() {
     let (mut cluster, went) = a_safe_wedding(1);
     let status = cluster.ask("studio", &words!["status"]).done();
     assert_eq!(status["verdict"], "safe");
@@ -73,6 +74,7 @@ fn the_studio_burns_and_every_byte_comes_back_from_the_phrase_and_one_vault() {
     assert_eq!(recovered["files"].as_u64(), Some(went.len() as u64), "{recovered}");
     assert_eq!(recovered["bytes"].as_u64(), Some(bytes(&went)), "{recovered}");
     assert!(no_failures(&recovered), "{recovered}");
+    assert_eq!(BTreeSet::from_iter(sites_of(&recovered)), ["cloud", "friend"].into(), "{recovered}");
     let silent = recovered["silent"].as_array().expect("who did not answer");
     assert!(silent.iter().any(|node| node["name"] == "studio"), "{recovered}");
     assert_same(&went, &only_folder(&cluster.place("back")));
@@ -82,6 +84,55 @@ fn the_studio_burns_and_every_byte_comes_back_from_the_phrase_and_one_vault() {
     let files = cluster.ask("studio-2", &words!["files", SHOOT]).done();
     assert_eq!(files["files"].as_array().map(Vec::len), Some(went.len()));
     cluster.ask("studio-2", &words!["invite"]).done();
+}
+
+/// The README's three places with a photo that is safe under `rule`, once it takes `factor` times its size.
+fn safe_under(rule: &str, factor: f64) -> (Cluster, Tree) {
+    let cluster = Cluster::three_sites();
+    cluster.ask("studio", &words!["rule", "set", rule]).done();
+    let went = photos::one(&cluster.place("card"), "IMG_0001.CR3", 7, 8_000_000);
+    cluster.ingest("studio", &cluster.place("card"), SHOOT);
+    cluster.until_safe("studio", SHOOT);
+    cluster.until("studio", "the drives hold what the README says, plus padding", |status| {
+        let volumes = status["volumes"].as_array().expect("volumes");
+        let used: f64 = volumes.iter().filter_map(|volume| volume["used_bytes"].as_f64()).sum();
+        (factor..factor * 1.1).contains(&(used / bytes(&went) as f64))
+    });
+    (cluster, went)
+}
+
+/// Destroys the other two places, and gives the friend's address.
+fn only_the_friend_is_left(cluster: &mut Cluster) -> String {
+    cluster.burn("studio");
+    cluster.burn("cloud");
+    cluster.address("friend")
+}
+
+#[test]
+fn under_3_2_1_the_friend_alone_is_not_enough_and_recover_says_why() {
+    let (mut cluster, _) = safe_under("3-2-1", 2.0);
+    let peer = only_the_friend_is_left(&mut cluster);
+    let mut args = cluster.recover_words("studio-2", &peer);
+    args.extend(words!["--to", cluster.place("back"), "--timeout", "15s"]);
+    args.extend(cluster.volume_words("studio-2", &["ssd"]));
+    let reply = Job::spawn(&cluster.place("logs"), command(Some(&cluster.home("studio-2")), &args)).finish();
+    assert_eq!(reply.code, Some(3), "{reply:#?}");
+    for said in ["0 files came back", "only 1 of the 2 pieces", "Turn on those that still exist"] {
+        assert!(reply.out.contains(said), "{said}: {reply:#?}");
+    }
+    assert_eq!(bytes(&tree(&cluster.place("back"))), 0);
+}
+
+#[test]
+fn under_3_2_2_each_place_alone_is_enough_at_three_times_the_space() {
+    let (mut cluster, went) = safe_under("3-2-2", 3.0);
+    for (alone, other) in [("studio", "cloud"), ("cloud", "studio")] {
+        let back = cluster.restore_all("studio", alone, &["--without", "friend", "--without", other]);
+        assert_same(&went, &only_folder(&back));
+    }
+    let peer = only_the_friend_is_left(&mut cluster);
+    recover(&cluster, "studio-2", &peer).done();
+    assert_same(&went, &only_folder(&cluster.place("back")));
 }
 
 #[test]

@@ -161,7 +161,7 @@ pub enum Verb {
     Volumes,
     /// Bring photos back into a folder
     Restore(RestoreArgs),
-    /// Get the library back on a new computer, with the recovery phrase and one surviving computer
+    /// Get the library back on a new computer, from the recovery phrase and the computers that survive
     Recover(RecoverArgs),
     /// Read everything on this computer's drives and check it; what is damaged is repaired
     Verify(VerifyArgs),

@@ -38,7 +38,8 @@ pub(super) fn page(document: &DemoDoc) -> String {
     text.push_str(&match document.passed {
         true => format!(
             "\nA shoot of {photos} was taken in at the studio. Then the studio was destroyed with all its drives.\n\
-             From the recovery phrase and one surviving place every file came back, identical to the last byte.\n\
+             The recovery phrase and one computer's address were the way in; the pieces came from both surviving places.\n\
+             Every file came back, identical to the last byte.\n\
              It took {seconds:.0} s"
         ),
         false => format!("\nThe demonstration FAILED with {photos}, after {seconds:.0} s"),

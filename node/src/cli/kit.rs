@@ -13,7 +13,7 @@ use super::client::{Client, read};
 use super::output::Shown;
 use super::{phrase, qr};
 use crate::commands::failure::Failure;
-use crate::commands::kit::{KitDoc, to_type};
+use crate::commands::kit::{KitDoc, WHAT_MUST_SURVIVE, to_type};
 use crate::commands::nodes::NodeDoc;
 use crate::commands::outcome::Outcome;
 use crate::commands::status::Status;
@@ -140,7 +140,9 @@ The same words for a phone's camera, so that nobody has to type them:
 YOUR COMPUTERS when this page was made
 
 {nodes}
-IF THE STUDIO IS GONE and another computer still runs
+IF THE STUDIO IS GONE and other computers still run
+
+{WHAT_MUST_SURVIVE}
 
 1. On a new computer, install safelight. Write the 24 words into a file, phrase.txt.
 2. Run, with the address of a computer that still runs. Leave out --peer ADDRESS if
@@ -243,6 +245,7 @@ mod tests {
             "tom-nas\u{fffd} at friend (vault)",
             "      203.0.113.7\n",
             "safelight recover --phrase-file",
+            "one place alone may not be enough",
             "safelight salvage",
             "safelight lost --site",
         ] {

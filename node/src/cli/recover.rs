@@ -15,18 +15,27 @@ use super::question::{ask_for, say};
 use super::restore::{came_back, hand_over, note_owner};
 use super::values;
 use crate::commands::failure::Failure;
+use crate::commands::kit::WHAT_MUST_SURVIVE;
 use crate::commands::outcome::Outcome;
 use crate::commands::phrase::parse_phrase;
 use crate::commands::recover::{RecoverDoc, Recovery, recover as bring_back};
 use crate::naming::template::Template;
 use crate::units::moment;
 
+/// What to do when files did not come back and computers did not answer.
+const MISSING_PIECES: &str = "\
+Photos are rebuilt from pieces at several places, and the missing pieces may be on these computers.
+Turn on those that still exist. Once Safelight runs here: safelight restore --all --to DIR
+If only their drives are left, bring all drives together: safelight salvage DRIVE... --phrase-file FILE --to DIR
+";
+
 /// `recover`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The page that `safelight kit` made has all you need. Photos come back with --to, a folder for each shoot.\n\n\
+    after_help = format!("{WHAT_MUST_SURVIVE}\n\n\
+                        The page that `safelight kit` made has the words and addresses. Photos come back with --to, a folder for each shoot.\n\n\
                         Example: safelight recover --phrase-file phrase.txt --peer nas.example.org \\\n           \
-                        --name studio-2 --site studio --volume /photos/safelight --to /photos/back"
+                        --name studio-2 --site studio --volume /photos/safelight --to /photos/back")
 )]
 pub struct RecoverArgs {
     /// The recovery phrase; - reads standard input
@@ -89,6 +98,9 @@ pub(super) fn page(document: &RecoverDoc) -> String {
     }
     if !document.silent.is_empty() {
         text.push_str(&format!("\nThese computers did not answer:\n{}", nodes_table(&document.silent)));
+        if !document.restored.files_failed.is_empty() {
+            text.push_str(&format!("\n{MISSING_PIECES}"));
+        }
         text.push_str("\nOnce Safelight runs here, say of each that is gone for good:\n");
         for node in &document.silent {
             text.push_str(&format!("  safelight lost {}\n", last_word(&node.name)));

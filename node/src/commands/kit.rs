@@ -18,6 +18,14 @@ pub struct KitDoc {
     pub out: Option<String>,
 }
 
+/// What must be left for the photos to come back. Kits, help and pages all say it in these words; the lines fit on paper.
+pub const WHAT_MUST_SURVIVE: &str = "\
+One computer's address is the way in. The photos are rebuilt from pieces on all
+computers that survive, so turn them all on. Under the usual rule, 3-2-1, any one
+place may be lost, but one place alone may not be enough. With three places, rule
+3-2-2 makes each enough by itself. It takes 3 times the space of the photos and
+must be set before the loss.";
+
 /// It need not be typed.
 const USUAL_PORT: &str = "3210";
 

@@ -49,7 +49,7 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
 
     script.step("create the library at the studio, on two drives", || found(stage))?;
     for (site, media) in VAULTS {
-        script.step(&format!("let in a second place: {site}"), || let_in(stage, site, media))?;
+        script.step(&format!("let in another place: {site}"), || let_in(stage, site, media))?;
     }
     let vaults = script.step("all three places see each other", || all_online(stage))?;
     script.step("take the photos in at the studio", || {
@@ -68,7 +68,7 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
         stage.destroy("studio", &["studio", "studio-ssd", "studio-hdd"])
     })?;
     let recovered = script
-        .step("recover on a new computer, from the phrase and one surviving place", || {
+        .step("recover on a new computer, from the phrase and the two surviving places", || {
             recover(stage, &vaults, long)
         })?;
     script.step("compare every byte with the card", || same(stage, &card, &recovered))?;

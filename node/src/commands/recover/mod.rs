@@ -1,4 +1,4 @@
-//! `recover`: back into a library with nothing but the recovery phrase and one surviving node.
+//! `recover`: back into a library with the recovery phrase. One surviving node lets this one in; shards come from all.
 
 mod error;
 mod survivor;

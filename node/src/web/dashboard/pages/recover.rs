@@ -9,6 +9,7 @@ use super::card::failed_files;
 use super::{job, places, shoots};
 use crate::commands::drill::document::DrillDoc;
 use crate::commands::drill::{Drill, Extent};
+use crate::commands::kit::WHAT_MUST_SURVIVE;
 use crate::commands::recover::much_deleted;
 use crate::commands::restore::Restore;
 use crate::commands::restore::document::RestoreDoc;
@@ -56,6 +57,7 @@ async fn what_happened(page: Page) -> Shown {
                     "Open Safelight on a new computer and choose “Recover a library”. You need your 24 words and the address of "
                     "one computer that is left. The recovery kit has both."
                 }
+                p.soft { (WHAT_MUST_SURVIVE) }
                 a.button href="/settings/phrase" { "Make the recovery kit" }
             }))
             (fold("drill", "Rehearse the loss of a place", page.form("/recover/drill", html! {

@@ -6,7 +6,7 @@ use axum::Router;
 use axum::routing::{get, post};
 use maud::html;
 
-use crate::commands::kit::to_type;
+use crate::commands::kit::{WHAT_MUST_SURVIVE, to_type};
 use crate::commands::nodes::Nodes;
 use crate::commands::phrase::phrase_of;
 use crate::commands::phrase_check::{PhraseCheck, PhraseQuestion};
@@ -29,7 +29,7 @@ pub fn routes() -> Routes {
 async fn phrase(page: Page) -> Shown {
     let places: Vec<String> = page.ask(PhraseQuestion {}).await?.places.iter().map(u64::to_string).collect();
     let body = html! {
-        (heading("Recovery phrase", "Your 24 words bring everything back. Safelight does not keep them, and nothing can replace them."))
+        (heading("Recovery phrase", "Your 24 words unlock your photos after a loss. Safelight does not keep them, and nothing can replace them."))
         section.cards {
             div.card { (page.form(HERE, html! {
                 h2 { "Do you still have the sheet?" }
@@ -61,6 +61,7 @@ async fn kit(page: Page, fields: Fields) -> Shown {
         section.stack {
             h2 { "If the studio is gone" }
             p { "Open Safelight on a new computer and choose “Recover a library”. Give it the words and one of the addresses." }
+            p { (WHAT_MUST_SURVIVE) }
             h2 { "If only drives are left" }
             p { code { "safelight salvage DRIVE-1 DRIVE-2 --phrase-file - --to FOLDER" } }
         }
