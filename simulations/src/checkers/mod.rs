@@ -270,8 +270,10 @@ impl Checkers {
             && freed::is_missed((book, machines, drives), number, roll, (volume, hash), unknown)
         {
             let (of, index, on) = (roll.short(), file.index, volume.short());
+            let (there, counted) =
+                (lying(drives, machines, roll), machine.node().map(|node| counted(node, &roll)));
             let what = format!(
-                "machine {number} frees shard {index} of roll {of} on {on}, which survives less without it"
+                "machine {number} frees shard {index} of roll {of} on {on}, which survives less without it; there are {there}; it counts {counted:?}"
             );
             self.report("freed", now, what);
         }
