@@ -25,6 +25,7 @@ use crate::commands::invite::{InviteAnswer, InviteWait, MakeInvite};
 use crate::commands::outcome::Outcome;
 use crate::commands::reporter::Report;
 use crate::screen::tell;
+use crate::units::understood::span_in_words;
 use crate::units::{moment, plain};
 
 /// `invite`
@@ -59,6 +60,7 @@ pub fn invite(args: InviteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         MakeInvite { role: args.role, expires_seconds, phrase, attended, watched, expect: expect.clone() };
     let client = global.client()?;
     let made = client.perform(request.into(), |_| {})?;
+    tell(&format!("The invite is good for {}.", span_in_words(args.expires)));
     if let Some(expect) = expect {
         return match made.document["expects"] == expect.as_str() {
             true => Ok(Shown::new(made, page)),

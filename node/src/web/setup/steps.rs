@@ -16,7 +16,6 @@ use crate::commands::DEFAULT_TIMEOUT;
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::init::{check_founding, found};
 use crate::commands::join::Joining;
-use crate::commands::join::short::open;
 use crate::commands::new_node::make::NodePlan;
 use crate::commands::outcome::Outcome;
 use crate::commands::people::{PeopleAdd, Role};
@@ -133,7 +132,7 @@ pub async fn join(
     let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
     begin(&setup, wishes, JOIN_PATIENCE, |reporter| async move {
         plan.limits().for_each(|limit| reporter.notice(limit));
-        let joining = Joining::begin(dir, plan, open(fields.exact("code").trim(), &reporter).await?)?;
+        let joining = Joining::begin(dir, plan, fields.exact("code").trim(), &reporter).await?;
         if let Some(compare) = joining.knock(&reporter).await? {
             reporter.notice(format!("Tell these six digits to the person who invited you: {}", compare.code));
         }
