@@ -107,9 +107,9 @@ impl Trash {
 
     /// Rolls whose quarantine is over and of which something may be left here.
     fn due(&self, state: &State) -> BTreeSet<RollId> {
-        let over = state.memory.dead.keys().filter(|roll| state.time_left(roll) == Some(0));
         let is_needed =
             |roll| state.backs_a_reference(roll) || state.manifest.undoing_refusal(roll).is_some();
+        let over = state.memory.dead.keys().filter(|roll| state.time_left(roll) == Some(0));
         over.filter(|roll| !self.freed.contains(roll) && !is_needed(*roll)).copied().collect()
     }
 

@@ -59,6 +59,7 @@ impl State {
     }
 
     /// The lists that this studio should try to write anew, each with the rolls that it needs and that are beyond repair.
+    /// No studio leaves it to another, which may run a version that cannot. Two replacements settle like two packings.
     pub fn broken_lists(&self) -> Vec<(Roll, BTreeSet<RollId>)> {
         let broken = self.manifest.rolls().filter_map(|(roll, _)| {
             if !self.manifest.is_shown(roll) {
@@ -70,8 +71,7 @@ impl State {
                 && !self.is_readable_now(&roll.roll)
                 && roll.references.iter().all(|roll| self.is_readable_now(roll));
             let is_due = (!lost.is_empty() || lacks_only_its_list)
-                && self.manifest.unaccepted_from(&roll.roll).is_none()
-                && self.packer(&roll.roll, 0) == Some(self.me);
+                && self.manifest.unaccepted_from(&roll.roll).is_none();
             is_due.then(|| (roll.clone(), lost))
         });
         broken.collect()
