@@ -30,15 +30,14 @@ pub enum Custody {
 /// Says whether the pieces of a roll can be had.
 pub type Availability = fn(&Node, &RollId) -> bool;
 
-/// Enough pieces are on drives that answer now.
+/// Enough pieces are on drives that answer now, and it is no parcel that may still be refused.
 pub fn is_readable(node: &Node, roll: &RollId) -> bool {
-    node.is_readable_now(roll)
+    node.is_readable_now(roll) && node.manifest().unaccepted_from(roll).is_none()
 }
 
-/// Enough pieces are on drives that nobody has given up, so the verdict is not `lost`.
+/// Enough pieces are on drives that nobody has given up.
 pub fn is_recoverable(node: &Node, roll: &RollId) -> bool {
-    let view = node.manifest().roll(roll).map(|(roll, _)| node.roll_view(roll));
-    view.is_some_and(|view| view.codings.iter().any(|coding| coding.known_anywhere >= u16::from(coding.k)))
+    !node.is_beyond_repair(roll)
 }
 
 /// The custody of each of these contents.

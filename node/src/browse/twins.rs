@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_core::node::Node;
-use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
 
 use crate::blobs::blocking;
 use crate::commands::failure::Failure;
+use crate::disk::content::Content;
 use crate::shell::Shell;
 use crate::store::files::KnownFile;
 
@@ -19,10 +19,10 @@ const LOOKED_AT: usize = 65_536;
 /// be refused.
 pub async fn twins(
     shell: &Arc<Shell>,
-    entries: &[&Entry],
+    contents: Vec<Content>,
     fits: fn(&Node, &RollId) -> bool,
 ) -> Result<BTreeMap<Hash, (RollId, u32)>, Failure> {
-    let contents: BTreeSet<_> = entries.iter().map(|entry| (entry.bytes, entry.head, entry.hash)).collect();
+    let contents: BTreeSet<_> = contents.iter().map(|file| (file.bytes, file.head, file.hash)).collect();
     let store = Arc::clone(&shell.store);
     let equal = blocking(move || {
         let first = |(bytes, head, hash)| KnownFile { bytes, head, hash, roll: RollId([0; 32]), place: 0 };

@@ -112,7 +112,7 @@ fn of_cameras(folder: &Path) -> Vec<PathBuf> {
 /// What is in `folder`, if a camera has written there.
 pub async fn card_at(shell: &Arc<Shell>, folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
     let (folder, reporter) = (folder.to_owned(), reporter.clone());
-    let (mut card, newest) = blocking(move || {
+    let (card, newest) = blocking(move || {
         let (mut card, samples) = card(&folder, &reporter)?;
         let mut examiner = examiner();
         for sample in &samples[samples.len().saturating_sub(MAX_SAMPLES)..] {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_proto::id::RollId;
-use safelight_proto::record::Roll;
 
 use super::worker::{LONGEST_WAIT, RENAMING, age};
 use super::{Landing, Staged};
@@ -84,15 +83,9 @@ pub async fn unlist_lost(shell: &Arc<Shell>) -> Result<(), Failure> {
     let mut swept = shell.landing.swept.lock().await;
     let seen = swept.version;
     let news = shell.core.ask(move |node| {
-        let manifest = node.manifest();
-        let version = Some(manifest.version()).filter(|version| Some(*version) != seen)?;
-        let (mut lost, mut damaged) = (BTreeSet::new(), Vec::<Roll>::new());
-        for (roll, _) in manifest.rolls().filter(|(roll, _)| manifest.is_shown(roll)) {
-            let needed = roll.references.iter().chain([&roll.roll]);
-            let missing: Vec<_> = needed.filter(|needed| !is_recoverable(node, needed)).collect();
-            damaged.extend((!missing.is_empty()).then(|| roll.clone()));
-            lost.extend(missing);
-        }
+        let version = Some(node.manifest().version()).filter(|version| Some(*version) != seen)?;
+        let (damaged, lost): (Vec<_>, Vec<_>) = node.broken_lists().into_iter().unzip();
+        let lost = lost.into_iter().flatten().collect();
         Some((Swept { version: Some(version), lost }, damaged))
     });
     let Some((now, damaged)) = news.await? else { return Ok(()) };

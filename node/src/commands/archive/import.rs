@@ -76,6 +76,7 @@ impl Action for ArchiveImport {
                 .next("safelight ingest FOLDER --shoot NAME"));
         }
         let mut taken = ArchiveTakenDoc::default();
+        self.options.explain(reporter);
         self.choose(&mut folders);
         outlook(&ArchiveDoc::of(shell, &folders).await?).into_iter().for_each(|line| reporter.notice(line));
         self.announce(shell, &folders).await;

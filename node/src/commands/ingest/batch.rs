@@ -15,6 +15,7 @@ use crate::commands::ingest::survey::Source;
 use crate::commands::ingest::tally::{Fate, FileTally};
 use crate::commands::ingest::thumbnails::Thumbnails;
 use crate::commands::restore::document::FailedFileDoc;
+use crate::disk::content::Content;
 
 /// Most bytes of a catalog in the making.
 const CATALOG_MOST: u64 = 32 * 1024 * 1024;
@@ -46,7 +47,9 @@ pub struct Tally {
     pub left_out: BTreeSet<&'static str>,
     /// All files that were left out, by rule.
     pub by_rule: FileTally,
-    /// The files that the library has now.
+    /// Known files that were not read.
+    pub passed_over: Vec<Content>,
+    /// The other files that the library has now.
     pub files: Vec<TakenFile>,
     /// Files taken in and not taken in, by the place of the named path that they belong to.
     by_root: BTreeMap<usize, (u64, u64)>,

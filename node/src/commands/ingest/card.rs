@@ -16,6 +16,7 @@ use crate::browse::twins::twins;
 use crate::commands::failure::Failure;
 use crate::commands::trash::readable_by_id;
 use crate::commands::verdict::Verdict;
+use crate::disk::content::Content;
 use crate::shell::Shell;
 
 /// How the files of a card stand.
@@ -94,7 +95,7 @@ async fn follow_moves(shell: &Arc<Shell>, files: &mut Places) -> Result<(), Fail
     let entry = |(roll, place): &(RollId, u32)| lists.get(roll)?.entries.get(*place as usize);
     let (places, entries): (Vec<_>, Vec<_>) =
         hidden.iter().filter_map(|(file, carriers)| Some((*file, carriers.iter().find_map(entry)?))).unzip();
-    let twins = twins(shell, &entries, |_, _| true).await?;
+    let twins = twins(shell, entries.iter().copied().map(Content::of).collect(), |_, _| true).await?;
     let moved: BTreeMap<_, _> = places
         .into_iter()
         .zip(entries)

@@ -1,13 +1,13 @@
 //! Files that a shoot has by the look of them: name, size and date. That is enough to pass a file over, and never to call a card safe.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use crate::browse::custody::{Custody, custody, is_readable};
 use crate::commands::failure::Failure;
 use crate::commands::ingest::survey::Source;
 use crate::commands::shoots::rolls_named;
-use crate::commands::trash::readable;
+use crate::commands::trash::{readable, readable_by_id};
 use crate::disk::content::Content;
 use crate::disk::times::Times;
 use crate::shell::Shell;
@@ -56,11 +56,8 @@ impl Listed {
         // What was deleted before the shoot got this name is in its old lists alone.
         let moved =
             catalogs.iter().flat_map(|(_, list)| &list.entries).filter_map(|entry| entry.details.moved_from);
-        let old: HashSet<_> = moved.map(|(roll, _)| roll).collect();
-        let old = shell.core.ask(move |node| {
-            old.iter().filter_map(|id| Some(node.manifest().roll(id)?.0.clone())).collect::<Vec<_>>()
-        });
-        catalogs.extend(readable(shell, &old.await?).await?);
+        let old = moved.map(|(roll, _)| roll).collect();
+        catalogs.extend(readable_by_id(shell, old).await?);
         catalogs.sort_by_key(|(_, catalog)| catalog.ingested_ms);
         let contents = catalogs.iter().flat_map(|(_, catalog)| &catalog.entries).map(Content::of).collect();
         let (custody, mut files) = (custody(shell, contents, is_readable).await?, HashMap::new());

@@ -36,6 +36,7 @@ pub mod gaps;
 mod known;
 pub mod listed;
 mod named;
+mod options;
 pub mod place;
 pub mod preview;
 pub mod protect;
@@ -51,6 +52,7 @@ mod thumbnails;
 mod worker;
 pub mod writer;
 
+pub use crate::commands::ingest::options::Options;
 pub use crate::commands::ingest::place::Ground;
 pub use crate::commands::ingest::place::Size;
 pub use crate::commands::ingest::stream::Fault;
@@ -61,7 +63,7 @@ pub use crate::commands::ingest::stream::remove;
 pub use crate::commands::ingest::writer::Draft;
 pub use crate::commands::ingest::writer::Drafts;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -74,6 +76,7 @@ use safelight_proto::vocabulary::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::browse::twins::twins;
 use crate::commands::failure::{Failure, NodeError};
 use crate::commands::ingest::batch::Tally;
 use crate::commands::ingest::document::IngestDoc;
@@ -90,10 +93,8 @@ use crate::commands::working::WorkingError;
 use crate::commands::{Action, DEFAULT_TIMEOUT};
 use crate::names::{SHOOT_NAME, normal_name};
 use crate::naming::Rules;
-use crate::naming::template::Template;
 use crate::settings::working_folder;
 use crate::shell::Shell;
-use crate::units::understood::span_in_words;
 use crate::working::fill::{CopiedDoc, WorkingCopy};
 use crate::working::plan::Wish;
 
@@ -114,29 +115,6 @@ pub struct Ingest {
     pub options: Options,
 }
 
-/// What people may add to an ingest.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct Options {
-    /// Every new file is read twice, and has to come the same each time.
-    pub verify_source: bool,
-    /// Seconds to add to the dates of a camera, by a part of its name or by its serial number.
-    pub clocks: BTreeMap<String, i64>,
-    /// For whom the photos were taken.
-    pub client: Option<String>,
-    /// Who took them, if not who the camera says.
-    pub photographer: Option<String>,
-    /// Names the working copy, in place of this computer's rules.
-    pub name_template: Option<Template>,
-    /// Nothing is put into the working folder.
-    pub no_working_copy: bool,
-    /// The answer lists every file with its checksums.
-    pub list_files: bool,
-    /// The files come from the working folder, under the names that they have in the shoot.
-    #[serde(skip)]
-    pub are_edits: bool,
-}
-
 impl Ingest {
     fn paths(&self) -> Vec<PathBuf> {
         self.paths.iter().map(|path| path.as_path().to_owned()).collect()
@@ -147,12 +125,7 @@ impl Action for Ingest {
     type Document = IngestDoc;
 
     async fn perform(self, shell: &Arc<Shell>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
-        self.options.name_template.iter().for_each(|template| reporter.notice(template.explained()));
-        for (camera, seconds) in &self.options.clocks {
-            let span = span_in_words(std::time::Duration::from_secs(seconds.unsigned_abs()));
-            let way = if *seconds < 0 { "earlier" } else { "later" };
-            reporter.notice(format!("Photos of {camera} are dated {span} {way}."));
-        }
+        self.options.explain(reporter);
         ingest(shell, self, reporter).await
     }
 }
@@ -279,10 +252,12 @@ async fn ingest_with(
     let (staging, writing) = (copy.as_ref().and_then(WorkingCopy::staging), shell.volumes.begin("an ingest"));
     let run =
         move || worker.run(&paths, staging).map(|taken| (taken, std::mem::take(&mut worker.library.taken)));
-    let (taken, files) = tokio::task::spawn_blocking(run)
+    let (mut taken, mut files) = tokio::task::spawn_blocking(run)
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
+    let passed_over = twins(shell, std::mem::take(&mut taken.passed_over), |_, _| true).await?;
+    passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     let stored = taken.new + taken.known > 0;
     let ids = ids_of(shell, &shoot).await?;
     if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
@@ -297,7 +272,7 @@ async fn ingest_with(
         None => None,
     };
     tokio::task::spawn_blocking(crate::memory::give_back);
-    if request.wait == Wait::Safe && stored && taken.failed.is_empty() {
+    if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
         reporter.notice(COPIED);
     }
     let protection = protect(shell, ids, files, &request, reporter).await?;

@@ -72,16 +72,10 @@ pub struct Protection {
 pub async fn protect(
     shell: &Arc<Shell>,
     shoot: BTreeSet<ShootId>,
-    mut files: Places,
+    files: Places,
     request: &Ingest,
     reporter: &Reporter,
 ) -> Result<Protection, Failure> {
-    if request.by_listing {
-        // Any of the shoot's files may be among those that were passed over.
-        for (roll, places) in files_of(shell, shoot.clone(), u64::MAX).await?.0 {
-            files.add(roll, places);
-        }
-    }
     let Judged { verdict, may_format, .. } = wait_for(shell, files, request.wait, reporter).await?;
     let reached = request.wait == Wait::Stored || verdict == Verdict::Safe;
     if request.by_listing {

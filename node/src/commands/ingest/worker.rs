@@ -11,7 +11,7 @@ use tokio::runtime::Handle;
 use crate::browse::custody::Custody;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::ahead::read_ahead;
-use crate::commands::ingest::batch::{Batch, TakenFile, Tally};
+use crate::commands::ingest::batch::{Batch, Tally};
 use crate::commands::ingest::beside::NamedTogether;
 use crate::commands::ingest::describe::Describer;
 use crate::commands::ingest::error::IngestError;
@@ -206,12 +206,7 @@ impl Worker {
         } else {
             self.total.known += 1;
             self.total.took(source.root);
-            self.total.files.push(TakenFile {
-                root: source.root,
-                hash: file.content.hash,
-                is_frame: false,
-                line: None,
-            });
+            self.total.passed_over.push(file.content);
         }
         true
     }

@@ -17,6 +17,7 @@ use crate::browse::twins::twins;
 use crate::commands::failure::Failure;
 use crate::commands::trash::delete::whole;
 use crate::commands::trash::{ONE, readable_by_id};
+use crate::disk::content::Content;
 use crate::shell::Shell;
 use crate::workers::pack::shoot_of;
 
@@ -96,7 +97,8 @@ async fn substitutes(
     wanted: &[&Entry],
     lost: &BTreeSet<RollId>,
 ) -> Result<BTreeMap<Hash, Entry>, Failure> {
-    let (twins, lost) = (twins(shell, wanted, is_intact).await?, lost.clone());
+    let (twins, lost) =
+        (twins(shell, wanted.iter().copied().map(Content::of).collect(), is_intact).await?, lost.clone());
     let rolls = shell.core.ask(move |node| {
         let packed = lost.iter().flat_map(|roll| node.manifest().descendants(roll)).copied();
         packed.chain(twins.into_values().map(|(roll, _)| roll)).collect()

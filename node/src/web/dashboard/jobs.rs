@@ -9,17 +9,14 @@ use tokio_util::task::TaskTracker;
 
 use super::page::Page;
 use super::rights;
-use super::task::{Task, View, Work};
+use super::task::{Task, View};
 use crate::api::error::ApiError;
 use crate::api::server::MAX_COMMANDS;
 use crate::browse::places::Places;
 use crate::commands::failure::Failure;
 use crate::commands::new_node::random;
-use crate::commands::outcome::Outcome;
 use crate::commands::people::Role;
-use crate::commands::reporter::Reporter;
 use crate::driver::wall_millis;
-use crate::shell::Shell;
 use crate::web::access::Visitor;
 use crate::web::error::WebError;
 use crate::web::frame::Refusal;
@@ -38,7 +35,7 @@ pub struct Begun {
     pub by: Visitor,
     pub at_ms: u64,
     pub job: Job,
-    /// See [`Reporter::card`].
+    /// See [`Reporter::card`](crate::commands::reporter::Reporter::card).
     pub card: Arc<OnceLock<Places>>,
 }
 
@@ -67,11 +64,8 @@ impl Jobs {
 
     /// Begins a task, if the visitor may.
     pub async fn start(&self, page: &Page, task: Task, patience: Duration) -> Result<Arc<Begun>, Refusal> {
-        let (Task { title, back, work, view }, by) = (task, page.visitor.clone());
-        match &work {
-            Work::One(command) => rights::check(&by, command).await?,
-            Work::Each(_) => by.must_be(Role::Owner)?,
-        }
+        let (Task { title, back, command, view }, by) = (task, page.visitor.clone());
+        rights::check(&by, &command).await?;
         let (id, shell) = (HEXLOWER.encode(&random::<8>()?), Arc::clone(page.shell()));
         let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut running, mut ended, mut bytes) = (0, 0, 0);
@@ -89,7 +83,7 @@ impl Jobs {
         let mut card = Arc::default();
         let job = Job::start(&self.stop, patience, |reporter| {
             card = Arc::clone(&reporter.card);
-            self.running.track_future(perform(work, shell, reporter))
+            self.running.track_future(async move { command.perform(&shell, &reporter).await })
         });
         all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job, card }));
         Ok(Arc::clone(&all[0]))
@@ -107,19 +101,4 @@ impl Jobs {
     pub fn find(&self, visitor: &Visitor, id: &str) -> Result<Arc<Begun>, Refusal> {
         Ok(self.seen_by(visitor).into_iter().find(|begun| begun.id == id).ok_or(WebError::NoSuchJob)?)
     }
-}
-
-async fn perform(work: Work, shell: Arc<Shell>, reporter: Reporter) -> Result<Outcome, Failure> {
-    let commands = match work {
-        Work::One(command) => return command.perform(&shell, &reporter).await,
-        Work::Each(commands) => commands,
-    };
-    let (count, mut all) = (commands.len(), Outcome::done(Vec::new()));
-    for command in commands {
-        let one = command.perform(&shell, &reporter).await?;
-        all.exit = all.exit.max(one.exit);
-        all.document.push(one.document);
-        reporter.notice(format!("{} of {count} done", all.document.len()));
-    }
-    Ok(all.encode())
 }

@@ -1,4 +1,4 @@
-//! What a form asks for: commands, and how their outcome is shown.
+//! What a form asks for: a command, and how its outcome is shown.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,14 +28,8 @@ pub struct Task {
     pub title: String,
     /// The page that it belongs to.
     pub back: String,
-    pub work: Work,
+    pub command: Command,
     pub view: View,
-}
-
-pub enum Work {
-    One(Box<Command>),
-    /// One after the other; the document is the list of theirs.
-    Each(Vec<Command>),
 }
 
 type Show = dyn Fn(&Value, &Page) -> Option<Markup> + Send + Sync;
@@ -81,12 +75,7 @@ impl View {
 
 impl Task {
     pub fn new(title: impl Into<String>, back: &str, command: impl Into<Command>) -> Self {
-        Self {
-            title: title.into(),
-            back: back.into(),
-            work: Work::One(Box::new(command.into())),
-            view: View::Back,
-        }
+        Self { title: title.into(), back: back.into(), command: command.into(), view: View::Back }
     }
 
     pub fn shown<A: Action<Document: DeserializeOwned> + Into<Command>>(
