@@ -1,6 +1,7 @@
 //! Files that were handed to this computer and are not in the library. They count in its verdict.
 //!
 //! Each inlet reports its own gaps. They are kept in the store, so that a restart does not turn the verdict green.
+//! A vault writes down no name of a file or shoot, so there they last only as long as the process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -23,7 +24,8 @@ const MAX_NAMED: usize = 1000;
 pub type Gaps = BTreeMap<String, Gap>;
 
 pub struct Backlog {
-    store: Arc<Store>,
+    /// None on a vault.
+    store: Option<Arc<Store>>,
     state: Mutex<State>,
     /// Keeps the writes in order.
     saving: Mutex<()>,
@@ -85,10 +87,10 @@ pub fn gaps_of(failed: &[FailedFileDoc], shoot: &str) -> Gaps {
 }
 
 impl Backlog {
-    pub async fn open(store: Arc<Store>) -> Result<Arc<Self>, StoreError> {
+    pub async fn open(store: Option<Arc<Store>>) -> Result<Arc<Self>, StoreError> {
         blocking(move || {
             let mut state = State::default();
-            for (inlet, path, gap) in store.gaps()? {
+            for (inlet, path, gap) in store.as_ref().map_or(Ok(Vec::new()), |store| store.gaps())? {
                 // What was under way has ended with the process.
                 state.inlets.entry(inlet).or_default().insert(path, Gap { is_under_way: false, ..gap });
             }
@@ -106,7 +108,7 @@ impl Backlog {
         self.state().inlets.get(inlet).cloned().unwrap_or_default()
     }
 
-    /// The inlets that have gaps.
+    /// The inlets that have gaps, sorted.
     pub fn inlets(&self) -> Vec<Inlet> {
         self.state().inlets.keys().cloned().collect()
     }
@@ -170,10 +172,8 @@ impl Backlog {
         blocking(move || {
             let _alone = backlog.saving.lock().unwrap_or_else(PoisonError::into_inner);
             let rows = backlog.state().take_unsaved();
-            if rows.is_empty() {
-                return Ok(());
-            }
-            backlog.store.change_gaps(&rows).inspect_err(|_| {
+            let Some(store) = backlog.store.as_ref().filter(|_| !rows.is_empty()) else { return Ok(()) };
+            store.change_gaps(&rows).inspect_err(|_| {
                 backlog.state().unsaved.extend(rows.into_iter().map(|(inlet, path, _)| (inlet, path)));
             })
         })

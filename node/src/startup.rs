@@ -130,7 +130,8 @@ impl Running {
             scrubs: Scrubs::default(),
             desk,
             watches: Watches::default(),
-            backlog: Backlog::open(Arc::clone(&kept.store)).await?,
+            backlog: Backlog::open(kept.identity.reading_key.is_some().then(|| Arc::clone(&kept.store)))
+                .await?,
             landing: Landing::open(home.landing(), Arc::clone(&kept.store)).await?,
             people: People::new(Arc::clone(&kept.store)),
             web: Default::default(),

@@ -107,7 +107,7 @@ fn an_import_that_was_killed_is_not_safe_until_it_is_finished() {
 }
 
 #[test]
-fn a_large_card_that_was_stopped_is_not_made_up_for_by_the_next_card() {
+fn a_card_that_was_stopped_is_not_made_up_for_by_the_next_card() {
     let cluster = Cluster::easily_safe();
     let (card, aside) = (archive(&cluster, &["DCIM/a.NEF"]), cluster.place("aside"));
     let film = endless_film(&card.join("DCIM"));
@@ -121,6 +121,52 @@ fn a_large_card_that_was_stopped_is_not_made_up_for_by_the_next_card() {
     film.set_len(10).expect("short");
     cluster.ingest("studio", &aside, "Smith");
     assert_eq!(cluster.status("studio")["verdict"], "safe");
+}
+
+#[test]
+fn what_failed_of_a_card_is_named_until_any_later_ingest_has_it() {
+    let mut cluster = Cluster::easily_safe();
+    let _studio = run_unprivileged(&mut cluster);
+    for later in ["same", "around", "archive"] {
+        let around = cluster.place(later);
+        let (card, closed) = (around.join("Smith"), around.join("Smith/100"));
+        ["100/a.NEF", "101/b.NEF"]
+            .iter()
+            .for_each(|name| write(&card, name, format!("{later}{name}").as_bytes()));
+        chmod(&closed, 0);
+        for _ in 0..2 {
+            cluster.ask("studio", &words!["ingest", card, "--shoot", later]).exit(3);
+            assert_eq!(not_backed_up(&cluster.ask("studio", &words!["status", later]).exit(3)), ["100"]);
+        }
+        cluster.ask("studio", &words!["ingest", card.join("101/b.NEF"), "--shoot", later]).done();
+        cluster.ask("studio", &words!["ingest", card.join("101"), "--shoot", later]).done();
+        assert_eq!(not_backed_up(&cluster.status("studio")), ["100"], "a part makes up for nothing");
+        chmod(&closed, 0o700);
+        let again = match later {
+            "same" => words!["ingest", card, "--shoot", later].to_vec(),
+            "around" => words!["ingest", around, "--shoot", later].to_vec(),
+            _ => words!["ingest", around, "--shoot-per-folder"].to_vec(),
+        };
+        cluster.ask("studio", &again).done();
+        assert_eq!(not_backed_up(&cluster.status("studio")), [""; 0], "{later}");
+    }
+}
+
+#[test]
+fn a_card_is_not_made_up_for_by_its_twin_in_one_ingest_and_a_choice_outlasts_the_next_try() {
+    let cluster = Cluster::easily_safe();
+    let cards = ["slot 1", "slot 2"].map(|name| cluster.place(name));
+    write(&cards[0], "a.NEF", b"on both");
+    fs::create_dir_all(&cards[1])
+        .and_then(|()| fs::hard_link(cards[0].join("a.NEF"), cards[1].join("a.NEF")))
+        .expect("made");
+    symlink("elsewhere", cards[0].join("link")).expect("a link");
+    let ingest = || cluster.ask("studio", &words!["ingest", cards[0], cards[1], "--shoot", "Smith"]).exit(3);
+    ingest();
+    assert_eq!(not_backed_up(&cluster.status("studio")), ["link"]);
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    ingest();
+    assert_eq!(cluster.ask("studio", &words!["status"]).done()["not_backed_up"]["left_out"], 1);
 }
 
 #[test]

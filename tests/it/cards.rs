@@ -56,6 +56,7 @@ fn the_page_turns_green_by_itself_after_a_rename() {
         });
     };
     until("Not safe yet");
+    until("<noscript><meta http-equiv=\"refresh\" content=\"60\">");
     cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smith"]).done();
     cluster.join("friend", &["nas"]);
     until("format the card: yes");

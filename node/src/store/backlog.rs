@@ -13,7 +13,7 @@ const BACKLOG: TableDefinition<(&str, &str), &str> = TableDefinition::new("backl
 pub enum Inlet {
     Watched(String),
     Working,
-    /// One folder of an archive.
+    /// One folder of an archive; or a named file, or folder without photos.
     Import(String),
     /// A card or folder that is taken in as a whole, by its fingerprint.
     Card(String),

@@ -1,6 +1,6 @@
 //! Takes in an archive, folder by folder. Each stays in the backlog until all of it is in.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use schemars::JsonSchema;
@@ -14,7 +14,7 @@ use crate::blobs::blocking;
 use crate::commands::Action;
 use crate::commands::failure::Failure;
 use crate::commands::ingest::document::IngestDoc;
-use crate::commands::ingest::gaps::is_import_below;
+use crate::commands::ingest::gaps::close_earlier;
 use crate::commands::ingest::tally::{Fate, FileTally};
 use crate::commands::ingest::{Ingest, Options, Wait, ingest_except};
 use crate::commands::outcome::{Exit, Outcome};
@@ -111,14 +111,13 @@ impl ArchiveImport {
         }
     }
 
-    /// Puts all that is to do into the backlog, in place of what an earlier import of these archives left there.
+    /// Puts all that is to do into the backlog, in place of what earlier ingests of these folders left there.
     async fn announce(&self, shell: &Shell, folders: &[Surveyed]) {
         let news: Vec<_> = folders.iter().map(|folder| gaps(folder, true)).collect();
-        let current: BTreeSet<Inlet> = news.iter().map(|(inlet, _)| inlet.clone()).collect();
+        let current = news.iter().map(|(inlet, _)| inlet.clone()).collect();
         shell.backlog.report(news).await;
-        let is_here =
-            |inlet: &Inlet| self.paths.iter().any(|archive| is_import_below(inlet, archive.as_path()));
-        shell.backlog.close(|inlet| is_here(inlet) && !current.contains(inlet)).await;
+        close_earlier(shell, self.paths.iter().map(|path| path.as_path().to_owned()).collect(), &current)
+            .await;
     }
 
     async fn take_in(

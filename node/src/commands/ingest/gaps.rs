@@ -1,5 +1,6 @@
 //! What an ingest of cards or folders puts into the backlog, and takes out of it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use safelight_proto::id::Hash;
@@ -15,25 +16,31 @@ use crate::shell::Shell;
 const UNFINISHED: &str =
     "this card or folder is not copied completely. If that was stopped, take it in again";
 
-/// The cards of one ingest that are in the backlog, each with its place among the named paths.
-pub type OpenCards = Vec<(usize, Inlet)>;
+/// The cards of one ingest that are in the backlog, each with its path.
+pub type OpenCards = Vec<(PathBuf, Inlet)>;
 
-/// Puts the cards into the backlog while they are read. Else a crash could leave a part of them as a shoot that looks safe.
-pub async fn open(shell: &Shell, cards: Vec<(PathBuf, u64)>, shoot: &str) -> OpenCards {
-    let (mut open, mut news) = (Vec::new(), Vec::new());
-    for (root, (path, files)) in cards.into_iter().enumerate().filter(|(_, (_, files))| *files > 0) {
-        let gap = Gap { files, is_under_way: true, ..Gap::new(UNFINISHED, Some(shoot)) };
-        let (shown, inlet) = (path.display().to_string(), card_inlet(path).await);
-        open.push((root, inlet.clone()));
-        news.push((inlet, Gaps::from([(shown, gap)])));
+/// Puts cards, each with its number of files, into the backlog while they are read. Else a crash could leave a part of them as a
+/// shoot that looks safe.
+pub async fn open(shell: &Shell, mut cards: Vec<(PathBuf, u64)>, shoot: &str) -> OpenCards {
+    cards.retain(|(_, files)| *files > 0);
+    let cards: Vec<_> =
+        blocking(|| cards.into_iter().map(|(path, files)| (inlet_of(&path), path, files)).collect()).await;
+    // The two cards of a camera with two slots may have one inlet.
+    let mut news = BTreeMap::new();
+    for (inlet, path, files) in &cards {
+        // What the owner left out after an earlier try stays so, should it fail again.
+        let left_out = || shell.backlog.gaps(inlet).into_iter().filter(|(_, gap)| gap.is_left_out).collect();
+        let gaps: &mut Gaps = news.entry(inlet.clone()).or_insert_with(left_out);
+        let gap = Gap { files: *files, is_under_way: true, ..Gap::new(UNFINISHED, Some(shoot)) };
+        gaps.insert(path.display().to_string(), gap);
     }
-    shell.backlog.report(news).await;
-    open
+    shell.backlog.report(news.into_iter().collect()).await;
+    cards.into_iter().map(|(inlet, path, _)| (path, inlet)).collect()
 }
 
-/// The ingest of these cards broke off.
+/// Nothing reads these cards any more: what is missing of them needs the owner.
 pub async fn abandon(shell: &Shell, cards: OpenCards) {
-    let stopped = |(_, inlet): (usize, Inlet)| {
+    let stopped = |(_, inlet): (PathBuf, Inlet)| {
         let mut gaps = shell.backlog.gaps(&inlet);
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         (inlet, gaps)
@@ -41,39 +48,63 @@ pub async fn abandon(shell: &Shell, cards: OpenCards) {
     shell.backlog.report(cards.into_iter().map(stopped).collect()).await;
 }
 
-/// Of open cards the failed files remain. Paths that are in completely also close what earlier tries left.
-pub async fn conclude(shell: &Shell, cards: OpenCards, paths: &[PathBuf], taken: &Tally, shoot: &str) {
-    let failed = gaps_of(&taken.failed, shoot);
-    let rest = |(root, inlet): (usize, Inlet)| {
-        let own = failed.iter().filter(|(path, _)| Path::new(path).starts_with(&taken.sources[root].path));
-        (inlet, own.map(|(path, gap)| (path.clone(), gap.clone())).collect())
-    };
-    shell.backlog.report(cards.into_iter().map(rest).collect()).await;
-    let inlets = shell.backlog.inlets();
-    let has_cards = inlets.iter().any(|inlet| matches!(inlet, Inlet::Card(_)));
-    for (path, _) in
-        paths.iter().zip(&taken.sources).filter(|(_, source)| source.copied && !inlets.is_empty())
-    {
-        let card = if has_cards { Some(card_inlet(path.clone()).await) } else { None };
-        shell.backlog.close(|inlet| is_import_below(inlet, path) || Some(inlet) == card.as_ref()).await;
+/// The cards were read to their end. Their failed files remain, in place of what earlier tries left.
+pub async fn conclude(shell: &Shell, cards: OpenCards, taken: &Tally, shoot: &str) {
+    let (failed, mut news) = (gaps_of(&taken.failed, shoot), BTreeMap::<Inlet, Gaps>::new());
+    for (card, inlet) in &cards {
+        let card = card.display().to_string();
+        let near = failed.range(card.clone()..).take_while(|(path, _)| path.starts_with(&card));
+        let own = near.filter(|(path, _)| Path::new(path).starts_with(&card));
+        news.entry(inlet.clone()).or_default().extend(own.map(|(path, gap)| (path.clone(), gap.clone())));
+    }
+    shell.backlog.report(news.into_iter().collect()).await;
+    let (paths, current) = cards.into_iter().unzip();
+    close_earlier(shell, paths, &current).await;
+}
+
+/// Drops what earlier ingests left of cards and folders that lie in `paths`. The `current` inlets account for all files there.
+pub async fn close_earlier(shell: &Shell, paths: Vec<PathBuf>, current: &BTreeSet<Inlet>) {
+    let mut earlier = shell.backlog.inlets();
+    earlier.retain(|inlet| !current.contains(inlet));
+    let covered = blocking(move || {
+        let has_cards = earlier.iter().any(|inlet| matches!(inlet, Inlet::Card(_)));
+        let mut covered = BTreeSet::new();
+        // An earlier try may have begun at an inner folder, or with a photo that is no longer the first.
+        for (name, identity) in paths.iter().filter(|_| has_cards).flat_map(frames) {
+            let tails = name.match_indices('/').map(|(at, _)| &name[at + 1..]).chain([name.as_str()]);
+            let inlets = tails.map(|tail| fingerprint(tail, identity));
+            covered.extend(inlets.filter(|inlet| earlier.binary_search(inlet).is_ok()));
+        }
+        let named: BTreeSet<PathBuf> = paths.iter().map(|path| path.display().to_string().into()).collect();
+        let is_below = |path: &String| Path::new(path).ancestors().any(|above| named.contains(above));
+        covered
+            .extend(earlier.into_iter().filter(|inlet| matches!(inlet, Inlet::Import(at) if is_below(at))));
+        covered
+    })
+    .await;
+    shell.backlog.close(|inlet| covered.contains(inlet)).await;
+}
+
+/// All cards of one camera are mounted under the same name, so a card is known by its first photo. Blocks.
+fn inlet_of(card: &PathBuf) -> Inlet {
+    match frames(card).next() {
+        Some((name, identity)) => fingerprint(&name, identity),
+        None => Inlet::Import(card.display().to_string()),
     }
 }
 
-pub fn is_import_below(inlet: &Inlet, path: &Path) -> bool {
-    matches!(inlet, Inlet::Import(folder) if Path::new(folder).starts_with(&*path.to_string_lossy()))
+/// The photos and films in a folder, each with its length and date; none for a single file. Blocks.
+fn frames(folder: &PathBuf) -> impl Iterator<Item = (String, (u64, i64))> {
+    let walk = folder.is_dir().then(|| sources(std::slice::from_ref(folder))).into_iter().flatten();
+    walk.filter_map(|(_, found)| match found {
+        Found::File(file) if Kind::of(file.name_bytes()).is_frame() => {
+            let modified_ns = Times::of(&file.path.metadata().ok()?).modified_ns;
+            Some((file.name, (file.len, modified_ns)))
+        }
+        _ => None,
+    })
 }
 
-/// All cards of one camera are mounted under the same name. A card's first photo tells it apart until it is formatted.
-async fn card_inlet(card: PathBuf) -> Inlet {
-    blocking(move || {
-        let first = sources(std::slice::from_ref(&card)).find_map(|(_, found)| match found {
-            Found::File(file) if Kind::of(file.name_bytes()).is_frame() => {
-                let modified_ns = Times::of(&file.path.metadata().ok()?).modified_ns;
-                Some(format!("{} {} {modified_ns}", file.name, file.len))
-            }
-            _ => None,
-        });
-        Inlet::Card(Hash::of(first.unwrap_or_else(|| card.display().to_string()).as_bytes()).to_string())
-    })
-    .await
+fn fingerprint(name: &str, (bytes, modified_ns): (u64, i64)) -> Inlet {
+    Inlet::Card(Hash::of(format!("{name} {bytes} {modified_ns}").as_bytes()).to_string())
 }

@@ -28,14 +28,16 @@ impl Totals {
     }
 }
 
-/// The totals of `paths`, and the number of files under each; ends early when `ended` says so.
+/// The totals of `paths`, and the number of files under each, with those that will fail; ends early when `ended` says so.
 pub fn totals(paths: &[PathBuf], except: &BTreeSet<PathBuf>, ended: impl Fn() -> bool) -> (Totals, Vec<u64>) {
     let (mut totals, mut files) = (Totals::default(), vec![0; paths.len()]);
     for entry in walk_except(paths, except).take_while(|_| !ended()) {
-        if let Kind::File { len } = entry.kind {
-            totals.add(len);
-            files[entry.root] += 1;
+        match entry.kind {
+            Kind::File { len } => totals.add(len),
+            Kind::Failed(_) | Kind::Skipped(Skip::Link) if !entry.is_root => {}
+            _ => continue,
         }
+        files[entry.root] += 1;
     }
     (totals, files)
 }

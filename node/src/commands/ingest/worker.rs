@@ -15,7 +15,7 @@ use crate::commands::ingest::batch::{Batch, Tally};
 use crate::commands::ingest::beside::NamedTogether;
 use crate::commands::ingest::describe::Describer;
 use crate::commands::ingest::error::IngestError;
-use crate::commands::ingest::gaps::{self, OpenCards};
+use crate::commands::ingest::gaps;
 use crate::commands::ingest::known::Library;
 use crate::commands::ingest::listed::DELETED;
 use crate::commands::ingest::named::{Named, conclude};
@@ -114,7 +114,8 @@ impl Worker {
                 if self.settings.listed.is_some() {
                     Box::new(sources_except(paths, &except))
                 } else {
-                    cards = Some(self.open_cards(paths, files));
+                    let named = paths.iter().cloned().zip(files).collect();
+                    cards = Some(self.runtime.block_on(gaps::open(&self.shell, named, &self.shoot.name)));
                     Box::new(read_ahead(sources_except(paths, &except)))
                 }
             }
@@ -123,7 +124,7 @@ impl Worker {
         let taken = self.take_all(paths, walk);
         match (cards, &taken) {
             (Some(cards), Ok(taken)) => {
-                self.runtime.block_on(gaps::conclude(&self.shell, cards, paths, taken, &self.shoot.name))
+                self.runtime.block_on(gaps::conclude(&self.shell, cards, taken, &self.shoot.name))
             }
             (Some(cards), Err(_)) => self.runtime.block_on(gaps::abandon(&self.shell, cards)),
             (None, _) => {}
@@ -132,19 +133,6 @@ impl Worker {
         self.copier.finish();
         self.describer.unused_clocks().for_each(|sentence| self.reporter.notice(sentence));
         Ok(taken)
-    }
-
-    /// What fits into one roll is recorded all at once, and needs no note that it has begun.
-    fn open_cards(&self, paths: &[PathBuf], files: Vec<u64>) -> OpenCards {
-        let Totals { files: all, bytes, thumbnail_bytes } = self.expected;
-        if bytes + thumbnail_bytes <= self.settings.roll_bytes && all <= self.settings.roll_files as u64 {
-            return OpenCards::new();
-        }
-        self.runtime.block_on(gaps::open(
-            &self.shell,
-            paths.iter().cloned().zip(files).collect(),
-            &self.shoot.name,
-        ))
     }
 
     fn take_all(

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{CardWatch, Course, Subject};
-use crate::backlog::gaps_of;
 use crate::blobs::blocking;
 use crate::commands::DEFAULT_TIMEOUT;
 use crate::commands::cards::{CardDoc, card_at, plugged_in};
@@ -34,7 +33,7 @@ pub async fn keep(shell: &Arc<Shell>, watch: &CardWatch) {
     }
 }
 
-/// Nobody reads the answer of this ingest, so the card is in the backlog until all of it is in.
+/// Nobody reads the answer of this ingest, so the card is in the backlog even if the ingest is refused at once.
 async fn take_in(shell: &Arc<Shell>, watch: &CardWatch, card: CardDoc, reporter: &Reporter) {
     let folder = card.path.as_path().to_owned();
     // A card that was just formatted is no failure.
@@ -44,17 +43,11 @@ async fn take_in(shell: &Arc<Shell>, watch: &CardWatch, card: CardDoc, reporter:
     }
     let shoot = watch.shoot.clone().or(card.looks_like).or(card.day).unwrap_or_else(|| UNDATED.into());
     let open = gaps::open(shell, vec![(card.path.as_path().to_owned(), card.files.max(1))], &shoot).await;
-    let request = Ingest { paths: vec![card.path], shoot: shoot.clone(), ..Ingest::default() };
-    let problem = match ingest(shell, request, reporter).await.map(|done| done.document) {
-        Ok(done) => {
-            let failed = open.into_iter().map(|(_, inlet)| (inlet, gaps_of(&done.files_failed, &shoot)));
-            shell.backlog.report(failed.collect()).await;
-            done.working_copy.and_then(|copy| copy.problem)
-        }
-        Err(failure) => {
-            gaps::abandon(shell, open).await;
-            Some(failure.message)
-        }
+    let request = Ingest { paths: vec![card.path], shoot, ..Ingest::default() };
+    let problem = match ingest(shell, request, reporter).await {
+        Ok(done) => done.document.working_copy.and_then(|copy| copy.problem),
+        Err(failure) => Some(failure.message),
     };
+    gaps::abandon(shell, open).await;
     shell.watches.note(Subject::Cards, Course { problem, ..Course::default() });
 }

@@ -38,17 +38,19 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
             html! { "The " a href="/" { "overview" } " says what." },
         ),
     };
-    let runs = !now.has_ended();
+    // A card's lights go on changing after its job has ended.
+    let (runs, is_card) = (!now.has_ended(), matches!(begun.view, View::Card(_)));
     let notices: Vec<_> = now.notices.iter().filter(|notice| !card::is_first_light(notice)).collect();
     let body = html! {
-        div #job .parts data-live[runs || matches!(begun.view, View::Card(_))]
+        div #job .parts data-live[runs || is_card]
             data-events=[runs.then(|| format!("/api/v1{}/events", begun.url()))] {
             (story)
             (list("Along the way", &notices, |notice| html! { p.soft { (notice) } }))
             @if runs { (page.button("Stop", &begun.url(), &[])) } @else { a.button href=(begun.back) { "Close" } }
         }
     };
-    Ok(page.show_with(&begun.title, html! { @if runs { (reloading(3)) } }, body)?.into_response())
+    let head = html! { @if runs { (reloading(3)) } @else if is_card { (reloading(60)) } };
+    Ok(page.show_with(&begun.title, head, body)?.into_response())
 }
 
 fn under_way(page: &Page, begun: &Begun, now: &JobDoc) -> Markup {
