@@ -4,7 +4,7 @@ use crate::deletion::{NODES, configure, ingested, paths, trash, until_gone};
 use crate::hours::another_hour;
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{noise, one, write};
-use crate::support::{Cluster, Tree, assert_same, column, eventually, tree};
+use crate::support::{Cluster, Tree, assert_same, column, eventually, tree, warns};
 use crate::words;
 
 #[track_caller]
@@ -92,6 +92,7 @@ fn what_a_laptop_moves_or_deletes_on_the_road_follows_the_packing() {
     assert_same(&keepers[2], &back.join("Hasty"));
     let halves = ["Weekend", "Sunday"].into_iter().flat_map(|shoot| tree(&back.join(shoot)));
     assert_eq!(keepers[1], halves.collect());
+    cluster.until("studio", "no erased list is waited for", |status| !warns(status, "on their way here"));
     cluster.until("studio", "neither moved nor erased files are in the trash", |_| {
         trash(&cluster, "studio").iter().all(|line| line["shoot"] != "Smiht")
     });

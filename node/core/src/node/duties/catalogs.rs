@@ -76,10 +76,11 @@ impl Catalogs {
         self.missing.len()
     }
 
-    /// Notes which catalog `roll` asks for.
+    /// Notes which catalog `roll` asks for. That of an erased roll is not to be had, even where its quarantine has just begun: on a
+    /// new node, or after a late reference to it.
     pub(crate) fn review(&mut self, state: &State, roll: RollId) {
         let Some((body, author)) = state.manifest.roll(&roll) else { return };
-        if state.is_gone(&roll) {
+        if state.is_dead(&roll) && !state.manifest.is_held(&roll) {
             self.missing.remove(&body.catalog_hash);
         } else if !self.kept.contains(&body.catalog_hash) {
             let missing = Missing { author, elsewhere: false, attempt: Attempt::default() };

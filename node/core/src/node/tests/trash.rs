@@ -202,6 +202,22 @@ fn a_new_reference_revives_what_was_deleted() {
 }
 
 #[test]
+fn nobody_waits_for_the_list_of_an_erased_roll() {
+    let mut world = three_sites();
+    configure(&mut world, 20 * SECOND, 0);
+    let roll = ingested(&mut world, 1, 50, 1);
+    world.pass(10 * SECOND);
+    delete(&mut world, 1, roll);
+    world.pass(60 * SECOND);
+    assert_eq!(all_files(&world, 50), 0);
+    let late = refer(&mut world, 1, 70, roll);
+    world.pass(10 * SECOND);
+    delete(&mut world, 1, late);
+    world.pass(60 * SECOND);
+    assert!((1..=3).all(|n| world.node(n).missing_catalogs() == 0));
+}
+
+#[test]
 fn a_vault_deletes_nothing() {
     let mut world = three_sites();
     configure(&mut world, SECOND, 0);
