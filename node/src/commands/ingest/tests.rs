@@ -661,7 +661,8 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
     let waiting = tokio::spawn(async move { ingest(&shell, request, &reporter).await });
     let layout = loop {
         tokio::time::sleep(Duration::from_millis(20)).await;
-        if let Some(layout) = lab.layouts().await.into_iter().find(|layout| layout.volumes.len() > 1) {
+        let is_new = |layout: &Layout| layout.roll.to_string() != alone.document.rolls[0].id;
+        if let Some(layout) = lab.layouts().await.into_iter().find(is_new) {
             break layout;
         }
     };
@@ -672,7 +673,9 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
         let held = [(layout.coding, held.map(|(index, _)| index).collect())].into();
         lab.hear(&key, Body::Holding(Holding { roll: layout.roll, volume, held })).await;
     }
-    let outcome = waiting.await.expect("no panic").expect("an outcome");
+    // These two never answer a question, so this also shows that their news is not waited for without end.
+    let ended = tokio::time::timeout(Duration::from_secs(120), waiting).await.expect("it ends");
+    let outcome = ended.expect("no panic").expect("an outcome");
     let done = outcome.document;
     assert_eq!(
         (outcome.exit, done.verdict, done.safe_to_format),

@@ -22,6 +22,9 @@ const QUIET_PERIOD_MS: u64 = 300_000;
 /// After a failed one.
 const RETRY_MS: u64 = 2_000;
 
+/// After so many failed sessions with a peer that has just connected, verdicts and moves no longer wait for its news.
+const MAX_FIRST_TRIES: u8 = 3;
+
 /// What this node says goes out by gossip at once; a reconciliation this soon after catches whom gossip did not reach.
 const FOLLOW_UP_MS: u64 = 1_000;
 
@@ -68,6 +71,8 @@ struct Peer {
     patient: bool,
     /// The manifest's version when the last session was over.
     compared: Option<u64>,
+    /// Sessions that have ended since it connected, well or not.
+    tries: u8,
     asked: Option<(Question, Phase)>,
 }
 
@@ -87,7 +92,7 @@ impl Exchange {
     pub(crate) fn meet(&mut self, state: &mut State, peer: NodeId) {
         self.follow_up(state);
         let due = state.now.steady + if state.me < peer { 0 } else { YIELD_MS };
-        self.peers.insert(peer, Peer { due, patient: false, compared: None, asked: None });
+        self.peers.insert(peer, Peer { due, patient: false, compared: None, tries: 0, asked: None });
     }
 
     /// Where this node has said something new, no session waits for long. To be called before a session is put off.
@@ -267,7 +272,10 @@ impl Exchange {
         };
         self.follow_up(state);
         if let (Some(wait), Some(peer)) = (done, self.peers.get_mut(&from)) {
-            peer.due = state.now.steady + wait;
+            (peer.due, peer.tries) = (state.now.steady + wait, peer.tries.saturating_add(1));
+            if peer.tries >= MAX_FIRST_TRIES {
+                state.unheard.remove(&from);
+            }
         }
     }
 
