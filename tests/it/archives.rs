@@ -46,7 +46,9 @@ fn photos_at_every_level_become_shoots_and_the_rest_is_left_out_by_a_rule() {
         &cluster,
         &["$RECYCLE.BIN/g.NEF", "2019/.DS_Store", ".NET Conf/@eaDir/1.jpg", ".NET Conf/@eaDir/2.jpg"],
     );
-    let taken = import(&cluster).done();
+    let reply = import(&cluster);
+    assert!(reply.err.contains("$RECYCLE.BIN is left out"), "{}", reply.err);
+    let taken = reply.done();
     assert_eq!(tally(&taken), [6, 0, 4, 0]);
     assert_eq!(column(&taken["shoots"], "shoot")[2..], ["14 Jones", "2019-05-11", "2019", "2018-06"]);
     let back = cluster.restore_all("studio", "back", &[]);

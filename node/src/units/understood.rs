@@ -27,7 +27,10 @@ impl Understood {
     pub fn span(typed: &str, span: Duration, usual: Duration) -> Self {
         let number = |unit| typed.trim().strip_suffix(unit)?.trim().parse::<f64>().ok().filter(|n| *n > 0.0);
         let warning = match (number('m'), number('M')) {
-            (Some(n), _) if usual >= DAY => Some(format!("m means minutes. For months, write {n}months.")),
+            (Some(n), _) if usual >= DAY => Some(format!(
+                "m means minutes. For months, write {n}month{}.",
+                if n == 1.0 { "" } else { "s" }
+            )),
             (_, Some(n)) if usual < 7 * DAY => Some(format!("M means months. For minutes, write {n}min.")),
             _ => None,
         };

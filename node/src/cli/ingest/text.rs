@@ -19,7 +19,7 @@ pub fn page(document: &IngestDoc) -> String {
         bytes(document.bytes)
     );
     if document.files_known > 0 {
-        text.push_str(&format!("; {} were in the library already", number(document.files_known)));
+        text.push_str(&format!("; {} in the library already", counted(document.files_known, "was", "were")));
     }
     text.push_str(".\n");
     if document.tally.left_out + document.tally.failed > 0 {
@@ -36,7 +36,7 @@ pub fn page(document: &IngestDoc) -> String {
         (false, _) => "NOT STORED. Keep the cards.\n",
         (true, _) if document.safe_to_format => "SAFE TO FORMAT: all of it is protected. You can format the cards.\n",
         (true, Verdict::Safe) if document.sources.iter().any(|source| source.problem.is_some()) => {
-            "Stored, and the shoot is safe. But do NOT format what is marked KEEP.\n"
+            "What is stored is safe. But do NOT format what is marked KEEP.\n"
         }
         (true, Verdict::Safe) => {
             "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::disk::clutter::is_system_folder;
+use crate::disk::clutter::{is_system_folder, litter};
 use crate::names::normal_name;
 
 /// The shoot of a folder without a name of its own, such as `/`.
@@ -107,6 +107,11 @@ pub fn digits(text: &str) -> String {
 }
 
 impl Folder {
+    /// Whether it is left out although it may hold photos, as a bin or a snapshot does.
+    pub fn is_bin(&self) -> bool {
+        self.role == Role::System && self.path.file_name().and_then(litter).is_none()
+    }
+
     /// The date that people gave it by its name, or by those of the years and months that it lies in: digits, as many as there
     /// are. Copies have the date of the day on which they were made.
     pub fn date(&self) -> Option<String> {

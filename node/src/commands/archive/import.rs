@@ -21,6 +21,7 @@ use crate::commands::outcome::{Exit, Outcome};
 use crate::commands::reporter::Reporter;
 use crate::commands::restore::document::FailedFileDoc;
 use crate::commands::typed::RawPath;
+use crate::disk::walk::SYSTEM;
 use crate::shell::Shell;
 use crate::units::counted;
 
@@ -79,6 +80,9 @@ impl Action for ArchiveImport {
         self.options.explain(reporter);
         self.choose(&mut folders);
         outlook(&ArchiveDoc::of(shell, &folders).await?).into_iter().for_each(|line| reporter.notice(line));
+        for bin in folders.iter().map(|one| &one.folder).filter(|folder| folder.is_bin()) {
+            reporter.notice(format!("{} is left out: it is {SYSTEM}", bin.path.display()));
+        }
         self.announce(shell, &folders).await;
         let new = folders.iter().filter(|folder| folder.tally.waiting > 0).count();
         for (at, folder) in folders.iter().enumerate() {
