@@ -19,7 +19,7 @@ use crate::story::{draw, play};
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Seeds that each bug is to be found within
-    #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
     within: u64,
     /// Only bugs whose names contain this
     #[arg(long, value_name = "NAME")]
