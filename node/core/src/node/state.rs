@@ -48,7 +48,7 @@ pub struct State {
     pub(super) presence: Presence,
     /// Members whose whole set of records was taken in at least once since this node started.
     pub(super) heard_out: BTreeSet<NodeId>,
-    /// Connected members whose records have not been fetched since they connected, as long as that is worth waiting for.
+    /// Connected members whose records have not been fetched since they connected. A few failed tries remove a member, too.
     pub(super) unheard: BTreeSet<NodeId>,
 
     /// The volumes that rolls are planned with, and what was found out about them.

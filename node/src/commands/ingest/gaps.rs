@@ -25,10 +25,10 @@ pub async fn open(shell: &Shell, mut cards: Vec<(PathBuf, u64)>, shoot: &str) ->
     cards.retain(|(_, files)| *files > 0);
     let cards: Vec<_> =
         blocking(|| cards.into_iter().map(|(path, files)| (inlet_of(&path), path, files)).collect()).await;
-    // The two cards of a camera with two slots may have one inlet.
+    // Both cards of a dual-slot camera can have the same first photo, so their gaps are merged.
     let mut news = BTreeMap::new();
     for (inlet, path, files) in &cards {
-        // What the owner left out after an earlier try stays so, should it fail again.
+        // Keep the owner's "leave out" choices, in case the same files fail again.
         let left_out = || shell.backlog.gaps(inlet).into_iter().filter(|(_, gap)| gap.is_left_out).collect();
         let gaps: &mut Gaps = news.entry(inlet.clone()).or_insert_with(left_out);
         let gap = Gap { files: *files, is_under_way: true, ..Gap::new(UNFINISHED, Some(shoot)) };
@@ -38,7 +38,7 @@ pub async fn open(shell: &Shell, mut cards: Vec<(PathBuf, u64)>, shoot: &str) ->
     cards.into_iter().map(|(inlet, path, _)| (path, inlet)).collect()
 }
 
-/// Nothing reads these cards any more: what is missing of them needs the owner.
+/// Marks the gaps of these cards as stopped: they will not close by themselves.
 pub async fn abandon(shell: &Shell, cards: OpenCards) {
     let stopped = |(_, inlet): (PathBuf, Inlet)| {
         let mut gaps = shell.backlog.gaps(&inlet);

@@ -76,8 +76,8 @@ impl Catalogs {
         self.missing.len()
     }
 
-    /// Notes which catalog `roll` asks for. That of an erased roll is not to be had, even where its quarantine has just begun: on a
-    /// new node, or after a late reference to it.
+    /// Notes whether the catalog of `roll` has to be fetched. An erased roll's catalog is dropped everywhere, so it is not waited
+    /// for, even if this node has only just started that roll's quarantine.
     pub(crate) fn review(&mut self, state: &State, roll: RollId) {
         let Some((body, author)) = state.manifest.roll(&roll) else { return };
         if state.is_dead(&roll) && !state.manifest.is_held(&roll) {
