@@ -1,9 +1,13 @@
 //! Every command there is, and the flags that all of them take.
 
+#[cfg(test)]
+mod tests;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args, Parser, Subcommand, ValueHint};
+use safelight_common::failure::Failure;
 
 use super::config::{self, ConfigArgs};
 use super::demo::{self, DemoArgs};
@@ -50,7 +54,6 @@ use super::volume::{self, VolumeVerb};
 use super::watch::{self, WatchVerb};
 use super::working::{self, WorkingArgs};
 use super::{doctor, shoots, values, volumes};
-use crate::commands::failure::Failure;
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
 #[derive(Debug, Parser)]
@@ -276,7 +279,3 @@ impl Verb {
         }
     }
 }
-
-#[cfg(test)]
-#[path = "args_tests.rs"]
-mod tests;

@@ -1,23 +1,26 @@
 //! Asking the node that runs on a home.
 
+#[cfg(test)]
+mod tests;
+
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use safelight_commands::{Command, Request};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Report;
+use safelight_platform::secrets::SecretBytes;
+use safelight_store::home::{Home, run_command};
+use safelight_web::api::server::HEARTBEAT;
+use safelight_web::http::address::ApiFile;
+use safelight_web::http::line::Line;
 use serde::de::DeserializeOwned;
 use ureq::{Agent, BodyReader};
 
 use super::output::not_understood;
-use crate::api::address::ApiFile;
-use crate::api::line::Line;
-use crate::api::server::HEARTBEAT;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::reporter::Report;
-use crate::commands::{Command, Request};
-use crate::home::{Home, run_command};
-use crate::secrets::SecretBytes;
 
 /// A node that was launched in the same breath as the command takes its home's lock within this time.
 const LAUNCH: Duration = Duration::from_secs(1);
@@ -151,7 +154,3 @@ fn not_running(dir: &Path) -> Failure {
 pub fn read<T: DeserializeOwned>(outcome: Outcome) -> Result<T, Failure> {
     serde_json::from_value(outcome.document).map_err(|error| not_understood(&error))
 }
-
-#[cfg(test)]
-#[path = "client_tests.rs"]
-mod tests;

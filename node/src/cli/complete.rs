@@ -6,11 +6,11 @@ use std::time::Duration;
 use clap::CommandFactory;
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate};
 use clap_complete::env::CompleteEnv;
+use safelight_commands::shoots::{Shoots, ShootsDoc};
 
 use super::args::Cli;
 use super::client::Client;
 use super::values;
-use crate::commands::shoots::{Shoots, ShootsDoc};
 
 /// Nobody waits longer for a list while typing.
 const PATIENCE: Duration = Duration::from_millis(300);

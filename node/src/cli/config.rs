@@ -1,16 +1,15 @@
 //! `config`: this computer's settings.
 
+use Align::Left;
 use clap::Args;
+use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
+use safelight_common::failure::Failure;
+use safelight_engine::settings::{self, list};
 
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
-use super::table::{Align, table};
-use crate::commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
-use crate::commands::failure::Failure;
-use crate::settings;
-
-use Align::Left;
+use super::table::table;
 
 /// `config`
 #[derive(Debug, Args)]
@@ -27,7 +26,7 @@ pub struct ConfigArgs {
 pub fn config(args: ConfigArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match (args.key, args.value) {
         (key, None) => global.ask(ConfigGet { key }, page),
-        (Some(key), Some(value)) if key == settings::WORKING_FOLDER && value != settings::NONE => {
+        (Some(key), Some(value)) if key == list::WORKING_FOLDER && value != list::NONE => {
             let value = absolute(value.as_ref())?.as_path().display().to_string();
             global.ask(ConfigSet { key, value }, page)
         }

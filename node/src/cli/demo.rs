@@ -3,14 +3,13 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::table::{Align, table};
-use crate::commands::demo;
-use crate::commands::demo::{DemoDoc, StepDoc};
-use crate::commands::failure::Failure;
-use crate::units::{bytes, counted};
+use crate::demo::{self, DemoDoc, StepDoc};
 
 /// `demo`
 #[derive(Debug, Args)]

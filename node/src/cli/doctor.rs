@@ -1,12 +1,13 @@
 //! `doctor`: what keeps computers apart.
 
+use safelight_commands::doctor::Doctor;
+use safelight_commands::doctor::document::{DoctorDoc, Reached, Severity};
+use safelight_common::failure::Failure;
+use safelight_common::units::plain;
+
 use super::args::GlobalArgs;
 use super::nodes::nodes_table;
 use super::output::Shown;
-use crate::commands::doctor::Doctor;
-use crate::commands::doctor::document::{DoctorDoc, Reached, Severity};
-use crate::commands::failure::Failure;
-use crate::units::plain;
 
 /// `doctor`.
 pub fn doctor(global: &GlobalArgs) -> Result<Shown, Failure> {

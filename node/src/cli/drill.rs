@@ -3,19 +3,19 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::volumes::VolumeState;
+use safelight_common::failure::Failure;
+use safelight_common::units::{ago, bytes, counted, number, plain};
 use safelight_core::shown::option;
+use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
+use safelight_library::drill::{Drill, Extent};
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::values;
 use super::verify::safety;
-use crate::commands::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
-use crate::commands::drill::{Drill, Extent};
-use crate::commands::failure::Failure;
-use crate::commands::status::document::StatusDoc;
-use crate::commands::volumes::VolumeState;
-use crate::units::{ago, bytes, counted, number, plain};
 
 /// `drill`
 #[derive(Debug, Args)]
@@ -177,8 +177,8 @@ fn listed(names: &[String]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::restore::document::SourceDoc;
-    use crate::commands::verdict::Verdict;
+    use safelight_common::verdict::Verdict;
+    use safelight_library::restore::document::SourceDoc;
 
     fn document() -> DrillDoc {
         DrillDoc {

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::eject::{Ejected, unmount};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::units::plain;
+use safelight_library::cards::plugged_in;
 use serde::{Deserialize, Serialize};
 
 use super::output::Shown;
-use crate::commands::cards::plugged_in;
-use crate::commands::eject::{Ejected, unmount};
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::units::plain;
 
 /// `eject`
 #[derive(Debug, Args)]

@@ -2,17 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use Align::{Left, Right};
 use clap::Args;
+use safelight_commands::files::{FileDoc, Files, FilesDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, moment, plain};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
-use super::table::{Align, table};
+use super::table::table;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::files::{FileDoc, Files, FilesDoc};
-use crate::units::{bytes, counted, moment, plain};
-
-use Align::{Left, Right};
 
 /// Digits of a hash that a line shows.
 const HASH_DIGITS: usize = 16;

@@ -1,6 +1,11 @@
 //! `find`: files anywhere in the library.
 
 use clap::Args;
+use safelight_commands::find::{Circle, DEFAULT_LIMIT, Find, FindDoc, FoundDoc, MAX_LIMIT};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain};
+use safelight_library::listing::date::Period;
+use safelight_library::listing::kind::Kind;
 use safelight_proto::catalog::Position;
 
 use super::args::GlobalArgs;
@@ -8,11 +13,6 @@ use super::complete;
 use super::output::Shown;
 use super::table::Align::{Left, Right};
 use super::table::table;
-use crate::browse::date::Period;
-use crate::browse::kind::Kind;
-use crate::commands::failure::Failure;
-use crate::commands::find::{Circle, Find, FindDoc, FoundDoc, MAX_LIMIT, USUAL_LIMIT};
-use crate::units::{bytes, counted, plain};
 
 /// `find`
 #[derive(Debug, Args)]
@@ -43,7 +43,7 @@ pub struct FindArgs {
     #[arg(long, value_name = "DISTANCE", default_value = "5km", value_parser = metres, requires = "near")]
     within: u32,
     /// List so many
-    #[arg(long, value_name = "N", default_value_t = USUAL_LIMIT, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_LIMIT)))]
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_LIMIT)))]
     limit: u32,
 }
 

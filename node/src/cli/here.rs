@@ -3,11 +3,11 @@
 use std::thread;
 use std::time::Duration;
 
+use safelight_common::failure::{Failure, NodeError};
+use safelight_common::reporter::Reporter;
 use tokio::runtime::Runtime;
 
 use super::progress::Display;
-use crate::commands::failure::{Failure, NodeError};
-use crate::commands::reporter::Reporter;
 
 /// Tasks that still run when a command is over get so long.
 const SHUTDOWN: Duration = Duration::from_secs(2);

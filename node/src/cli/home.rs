@@ -3,6 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
+use safelight_commands::{Action, Command};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::typed::{RawPath, VolumeName};
 use serde::de::DeserializeOwned;
 
 use super::args::GlobalArgs;
@@ -10,10 +14,6 @@ use super::client::Client;
 use super::output::Shown;
 use super::progress::Display;
 use super::shoots::ask_which;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::typed::{RawPath, VolumeName};
-use crate::commands::{Action, Command};
 
 impl GlobalArgs {
     /// The node's data folder: as told, else `.safelight` in the person's own folder.

@@ -1,18 +1,17 @@
 //! `inbox`: what vaults took in, and whether it stays.
 
+use Align::{Left, Right};
 use clap::{Args, Subcommand};
+use safelight_commands::inbox::{Decided, Decision, Inbox};
+use safelight_commands::overview::parcels::{InboxDoc, ParcelDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, moment, plain, short};
+use safelight_library::restore::Selection;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::table::{Align, table};
 use super::{complete, trash, values};
-use crate::commands::failure::Failure;
-use crate::commands::inbox::parcels::{InboxDoc, ParcelDoc};
-use crate::commands::inbox::{Decided, Decision, Inbox};
-use crate::commands::restore::Selection;
-use crate::units::{bytes, counted, moment, plain, short};
-
-use Align::{Left, Right};
 
 /// `inbox`
 #[derive(Debug, Args)]

@@ -6,18 +6,18 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use safelight_commands::phrase::{new_phrase, parse_phrase};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::typed::PhraseText;
+use safelight_engine::provision::MemberDoc;
+use safelight_engine::provision::init::{check_founding, found_library};
 
 use super::args::GlobalArgs;
 use super::here::block_on;
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
 use super::phrase;
-use crate::commands::failure::Failure;
-use crate::commands::init::{check_founding, found};
-use crate::commands::new_node::MemberDoc;
-use crate::commands::outcome::Outcome;
-use crate::commands::phrase::{new_phrase, parse_phrase};
-use crate::commands::typed::PhraseText;
 
 /// `init`
 #[derive(Debug, Args)]
@@ -61,7 +61,7 @@ pub(super) fn create(args: InitArgs, global: &GlobalArgs) -> Result<MemberDoc, F
         None => hand_over(&phrase)?,
     }
     let key = parse_phrase(&phrase)?;
-    block_on(found(&home, &plan, &key)).map_err(|failure| orphaned(failure, phrase_out.as_deref()))
+    block_on(found_library(&home, &plan, &key)).map_err(|failure| orphaned(failure, phrase_out.as_deref()))
 }
 
 pub(super) fn page(_: &MemberDoc) -> String {

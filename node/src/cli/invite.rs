@@ -8,25 +8,25 @@ use std::time::Duration;
 use std::{io, thread};
 
 use clap::{Args, ValueHint};
+use safelight_commands::invite::document::InviteDoc;
+use safelight_commands::invite::{InviteAnswer, InviteWait, MakeInvite};
+use safelight_commands::overview::newcomers::{NewcomerDoc, Welcome};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Report;
+use safelight_common::screen::tell;
+use safelight_common::units::understood::span_in_words;
+use safelight_common::units::{moment, plain};
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::invite::Invite;
 use safelight_proto::vocabulary::Role;
 
 use super::args::GlobalArgs;
 use super::client::{Client, read};
-use super::output::Shown;
+use super::output::{self, Shown};
 use super::progress::Display;
-use super::qr;
 use super::question::{ask, say};
-use super::{output, phrase, values};
-use crate::commands::failure::Failure;
-use crate::commands::invite::document::{InviteDoc, NewcomerDoc, Welcome};
-use crate::commands::invite::{InviteAnswer, InviteWait, MakeInvite};
-use crate::commands::outcome::Outcome;
-use crate::commands::reporter::Report;
-use crate::screen::tell;
-use crate::units::understood::span_in_words;
-use crate::units::{moment, plain};
+use super::{phrase, qr, values};
 
 /// `invite`
 #[derive(Debug, Args)]

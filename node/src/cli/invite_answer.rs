@@ -1,15 +1,16 @@
 //! `invite-answer`: the answer to a studio that waits to be let in, where nobody waits at `invite`.
 
 use clap::Args;
+use safelight_commands::invite::document::NewcomersDoc;
+use safelight_commands::invite::{InviteAnswer, Newcomers};
+use safelight_commands::overview::newcomers::{NewcomerDoc, Welcome};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::{Exit, Outcome};
 
 use super::args::GlobalArgs;
 use super::client::{Client, read};
 use super::invite::{is_same, newcomer as told};
 use super::output::Shown;
-use crate::commands::failure::Failure;
-use crate::commands::invite::document::{NewcomerDoc, NewcomersDoc, Welcome};
-use crate::commands::invite::{InviteAnswer, Newcomers};
-use crate::commands::outcome::{Exit, Outcome};
 
 /// `invite-answer`
 #[derive(Debug, Args)]

@@ -3,19 +3,19 @@
 use std::time::Duration;
 
 use clap::Args;
+use safelight_commands::join::{Compare, Joining, JoiningDoc};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::screen::tell;
+use safelight_common::units::plain;
+use safelight_engine::provision::make::NodePlan;
+use safelight_engine::provision::{MemberDoc, key};
 
 use super::args::GlobalArgs;
 use super::here::{attend, with_runtime};
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
 use super::question::{ask, ask_for};
-use crate::commands::failure::Failure;
-use crate::commands::join::{Compare, Joining, JoiningDoc};
-use crate::commands::new_node::make::NodePlan;
-use crate::commands::new_node::{MemberDoc, key};
-use crate::commands::outcome::Outcome;
-use crate::screen::tell;
-use crate::units::plain;
 
 /// How long a computer waits for the other one while somebody is there, unless more was asked for.
 const WAIT_FOR_PEOPLE: Duration = Duration::from_secs(600);

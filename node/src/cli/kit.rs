@@ -6,22 +6,22 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use safelight_commands::kit::{KitDoc, WHAT_MUST_SURVIVE, typable_address};
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::nodes::NodeDoc;
+use safelight_commands::status::Status;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::typed::PhraseText;
+use safelight_common::units::plain;
+use safelight_store::Store;
+use safelight_store::home::Home;
 use zeroize::Zeroizing;
 
 use super::args::GlobalArgs;
 use super::client::{Client, read};
 use super::output::Shown;
 use super::{phrase, qr};
-use crate::commands::failure::Failure;
-use crate::commands::kit::{KitDoc, WHAT_MUST_SURVIVE, to_type};
-use crate::commands::nodes::NodeDoc;
-use crate::commands::outcome::Outcome;
-use crate::commands::status::Status;
-use crate::commands::status::document::StatusDoc;
-use crate::commands::typed::PhraseText;
-use crate::home::Home;
-use crate::store::Store;
-use crate::units::plain;
 
 /// `kit`
 #[derive(Debug, Args)]
@@ -42,7 +42,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let home = global.home().ok();
     let home = home.as_deref();
     let phrase = phrase::read(&args.phrase_file)?;
-    let library = crate::commands::phrase::library_of(&phrase)?;
+    let library = safelight_commands::phrase::library_of(&phrase)?;
     let known = home.and_then(|home| known(home, global.timeout));
     if let (Some(known), Some(home)) = (&known, home)
         && known.library != library
@@ -185,7 +185,8 @@ fn addresses(nodes: &[NodeDoc]) -> String {
     let (mut text, mut from_elsewhere) = (String::new(), Vec::new());
     for node in nodes {
         text.push_str(&format!("   {} at {} ({})\n", plain(&node.name), plain(&node.site), node.role));
-        let mut typed: Vec<_> = node.addresses.iter().filter_map(|address| to_type(address)).collect();
+        let mut typed: Vec<_> =
+            node.addresses.iter().filter_map(|address| typable_address(address)).collect();
         typed.sort_by_key(|(_, is_near)| *is_near);
         typed.dedup();
         for (address, is_near) in &typed {
@@ -219,7 +220,7 @@ fn page(document: &KitDoc) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::nodes::NodeState;
+    use safelight_commands::overview::nodes::NodeState;
 
     fn phrase() -> PhraseText {
         PhraseText::new(&["abandon"; 23].join(" ").replacen("abandon", "zoo", 1))
@@ -257,7 +258,7 @@ mod tests {
 
     #[test]
     fn addresses_are_short_enough_to_be_typed() {
-        let typed = |address: &str| to_type(address);
+        let typed = |address: &str| typable_address(address);
         assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3"), Some(("203.0.113.7".into(), false)));
         assert_eq!(
             typed("/ip6/2001:db8::1/udp/99/quic-v1/p2p/12D3"),

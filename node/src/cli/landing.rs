@@ -1,16 +1,16 @@
 //! `landing`: folders that phones fill over WebDAV.
 
 use clap::{Args, Subcommand};
+use safelight_commands::landing::{LandingAdd, LandingDoc, LandingList, LandingRemove, LandingsDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{counted, plain};
+use safelight_library::naming::template::Template;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::table::Align::Left;
 use super::table::table;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::landing::{LandingAdd, LandingDoc, LandingList, LandingRemove, LandingsDoc};
-use crate::naming::template::Template;
-use crate::units::{counted, plain};
 
 const EXAMPLE: &str = "Example: safelight landing add anna-phone --shoot \"Anna's phone\"";
 

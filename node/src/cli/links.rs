@@ -4,18 +4,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueHint};
+use safelight_commands::Reach;
+use safelight_commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_common::units::understood::{DAY, Interpretation};
+use safelight_common::units::{bytes, counted, moment, number, plain};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::table::Align::{Left, Right};
 use super::table::table;
 use super::{complete, secret, values};
-use crate::commands::failure::Failure;
-use crate::commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
-use crate::screen::tell;
-use crate::units::understood::{DAY, Understood};
-use crate::units::{bytes, counted, moment, number, plain};
-use crate::web::addresses::Reach;
 
 /// `send`
 #[derive(Debug, Args)]
@@ -29,7 +29,7 @@ pub struct SendArgs {
     files: Vec<String>,
     /// How long the link works
     #[arg(long, value_name = "TIME", default_value = "30d", value_parser = |text: &str| values::explained_duration(text, 30 * DAY))]
-    expires: (Duration, Understood),
+    expires: (Duration, Interpretation),
     /// A file with a password that the client has to type; - asks for it
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     password_file: Option<PathBuf>,

@@ -1,15 +1,16 @@
 //! `lost`: a computer or a place is gone for good.
 
 use clap::Args;
+use safelight_commands::lost::{DeclareLost, LostDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::plain;
+use safelight_common::verdict::Verdict;
+use safelight_engine::resolve::LostSubject;
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::values;
-use crate::commands::failure::Failure;
-use crate::commands::lost::{DeclareLost, LostDoc, LostSubject};
-use crate::commands::verdict::Verdict;
-use crate::units::plain;
 
 /// `lost`
 #[derive(Debug, Args)]

@@ -2,9 +2,9 @@
 
 use clap::{Args, CommandFactory};
 use clap_complete::env::Shells;
+use safelight_common::failure::Failure;
 
 use super::args::Cli;
-use crate::commands::failure::Failure;
 
 /// `completions`
 #[derive(Debug, Args)]

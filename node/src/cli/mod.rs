@@ -57,6 +57,8 @@ mod shoots;
 mod status;
 mod support_bundle;
 mod table;
+#[cfg(test)]
+mod tests;
 mod trash;
 mod values;
 mod verify;
@@ -68,17 +70,16 @@ mod working;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use args::{Cli, Verb};
 use clap::Parser;
+use safelight_common::container::is_container;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Exit;
+use safelight_common::screen::tell;
+use safelight_common::telemetry::{self, Detail};
 use safelight_core::code::check_cpu;
 
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Exit;
-use crate::commands::run::container::is_one;
-use crate::commands::run::owner::become_owner;
-use crate::screen::tell;
-use crate::telemetry;
-use crate::telemetry::Detail;
+use self::args::{Cli, Verb};
+use crate::run::owner::become_owner;
 
 /// Performs the command line `args`, the program's own name first, and says how it went.
 pub fn run(args: Vec<OsString>) -> ExitCode {
@@ -95,7 +96,7 @@ fn perform(Cli { global, verb }: Cli) -> Exit {
     telemetry::start(detail, global.verbose);
     // An old processor gets a sentence, not an illegal instruction in the middle of a wedding.
     let fit = check_cpu().map_err(|old| Failure::new(old.to_string()));
-    let owned = fit.and_then(|()| if is_one() { become_owner(&global.home()?) } else { Ok(()) });
+    let owned = fit.and_then(|()| if is_container() { become_owner(&global.home()?) } else { Ok(()) });
     let done = owned.and_then(|()| verb.perform(&global)).and_then(|shown| output::show(shown, global.json));
     done.unwrap_or_else(|failure| output::fail(&failure, global.json))
 }
@@ -129,6 +130,3 @@ fn usage(error: &clap::Error) -> Failure {
     let message = message.strip_prefix("error: ").unwrap_or(message).split_whitespace();
     Failure::usage(message.collect::<Vec<_>>().join(" ")).next("safelight --help")
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,15 +1,15 @@
 //! `naming`: how files are named in the working folder.
 
 use clap::{Args, Subcommand};
+use safelight_commands::naming::{NamingSet, NamingShow};
+use safelight_common::failure::Failure;
+use safelight_library::naming::Rules;
+use safelight_library::naming::template::Template;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::table::{Align, table};
 use super::values;
-use crate::commands::failure::Failure;
-use crate::commands::naming::{NamingSet, NamingShow};
-use crate::naming::Rules;
-use crate::naming::template::Template;
 
 const HELP: &str = "\
 A template is text and these, and ends with {ext}:

@@ -1,14 +1,14 @@
 //! Who and where a new node is: for `init`, `join` and `recover`. What is left out is asked for where there is somebody to ask.
 
 use clap::{Args, ValueHint};
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
 use super::question::{ask_for, typed_path};
 use super::values;
-use crate::commands::failure::Failure;
-use crate::commands::new_node::make::NodePlan;
-use crate::screen::tell;
 
 /// Who and where a new node is.
 #[derive(Debug, Clone, Default, Args)]

@@ -1,17 +1,17 @@
 //! `nodes`: the computers of the library.
 
+use Align::Left;
 use clap::{Args, Subcommand};
+use safelight_commands::nodes::address::{NodeAddress, NodeAddressDoc};
+use safelight_commands::nodes::call::{NodeCall, NodeCallDoc};
+use safelight_commands::nodes::{Nodes, NodesDoc};
+use safelight_commands::overview::nodes::{NodeDoc, NodeState, WayDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{plain, short};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
-use super::table::{Align, table};
-use crate::commands::failure::Failure;
-use crate::commands::nodes::address::{NodeAddress, NodeAddressDoc};
-use crate::commands::nodes::call::{NodeCall, NodeCallDoc};
-use crate::commands::nodes::{NodeDoc, NodeState, Nodes, NodesDoc, WayDoc};
-use crate::units::{plain, short};
-
-use Align::Left;
+use super::table::table;
 
 /// `nodes`
 #[derive(Debug, Args)]

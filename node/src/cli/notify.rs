@@ -3,24 +3,22 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use Align::{Left, Right};
 use clap::{Args, Subcommand, ValueHint};
+use safelight_commands::alerts::ways::{Encryption, How, Secret};
+use safelight_commands::notify::{
+    NotifyAdd, NotifyDoc, NotifyList, NotifyRemove, NotifyTest, NotifyTestDoc, TestDoc, WayDoc,
+};
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_common::units::understood::{DAY, Interpretation};
+use safelight_common::units::{moment, plain, quoted};
+use safelight_platform::secrets::decode_text;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
-use super::secret;
-use super::table::{Align, table};
-use super::values;
-use crate::commands::failure::Failure;
-use crate::commands::notify::{
-    NotifyAdd, NotifyDoc, NotifyList, NotifyRemove, NotifyTest, NotifyTestDoc, TestDoc, WayDoc,
-};
-use crate::notify::ways::{Encryption, How, Secret};
-use crate::screen::tell;
-use crate::secrets::decode_text;
-use crate::units::understood::{DAY, Understood};
-use crate::units::{moment, plain, quoted};
-
-use Align::{Left, Right};
+use super::table::table;
+use super::{secret, values};
 
 /// Where mail servers listen, with and without encryption from the first byte on.
 const PORTS: [(Encryption, u16); 2] = [(Encryption::Starttls, 587), (Encryption::Tls, 465)];
@@ -93,7 +91,7 @@ pub enum AddVerb {
         secret_file: PathBuf,
         /// Time between two calls
         #[arg(long, value_name = "TIME", default_value = "1h", value_parser = |text: &str| values::explained_duration(text, DAY / 24))]
-        every: (Duration, Understood),
+        every: (Duration, Interpretation),
         #[command(flatten)]
         web: WebArgs,
     },

@@ -4,22 +4,22 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
 use clap::Args;
+use safelight_commands::open::{Open, OpenDoc};
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_common::units::plain;
+use safelight_store::home::{Home, HomeError};
+use safelight_web::api::server::Server;
+use safelight_web::http::address::Loopback;
+use safelight_web::setup::Setup;
 
 use super::args::GlobalArgs;
 use super::client::read;
 use super::here::block_on;
 use super::output::{self, Shown};
 use super::run::RunArgs;
-use crate::api::address::Loopback;
-use crate::api::server::Server;
-use crate::commands::failure::Failure;
-use crate::commands::open::{Open, OpenDoc};
-use crate::commands::run::bind;
-use crate::commands::service::{Scope, Service};
-use crate::home::{Home, HomeError};
-use crate::screen::tell;
-use crate::units::plain;
-use crate::web::setup::Setup;
+use crate::run::bind;
+use crate::service::{Scope, Service};
 
 const RUNS_HERE: &str =
     "Safelight runs here until Ctrl-C. To have it start by itself after that: safelight service install";

@@ -5,14 +5,13 @@ use std::io::Write;
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::{Exit, Outcome};
+use safelight_common::screen::{json_line, tell};
 use safelight_core::shown::lines;
+use safelight_web::http::line::ErrorBody;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-use crate::api::line::ErrorBody;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::{Exit, Outcome};
-use crate::screen::{json_line, tell};
 
 /// What a command came to, and how people are shown it.
 pub struct Shown {

@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueHint};
+use safelight_commands::accounts::Role;
+use safelight_commands::people::{PeopleAdd, PeopleDoc, PeopleList, PeopleRemove};
+use safelight_common::failure::Failure;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::secret;
 use super::table::{Align, table};
-use crate::commands::failure::Failure;
-use crate::commands::people::{PeopleAdd, PeopleDoc, PeopleList, PeopleRemove, Role};
 
 /// `people`
 #[derive(Debug, Args)]

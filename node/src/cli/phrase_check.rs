@@ -3,15 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Subcommand, ValueHint};
+use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion, QuestionDoc};
+use safelight_common::failure::Failure;
+use safelight_common::typed::PhraseText;
+use safelight_engine::phrase_quiz::PhraseDoc;
 use zeroize::Zeroizing;
 
 use super::args::GlobalArgs;
 use super::client::read;
 use super::output::Shown;
 use super::{phrase, question};
-use crate::commands::failure::Failure;
-use crate::commands::phrase_check::{PhraseCheck, PhraseDoc, PhraseQuestion, QuestionDoc};
-use crate::commands::typed::PhraseText;
 
 /// `phrase`
 #[derive(Debug, Subcommand)]

@@ -2,22 +2,23 @@
 
 use std::time::Duration;
 
+use Align::{Left, Right};
 use clap::{Args, Subcommand};
+use safelight_commands::overview::links::LinkDoc;
+use safelight_commands::plan::document::{LowestDoc, PlanDoc, PlanShootDoc, UnhealableDoc};
+use safelight_commands::plan::{Plan, Supposed, Target};
+use safelight_common::failure::Failure;
+use safelight_common::units::{about, bytes, counted, plain};
+use safelight_common::verdict::Verdict;
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
 use super::home::{absolute_volume, volume_name};
 use super::output::Shown;
 use super::shoots::name_or_sealed;
-use super::table::{Align, table};
-use super::{status, values};
-use crate::commands::failure::Failure;
-use crate::commands::plan::document::{LinkDoc, LowestDoc, PlanDoc, PlanShootDoc, UnhealableDoc};
-use crate::commands::plan::{Plan, Supposed, Target};
-use crate::commands::verdict::Verdict;
-use crate::units::{about, bytes, counted, plain};
-
-use Align::{Left, Right};
+use super::status::risk;
+use super::table::table;
+use super::values;
 
 /// `plan`
 #[derive(Debug, Subcommand)]
@@ -105,7 +106,7 @@ pub(super) fn page(document: &PlanDoc) -> String {
     if !document.shoots.is_empty() {
         text.push_str(&healing(document.after, &document.unhealable));
     }
-    text.push_str(&status::risk::change(&document.risk));
+    text.push_str(&risk::change(&document.risk));
     text
 }
 

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::previews::{Previews, PreviewsDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted};
 
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::previews::{Previews, PreviewsDoc};
-use crate::units::{bytes, counted};
 
 /// `previews`
 #[derive(Debug, Args)]

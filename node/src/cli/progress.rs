@@ -1,14 +1,14 @@
 //! What a command reports on its way, on standard error: a bar for a person who watches, else a line now and then.
 
-use std::io::{self, IsTerminal};
+use std::io;
+use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
+use safelight_common::progress::{Estimate, line};
+use safelight_common::reporter::{Progress, Report};
+use safelight_common::screen::tell;
 use safelight_core::shown::plain;
-
-use crate::commands::progress::{Estimate, line};
-use crate::commands::reporter::{Progress, Report};
-use crate::screen::tell;
 
 /// Pause between two lines where nobody watches.
 const LINE_PAUSE: Duration = Duration::from_secs(5);

@@ -4,10 +4,10 @@ use std::io;
 use std::io::{BufRead, IsTerminal, Read, Write};
 
 use rustix::termios::{QueueSelector, tcflush};
+use safelight_common::failure::Failure;
 use safelight_core::shown::lines;
 
 use super::args::GlobalArgs;
-use crate::commands::failure::Failure;
 
 /// Longest answer to a question, in bytes.
 const MAX_ANSWER: u64 = 4096;

@@ -3,24 +3,23 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use safelight_commands::kit::WHAT_MUST_SURVIVE;
+use safelight_commands::phrase::parse_phrase;
+use safelight_commands::recover::{RecoverDoc, Recovery, recover as bring_back};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::units::moment;
 use safelight_core::shown::last_word;
+use safelight_library::naming::template::Template;
 
 use super::args::GlobalArgs;
 use super::here::{attend, block_on};
 use super::new_node::NewNodeArgs;
 use super::nodes::nodes_table;
 use super::output::Shown;
-use super::phrase;
 use super::question::{ask_for, say};
 use super::restore::{came_back, hand_over, note_owner};
-use super::values;
-use crate::commands::failure::Failure;
-use crate::commands::kit::WHAT_MUST_SURVIVE;
-use crate::commands::outcome::Outcome;
-use crate::commands::phrase::parse_phrase;
-use crate::commands::recover::{RecoverDoc, Recovery, recover as bring_back};
-use crate::naming::template::Template;
-use crate::units::moment;
+use super::{phrase, values};
 
 /// What to do when files did not come back and computers did not answer.
 const MISSING_PIECES: &str = "\

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::phrase::parse_phrase;
+use safelight_commands::rekey::{RekeyDoc, rekey as renew};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::units::{plain, short};
+use safelight_store::home::Home;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::phrase;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::phrase::parse_phrase;
-use crate::commands::rekey::{RekeyDoc, rekey as renew};
-use crate::home::Home;
-use crate::units::{plain, short};
 
 /// `rekey`
 #[derive(Debug, Args)]

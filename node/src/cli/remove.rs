@@ -5,17 +5,17 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::remove::Remove;
+use safelight_commands::remove::document::{RemovalDoc, SetRuleDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{counted, plain, short};
+use safelight_common::verdict::Verdict;
 
 use super::args::GlobalArgs;
 use super::client::read;
-use super::output::Shown;
+use super::output::{self, Shown};
 use super::question::{ask, say};
-use super::{output, phrase, values};
-use crate::commands::failure::Failure;
-use crate::commands::remove::Remove;
-use crate::commands::remove::document::{RemovalDoc, SetRuleDoc};
-use crate::commands::verdict::Verdict;
-use crate::units::{counted, plain, short};
+use super::{phrase, values};
 
 /// Names that are told one by one; all of them are in the JSON.
 const MAX_TOLD: usize = 10;
@@ -187,8 +187,9 @@ fn some(names: &[String]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::nodes::{NodeDoc, NodeState};
-    use crate::commands::remove::document::FallenShootDoc;
+    use safelight_commands::overview::nodes::NodeDoc;
+    use safelight_commands::overview::nodes::NodeState;
+    use safelight_commands::remove::document::FallenShootDoc;
 
     #[test]
     fn it_says_what_can_be_done_and_whether_the_photos_are_safe() {

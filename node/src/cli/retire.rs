@@ -1,13 +1,13 @@
 //! `retire` and `moved`: computers that leave in order, or have arrived.
 
 use clap::Args;
+use safelight_commands::moved::Moved;
+use safelight_commands::retire::Retire;
+use safelight_common::failure::Failure;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::{nodes, values, volumes};
-use crate::commands::failure::Failure;
-use crate::commands::moved::Moved;
-use crate::commands::retire::Retire;
 
 /// `retire`, `moved`
 #[derive(Debug, Args)]

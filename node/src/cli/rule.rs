@@ -1,15 +1,15 @@
 //! `rule`: how well photos are to be protected.
 
 use clap::{Args, Subcommand, ValueEnum};
+use safelight_commands::rule::{RuleDoc, RuleSet, RuleShow};
+use safelight_common::failure::Failure;
+use safelight_common::units::{odds, plain};
 use safelight_proto::vocabulary::Rule;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::status::risk::NOT_IN_IT;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::rule::{RuleDoc, RuleSet, RuleShow};
-use crate::units::{odds, plain};
 
 /// `rule`
 #[derive(Debug, Subcommand)]

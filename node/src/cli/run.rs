@@ -3,18 +3,18 @@
 use std::net::{IpAddr, SocketAddr};
 
 use clap::Args;
+use safelight_common::container;
+use safelight_common::failure::Failure;
+use safelight_store::home::Home;
+use safelight_web::api::server::DEFAULT_PORT;
+use safelight_web::http::address::Loopback;
 use serde_json::Value;
 
 use super::args::GlobalArgs;
 use super::here::block_on;
 use super::output::Shown;
-use super::values;
-use super::values::HostPort;
-use crate::api::address::Loopback;
-use crate::api::server::DEFAULT_PORT;
-use crate::commands::failure::Failure;
-use crate::commands::run::{container, serve};
-use crate::home::Home;
+use super::values::{self, HostPort};
+use crate::run::serve;
 
 /// `run`
 #[derive(Debug, Args)]
@@ -31,9 +31,9 @@ pub struct RunArgs {
 pub fn run(args: &RunArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     // The address first: one that is refused leaves the home untouched.
     let dashboard = args.dashboard()?;
-    let home = match container::is_one() {
+    let home = match container::is_container() {
         false => Home::open(&global.home()?)?,
-        true => match block_on(container::home(&global.home()?, global.timeout))? {
+        true => match block_on(crate::run::container::home(&global.home()?, global.timeout))? {
             Some(home) => home,
             None => return Ok(Shown::same(String::new())),
         },

@@ -3,16 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::phrase::parse_phrase;
+use safelight_common::failure::Failure;
+use safelight_library::naming::template::Template;
+use safelight_library::salvage::salvage as read_drives;
 
 use super::args::GlobalArgs;
 use super::here::attend;
 use super::output::Shown;
 use super::phrase;
 use super::restore::{note_owner, page};
-use crate::commands::failure::Failure;
-use crate::commands::phrase::parse_phrase;
-use crate::commands::salvage::salvage as read_drives;
-use crate::naming::template::Template;
 
 /// `salvage`
 #[derive(Debug, Args)]

@@ -1,19 +1,19 @@
 //! Passwords and other secrets: from a file or standard input, never from the command line, where others would see them.
 
 use std::fs::File;
-use std::io::{self, IsTerminal, Read};
+use std::io;
+use std::io::{IsTerminal, Read};
 use std::os::fd::AsFd;
 use std::path::Path;
 
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+use safelight_commands::alerts::ways::Secret;
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_common::typed::PhraseText;
 use safelight_core::shown::is_unseen;
+use safelight_platform::secrets::decode_text;
 use zeroize::Zeroizing;
-
-use crate::commands::failure::Failure;
-use crate::commands::typed::PhraseText;
-use crate::notify::ways::Secret;
-use crate::screen::tell;
-use crate::secrets::decode_text;
 
 /// Longest file that is read for a secret, in bytes.
 pub const MAX_FILE: u64 = 64 << 10;

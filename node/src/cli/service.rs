@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use rustix::process::geteuid;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::units::plain;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::service::{MACHINE_HOME, Scope, Service, ServiceDoc};
-use crate::units::plain;
+use crate::service::{MACHINE_HOME, Scope, Service, ServiceDoc};
 
 /// `service`
 #[derive(Debug, Subcommand)]

@@ -4,6 +4,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum, ValueHint};
 use rustix::process::geteuid;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::screen::tell;
+use safelight_common::units::bytes;
+use safelight_store::home::Home;
+use safelight_web::setup::choices::{DriveChoice, drives};
 
 use super::args::GlobalArgs;
 use super::init::{InitArgs, create};
@@ -12,13 +18,8 @@ use super::new_node::NewNodeArgs;
 use super::output::Shown;
 use super::question::{ask_for, say, typed_path};
 use super::service;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::service::{MACHINE_HOME, Scope, Service};
-use crate::commands::setup::{DriveChoice, SetupDoc, drives};
-use crate::home::Home;
-use crate::screen::tell;
-use crate::units::bytes;
+use crate::service::{MACHINE_HOME, Scope, Service};
+use crate::setup::SetupDoc;
 
 /// `setup`
 #[derive(Debug, Args)]
@@ -240,7 +241,7 @@ fn page(document: &SetupDoc) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::device::Space;
+    use safelight_platform::device::Space;
 
     #[test]
     fn drives_are_chosen_by_numbers_or_by_a_folder() {

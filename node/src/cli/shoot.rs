@@ -1,14 +1,14 @@
 //! `shoot`: rename, merge, split.
 
 use clap::Subcommand;
+use safelight_commands::shoot::{Move, Part, ShootMove, ShootMoveDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain};
+use safelight_library::listing::date::Period;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::{complete, values};
-use crate::browse::date::Period;
-use crate::commands::failure::Failure;
-use crate::commands::shoot::{Move, Part, ShootMove, ShootMoveDoc};
-use crate::units::{bytes, counted, plain};
 
 /// `shoot`
 #[derive(Debug, Subcommand)]

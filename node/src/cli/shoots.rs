@@ -1,18 +1,17 @@
 //! `shoots`: the list of them, and asking which one is meant.
 
+use Align::{Left, Right};
+use safelight_commands::Command;
+use safelight_commands::shoots::{DatedShootDoc, Shoots, ShootsDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain, short};
+use safelight_common::verdict::Verdict;
 use serde_json::Value;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::question::{ask_for, say};
-use super::table::{Align, table};
-use crate::commands::Command;
-use crate::commands::failure::Failure;
-use crate::commands::shoots::{DatedShootDoc, Shoots, ShootsDoc};
-use crate::commands::verdict::Verdict;
-use crate::units::{bytes, counted, plain, short};
-
-use Align::{Left, Right};
+use super::table::table;
 
 /// Where requests name shoots.
 const SHOOT_FIELDS: [&str; 4] = ["/shoot", "/what/shoot", "/first/shoot", "/into"];

@@ -1,21 +1,22 @@
 //! `support-bundle`: one file for whoever helps you.
 
 use std::fs::OpenOptions;
-use std::io::{self, Write};
+use std::io;
+use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use safelight_commands::support_bundle::{BundleDoc, SupportBundle};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::screen::json_line;
+use safelight_common::units::plain;
 use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
 use super::client::read;
 use super::output::Shown;
-use crate::commands::failure::Failure;
-use crate::commands::outcome::Outcome;
-use crate::commands::support_bundle::{BundleDoc, SupportBundle};
-use crate::screen::json_line;
-use crate::units::plain;
 
 /// `support-bundle`
 #[derive(Debug, Args)]

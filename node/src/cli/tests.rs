@@ -1,16 +1,16 @@
+use safelight_common::outcome::Outcome;
+use safelight_common::screen::json_line;
 use safelight_core::shown::{is_unseen, lines};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::output::Shown;
 use super::*;
-use crate::commands::outcome::Outcome;
 
 /// The page of a document, as it is printed.
 fn shown<T: DeserializeOwned>(page: fn(&T) -> String, document: &Value) -> String {
     lines(&page(&T::deserialize(document).expect("a document of this command")))
 }
-use crate::screen::json_line;
 
 fn status_of(shoots: Value) -> String {
     let document = json!({

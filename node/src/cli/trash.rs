@@ -2,7 +2,14 @@
 
 use std::time::Duration;
 
+use Align::{Left, Right};
 use clap::Args;
+use safelight_commands::trash::ListTrash;
+use safelight_commands::trash::delete::Delete;
+use safelight_commands::trash::document::{DeletedDoc, DeletionDoc, TrashDoc, UndeletionDoc};
+use safelight_commands::trash::undelete::Undelete;
+use safelight_common::failure::Failure;
+use safelight_common::units::{about, bytes, counted, moment, number, plain};
 use safelight_core::shown::last_word;
 
 use super::args::GlobalArgs;
@@ -10,14 +17,6 @@ use super::output::Shown;
 use super::shoots::name_or_sealed;
 use super::table::{Align, table};
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::trash::ListTrash;
-use crate::commands::trash::delete::Delete;
-use crate::commands::trash::document::{DeletedDoc, DeletionDoc, TrashDoc, UndeletionDoc};
-use crate::commands::trash::undelete::Undelete;
-use crate::units::{about, bytes, counted, moment, number, plain};
-
-use Align::{Left, Right};
 
 /// What to do about a brake that holds.
 const BRAKED: &str = "A lot is to be erased at once, so this computer erases nothing until you confirm.\n\

@@ -5,10 +5,9 @@ use std::str::FromStr;
 use std::time::Duration;
 use std::{fmt, io};
 
+use safelight_common::units::understood::Interpretation;
+use safelight_net::{Address, Endpoint};
 use safelight_proto::vocabulary::{Role, Rule, Site};
-
-use crate::net::{Address, Endpoint};
-use crate::units::understood::Understood;
 
 /// Longest name of a node or a shoot, in bytes.
 const MAX_NAME: usize = 255;
@@ -80,8 +79,8 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 }
 
 /// A time, and how it is understood in a place where `usual` is the default.
-pub fn explained_duration(text: &str, usual: Duration) -> Result<(Duration, Understood), String> {
-    duration(text).map(|span| (span, Understood::span(text, span, usual)))
+pub fn explained_duration(text: &str, usual: Duration) -> Result<(Duration, Interpretation), String> {
+    duration(text).map(|span| (span, Interpretation::span(text, span, usual)))
 }
 
 /// The life of an invite.

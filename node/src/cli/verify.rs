@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use clap::Args;
+use safelight_commands::verify::Verify;
+use safelight_commands::verify::document::VerifyDoc;
+use safelight_common::failure::Failure;
+use safelight_common::units::{self, about, bytes, counted, number, plain};
+use safelight_common::verdict::Verdict;
 
 use super::args::GlobalArgs;
 use super::home::volume_name;
 use super::output::Shown;
-use crate::commands::failure::Failure;
-use crate::commands::verdict::Verdict;
-use crate::commands::verify::Verify;
-use crate::commands::verify::document::VerifyDoc;
-use crate::units::{about, bytes, counted, number, plain};
 
 /// Damaged pieces that are told one by one; all of them are in the JSON.
 const MAX_TOLD: usize = 50;
@@ -45,7 +45,7 @@ pub(super) fn page(document: &VerifyDoc) -> String {
             "  {}: piece {} of {}\n",
             plain(&shard.path),
             shard.index,
-            crate::units::short(&shard.roll)
+            units::short(&shard.roll)
         ));
     }
     if document.bad.len() > MAX_TOLD {
@@ -89,7 +89,8 @@ pub(super) fn safety(verdict: Verdict) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::verify::document::{BadShardDoc, UnverifiedDoc};
+    use safelight_commands::verify::document::BadShardDoc;
+    use safelight_commands::verify::document::UnverifiedDoc;
 
     fn document() -> VerifyDoc {
         VerifyDoc {

@@ -1,18 +1,18 @@
 //! `volume`: drives that come and go.
 
 use clap::{Subcommand, ValueHint};
+use safelight_commands::overview::volumes::VolumeDoc;
+use safelight_commands::verify::Verify;
+use safelight_commands::volume::add::VolumeAdd;
+use safelight_commands::volume::{VolumeEject, VolumeGoneDoc, VolumeLost, VolumeRetire};
+use safelight_common::failure::Failure;
+use safelight_common::units::{plain, short};
+use safelight_common::verdict::Verdict;
 
 use super::args::GlobalArgs;
 use super::home::{absolute_volume, volume_name};
 use super::output::Shown;
 use super::{verify, volumes};
-use crate::commands::failure::Failure;
-use crate::commands::verdict::Verdict;
-use crate::commands::verify::Verify;
-use crate::commands::volume::add::VolumeAdd;
-use crate::commands::volume::{VolumeEject, VolumeGoneDoc, VolumeLost, VolumeRetire};
-use crate::commands::volumes::VolumeDoc;
-use crate::units::{plain, short};
 
 /// `volume`
 #[derive(Debug, Subcommand)]

@@ -1,13 +1,14 @@
 //! `volumes`: the drives of the library.
 
+use Align::{Left, Right};
+use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
+use safelight_commands::volumes::{Volumes, VolumesDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{age, bytes, plain, short};
+
 use super::args::GlobalArgs;
 use super::output::Shown;
-use super::table::{Align, table};
-use crate::commands::failure::Failure;
-use crate::commands::volumes::{VolumeDoc, VolumeState, Volumes, VolumesDoc};
-use crate::units::{age, bytes, plain, short};
-
-use Align::{Left, Right};
+use super::table::table;
 
 /// `volumes`.
 pub fn volumes(global: &GlobalArgs) -> Result<Shown, Failure> {

@@ -3,23 +3,22 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use Align::{Left, Right};
 use clap::{Subcommand, ValueHint};
+use safelight_commands::watch::{
+    LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
+};
+use safelight_common::failure::Failure;
+use safelight_common::units::{counted, number, plain};
+use safelight_library::naming::template::Template;
+use safelight_library::watches::{CardWatch, WatchedFolder};
 
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
 use super::status::backlog::not_backed_up;
-use super::table::{Align, table};
+use super::table::table;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::watch::{
-    LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
-};
-use crate::naming::template::Template;
-use crate::units::{counted, number, plain};
-use crate::workers::watch::{CardWatch, Watched};
-
-use Align::{Left, Right};
 
 /// `watch`
 #[derive(Debug, Subcommand)]
@@ -73,7 +72,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 Failure::usage("say which shoot the files go to")
                     .next("safelight watch add FOLDER --shoot NAME")
             })?;
-            global.ask(WatchAdd { folder: Watched { path, shoot, name_template } }, page)
+            global.ask(WatchAdd { folder: WatchedFolder { path, shoot, name_template } }, page)
         }
         WatchVerb::Cards { shoot, off } => {
             global.ask(WatchCards { cards: (!off).then_some(CardWatch { shoot }) }, page)

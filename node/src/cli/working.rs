@@ -1,15 +1,15 @@
 //! `working`: the working folder.
 
 use clap::{Args, Subcommand};
+use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain};
+use safelight_library::watches::missing_question;
+use safelight_library::working::fill::CopiedDoc;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::{complete, values};
-use crate::commands::failure::Failure;
-use crate::commands::working::{Working, WorkingDoc, WorkingStep};
-use crate::units::{bytes, counted, plain};
-use crate::workers::watch::missing_question;
-use crate::working::fill::CopiedDoc;
 
 /// `working`
 #[derive(Debug, Args)]

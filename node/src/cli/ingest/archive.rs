@@ -2,14 +2,16 @@
 
 use std::path::PathBuf;
 
-use super::super::args::GlobalArgs;
-use super::super::home::absolute;
-use super::super::output::Shown;
-use super::super::restore::failed;
-use crate::commands::archive::import::{ArchiveImport, ArchiveTakenDoc};
-use crate::commands::failure::Failure;
-use crate::commands::ingest::{Options, Wait};
-use crate::units::{bytes, counted, number};
+use safelight_commands::archive::import::{ArchiveImport, ArchiveTakenDoc};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, number};
+use safelight_library::ingest::Wait;
+use safelight_library::ingest::options::Options;
+
+use crate::cli::args::GlobalArgs;
+use crate::cli::home::absolute;
+use crate::cli::output::Shown;
+use crate::cli::restore::failed;
 
 /// Takes in each folder below `paths` that was not taken in before.
 pub fn ingest(

@@ -2,21 +2,22 @@
 
 use std::path::PathBuf;
 
+use safelight_commands::cards::{Cards, CardsDoc};
+use safelight_commands::shoots::{Shoots, ShootsDoc};
+use safelight_common::failure::Failure;
+use safelight_common::screen::tell;
+use safelight_common::typed::RawPath;
+use safelight_common::units::{bytes, counted};
 use safelight_core::shown::plain as quoted;
+use safelight_engine::names::normal_name;
+use safelight_library::cards::CardDoc;
 
-use super::super::args::GlobalArgs;
-use super::super::client::{Client, read};
-use super::super::home::absolute;
-use super::super::progress::Display;
-use super::super::question::{ask, ask_for, say, typed_path};
-use super::super::values;
-use crate::commands::cards::{CardDoc, Cards, CardsDoc};
-use crate::commands::failure::Failure;
-use crate::commands::shoots::{Shoots, ShootsDoc};
-use crate::commands::typed::RawPath;
-use crate::names::normal_name;
-use crate::screen::tell;
-use crate::units::{bytes, counted};
+use crate::cli::args::GlobalArgs;
+use crate::cli::client::{Client, read};
+use crate::cli::home::absolute;
+use crate::cli::progress::Display;
+use crate::cli::question::{ask, ask_for, say, typed_path};
+use crate::cli::values;
 
 /// The cards that are plugged in, or what a person names instead; and what is known of them.
 pub fn find(client: &Client, global: &GlobalArgs) -> Result<(Vec<RawPath>, Vec<CardDoc>), Failure> {

@@ -3,11 +3,21 @@
 mod archive;
 mod cards;
 mod report;
-pub mod text;
+mod text;
 
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use safelight_commands::eject::{Ejected, unmount};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::{Exit, Outcome};
+use safelight_common::screen::tell;
+use safelight_common::units::plain;
+use safelight_library::ingest::document::IngestDoc;
+use safelight_library::ingest::options::Options;
+use safelight_library::ingest::preview::IngestPreview;
+use safelight_library::ingest::{Ingest, Wait};
+use safelight_library::naming::template::Template;
 use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
@@ -15,15 +25,6 @@ use super::client::read;
 use super::home::absolute;
 use super::output::Shown;
 use super::{complete, values};
-use crate::commands::eject::{Ejected, unmount};
-use crate::commands::failure::Failure;
-use crate::commands::ingest::document::IngestDoc;
-use crate::commands::ingest::preview::IngestPreview;
-use crate::commands::ingest::{Ingest, Options, Wait};
-use crate::commands::outcome::{Exit, Outcome};
-use crate::naming::template::Template;
-use crate::screen::tell;
-use crate::units::plain;
 
 /// `ingest`
 #[derive(Debug, Args)]

@@ -7,12 +7,13 @@ use std::{fs, io};
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use ring::digest::{SHA512, digest};
+use safelight_common::screen::json_line;
+use safelight_common::units::plain;
+use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
+use safelight_library::restore::files::Folders;
+use safelight_platform::fs::durable::replace;
 
-use crate::commands::ingest::document::{IngestDoc, IngestSourceDoc};
-use crate::commands::restore::files::Folders;
-use crate::disk::durable::replace;
-use crate::screen::json_line;
-use crate::units::plain;
+use super::text;
 
 const XML: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
 
@@ -41,7 +42,7 @@ pub fn write(reports: &Path, ingest: &IngestDoc) -> io::Result<PathBuf> {
 }
 
 fn text(ingest: &IngestDoc) -> String {
-    let mut text = super::text::page(ingest);
+    let mut text = text::page(ingest);
     for card in &ingest.sources {
         text += &format!("\n{}: XXH64, bytes, path\n", plain(&card.path));
         text.extend(

@@ -1,12 +1,13 @@
 //! What people read after an ingest.
 
-use super::super::restore::failed;
-use super::super::table::{Align, table};
-use super::super::working::copied;
-use crate::commands::ingest::document::{IngestDoc, IngestSourceDoc};
-use crate::commands::ingest::preview::IngestPreviewDoc;
-use crate::commands::verdict::Verdict;
-use crate::units::{bytes, counted, number, plain};
+use safelight_common::units::{bytes, counted, number, plain};
+use safelight_common::verdict::Verdict;
+use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
+use safelight_library::ingest::preview::IngestPreviewDoc;
+
+use crate::cli::restore::failed;
+use crate::cli::table::{Align, table};
+use crate::cli::working::copied;
 
 /// Cards and names that are told one by one; all of them are in the JSON.
 const MAX_TOLD: usize = 50;

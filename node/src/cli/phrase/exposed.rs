@@ -1,15 +1,15 @@
 //! Who else may come to a file with the recovery phrase: other people on this computer, and those of a cloud.
 
-use std::fs::{self, File};
+use std::fs;
+use std::fs::File;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use safelight_common::screen::tell;
+use safelight_common::synced::{Synced, synced};
+use safelight_common::units::quoted;
 use safelight_core::shown::plain;
-
-use crate::disk::device::keeps_rights;
-use crate::disk::synced::{Synced, synced};
-use crate::screen::tell;
-use crate::units::quoted;
+use safelight_platform::device::keeps_rights;
 
 /// Rights of anybody but the owner to read a file.
 const OTHERS_READ: u32 = 0o044;

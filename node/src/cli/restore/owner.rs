@@ -6,10 +6,9 @@ use std::path::Path;
 use std::{env, fs};
 
 use rustix::process::geteuid;
+use safelight_common::units::quoted;
+use safelight_platform::fs::access::account;
 use serde_json::Value;
-
-use crate::disk::access::account;
-use crate::units::quoted;
 
 /// Adds to the document of what came back into `to` how the files are handed over, where that is needed.
 pub fn hand_over(document: &mut Value, to: &Path) {

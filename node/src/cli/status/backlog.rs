@@ -1,7 +1,7 @@
 //! The first lines of `status` while files are not backed up.
 
-use crate::backlog::BacklogDoc;
-use crate::units::{counted, number, plain};
+use safelight_common::units::{counted, number, plain};
+use safelight_library::backlog::BacklogDoc;
 
 /// Files and folders that are named; the JSON has more.
 const MAX_TOLD: usize = 10;

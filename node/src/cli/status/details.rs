@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
+use Align::{Left, Right};
+use safelight_commands::overview::document::{StatusDoc, TransferDoc};
+use safelight_commands::overview::nodes::{NodeDoc, NodeState};
+use safelight_common::units::{about, bytes, counted, moment, plain};
+use safelight_common::verdict::Verdict;
+use safelight_library::shoots;
+
 use super::risk;
 use crate::cli::drill;
 use crate::cli::nodes::nodes_table;
 use crate::cli::plan::links;
-use crate::cli::table::{Align, table};
+use crate::cli::table::table;
 use crate::cli::volumes::volumes_table;
-use crate::commands::nodes::{NodeDoc, NodeState};
-use crate::commands::status::document::{StatusDoc, TransferDoc};
-use crate::commands::verdict::Verdict;
-use crate::units::{about, bytes, counted, moment, plain};
-
-use Align::{Left, Right};
 
 pub fn details(document: &StatusDoc) -> String {
     let mut text = format!("\nRule {}\n", plain(&document.rule));
@@ -78,7 +79,7 @@ fn places(document: &StatusDoc) -> String {
             online += u64::from(node.state == NodeState::Online);
         }
         let drives = document.volumes.iter().filter(|volume| volume.site == *site).count() as u64;
-        let falls = |shoot: &&crate::commands::shoots::ShootDoc| {
+        let falls = |shoot: &&shoots::ShootDoc| {
             shoot.sites.iter().any(|survival| survival.site == *site && !survival.survives)
         };
         let gone = document.shoots.iter().filter(falls).count();

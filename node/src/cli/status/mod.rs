@@ -1,22 +1,22 @@
 //! `status`: is everything safe, and what is there to do? The rest is behind `--details`.
 
+pub(crate) mod backlog;
+mod details;
+pub(crate) mod risk;
+mod silence;
+
 use clap::Args;
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::status::Status;
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain};
+use safelight_common::verdict::Verdict;
+use safelight_library::shoots::ShootDoc;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::shoots::{name_or_sealed, verdict_words};
 use super::{complete, drill, values};
-use crate::commands::failure::Failure;
-use crate::commands::shoots::ShootDoc;
-use crate::commands::status::Status;
-use crate::commands::status::document::StatusDoc;
-use crate::commands::verdict::Verdict;
-use crate::units::{bytes, counted, plain};
-
-pub mod backlog;
-mod details;
-pub mod risk;
-mod silence;
 
 /// Shoots in trouble that are told in full.
 const MAX_TOLD: usize = 20;

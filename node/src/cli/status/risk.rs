@@ -1,10 +1,10 @@
 //! The chance, per year, that photos are lost, for people who are no statisticians.
 
-use crate::cli::table::{Align, table};
-use crate::commands::risk::{AssumptionsDoc, PlanRiskDoc, RiskDoc};
-use crate::units::odds;
-
 use Align::Left;
+use safelight_common::units::odds;
+use safelight_library::risk::{AssumptionsDoc, PlanRiskDoc, RiskDoc};
+
+use crate::cli::table::table;
 
 /// Beside every such figure.
 pub const NOT_IN_IT: &str = "Not in it: software faults, ransomware, a lost phrase.";

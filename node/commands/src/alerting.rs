@@ -1,0 +1,136 @@
+//! Looks what people are to be told of, and sends it. Each way has at most one message under way, so a dead server keeps nobody else
+//! waiting. While nobody is to be told of anything it does not even look.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_core::node::Node;
+use safelight_engine::workers::housekeeping;
+use safelight_library::StoredCard;
+use safelight_library::ingest::card::{files_of, judge};
+use safelight_platform::fs::reserve::LAST_RESERVE;
+use safelight_proto::vocabulary::Role;
+use safelight_store::Store;
+use tokio::task::JoinSet;
+
+use crate::alerts::cards::Card;
+use crate::alerts::concerns::Picture;
+use crate::alerts::notifier::{Notifier, Parcel};
+use crate::alerts::pace;
+use crate::alerts::send::send;
+use crate::alerts::turns::Peer;
+use crate::app::App;
+use crate::status;
+
+/// Tells people what they have to know, until the node stops.
+pub async fn run(app: Arc<App>) {
+    let mut sending: JoinSet<(Parcel, Result<(), String>)> = JoinSet::new();
+    loop {
+        let pace = pace::pace(&app.store);
+        tokio::select! {
+            () = tokio::time::sleep(pace.look()) => {}
+            () = app.notifier.bell.notified() => {}
+            Some(Ok((parcel, result))) = sending.join_next() => {
+                if let Err(reason) = &result {
+                    tracing::warn!("a message by {} did not arrive: {reason}", parcel.way.name);
+                }
+                app.notifier.note(&parcel, result, wall_millis(), &pace);
+            }
+        }
+        app.notifier.stay_awake(wall_millis(), &pace);
+        // Others are told first what was told, so that they do not tell it again.
+        if housekeeping::publish_node_record(&app).await.is_err() {
+            return;
+        }
+        if app.notifier.has_ways() {
+            match look(&app).await {
+                Ok(parcels) => parcels.into_iter().for_each(|parcel| {
+                    sending.spawn(async move {
+                        let (how, message) = (parcel.way.how.clone(), parcel.message.clone());
+                        let sent = tokio::spawn(async move { send(&how, &message).await });
+                        let broke =
+                            |error: tokio::task::JoinError| Err(format!("sending broke off: {error}"));
+                        (parcel, sent.await.unwrap_or_else(broke))
+                    });
+                }),
+                Err(error) => tracing::debug!("nobody can be told of anything now: {error}"),
+            }
+        }
+        let saver = Arc::clone(&app);
+        blocking(move || save_notes(&saver.notifier, &saver.store)).await;
+    }
+}
+
+/// Notes a card that people are to be told of once it may be formatted. Blocks.
+pub fn expect_card(notifier: &Notifier, store: &Store, StoredCard { shoot, places, files }: StoredCard) {
+    if let Ok(number) = getrandom::u64() {
+        let (shoot, places) = (shoot.iter().map(|id| id.0).collect(), Some(places));
+        notifier.expect(Card { number, shoot, files, places, taken_in: wall_millis(), safe_since: None });
+        save_notes(notifier, store);
+    }
+}
+
+/// Saves what was told and which cards wait. A failure is made up for in the next round. Blocks.
+fn save_notes(notifier: &Notifier, store: &Store) {
+    if let Err(error) = store.reserve().spend(LAST_RESERVE, || notifier.keep_notes()) {
+        tracing::debug!("what people were told is not written down yet: {error}");
+    }
+}
+
+/// What is to be sent now.
+async fn look(app: &Arc<App>) -> Result<Vec<Parcel>, Failure> {
+    let (now, pace) = (wall_millis(), pace::pace(&app.store));
+    let cards = cards(app, now).await?;
+    // First what fails, then what that means: else a message would call photos safe that were so a moment ago.
+    let (peers, mut failing) = app.core.ask(|node| (peers(node), failing(node))).await?;
+    failing.extend(app.volumes.ids().iter().filter(|id| app.volumes.has_failed(id)).map(ToString::to_string));
+    let status = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+    let Some(me) = peers.iter().find(|peer| peer.node == app.me) else { return Ok(Vec::new()) };
+    let picture = Picture {
+        status: &status,
+        marker: &app.notifier.marker,
+        me: &app.me.to_string(),
+        is_studio: app.reading_key.is_some(),
+        failing: &failing,
+        cards: &cards,
+        phrase_is_due: status.phrase.as_ref().is_some_and(|phrase| phrase.due),
+        now,
+    };
+    Ok(app.notifier.decide(&picture, me, &app.name, &peers, &pace))
+}
+
+/// Cards that may be formatted, and are news.
+async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
+    let mut safe = Vec::new();
+    for card in app.notifier.waiting_cards() {
+        let mut files = match card.places {
+            Some(files) => files,
+            None => files_of(app, card.shoot_ids(), card.taken_in).await?,
+        };
+        if judge(app, &mut files).await?.may_format {
+            safe.push(card.number);
+        }
+    }
+    Ok(app.notifier.settle_cards(&safe, now))
+}
+
+/// The computers of the library, and whom they reach.
+fn peers(node: &Node) -> Vec<Peer> {
+    let manifest = node.manifest();
+    let peer = |(id, member): (&safelight_proto::id::NodeId, &safelight_core::members::Member)| Peer {
+        node: *id,
+        is_studio: member.role == Role::Studio,
+        is_near: node.is_near(id),
+        ways: manifest.node(id).map(|info| info.ways.clone()).unwrap_or_default(),
+    };
+    manifest.members().iter().map(peer).collect()
+}
+
+/// Drives that do not show what they say they hold.
+fn failing(node: &Node) -> Vec<String> {
+    let failing: BTreeSet<_> = node.failing().map(|(volume, _)| volume).collect();
+    failing.into_iter().filter(|volume| node.is_failing(volume)).map(|volume| volume.to_string()).collect()
+}

@@ -1,0 +1,300 @@
+//! What stands now that people are to know, found in what `status` says, and the sentences for it. `status` has judged: nothing is
+//! judged anew here.
+
+#[cfg(test)]
+mod tests;
+
+use chrono::DateTime;
+use safelight_common::units::{age, counted, moment, rfc3339, short};
+use safelight_common::verdict::Verdict;
+use safelight_core::shown::{option, plain};
+use safelight_engine::names::normal_name;
+use safelight_library::shoots::ShootDoc;
+
+use super::book::{Due, Phase, Standing};
+use super::cards::Card;
+use super::event::{EventId, Kind, Marker};
+use super::message::Line;
+use super::pace::Pace;
+use crate::overview::document::{SilentKind, StatusDoc};
+use crate::overview::nodes::NodeState;
+use crate::overview::volumes::{VolumeDoc, VolumeState};
+
+/// What a node knows at a moment.
+pub struct Picture<'a> {
+    pub status: &'a StatusDoc,
+    pub marker: &'a Marker,
+    /// This node's id.
+    pub me: &'a str,
+    /// Vaults speak of places and of their own drives only.
+    pub is_studio: bool,
+    /// Ids of drives that cannot be read, or cannot show what they say they hold.
+    pub failing: &'a [String],
+    /// Cards that may be formatted.
+    pub cards: &'a [Card],
+    /// Nobody has checked the recovery phrase for too long.
+    pub phrase_is_due: bool,
+    /// Milliseconds since 1970.
+    pub now: u64,
+}
+
+impl Picture<'_> {
+    /// All that stands, shoots last.
+    pub fn standing(&self, pace: &Pace) -> Vec<Standing> {
+        let one = |kind, about: &str| Standing { id: EventId::new(self.marker, kind, about), since: None };
+        let mut all = self.silent_places();
+        let drives = self.status.volumes.iter().filter(|drive| self.is_ours(drive));
+        for drive in drives {
+            let failing = self.failing.contains(&drive.id) || self.is_missed(drive, pace);
+            let kinds = [
+                (Kind::DriveFailing, failing),
+                (Kind::DriveFull, drive.state == VolumeState::Full),
+                (Kind::DriveOld, drive.replace),
+            ];
+            all.extend(kinds.iter().filter(|(_, so)| *so).map(|(kind, _)| one(*kind, &drive.id)));
+        }
+        all.extend(self.cards.iter().map(|card| one(Kind::CardSafe, &card.number.to_string())));
+        all.extend((self.status.not_backed_up.files > 0).then(|| one(Kind::FilesNotBackedUp, self.me)));
+        if self.is_studio {
+            let failed = self.status.drills.iter().filter(|drill| !drill.passed);
+            all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
+            all.extend(self.phrase_is_due.then(|| one(Kind::PhraseUnchecked, "")));
+            let at_risk = self.status.shoots.iter().filter(|shoot| is_at_risk(shoot));
+            all.extend(at_risk.map(|shoot| one(Kind::ShootAtRisk, &shoot_name(shoot))));
+        }
+        all
+    }
+
+    /// Shoots at risk.
+    pub fn shoots_at_risk(&self) -> usize {
+        self.status.shoots.iter().filter(|shoot| self.is_studio && is_at_risk(shoot)).count()
+    }
+
+    fn is_ours(&self, drive: &VolumeDoc) -> bool {
+        let counts = !matches!(drive.state, VolumeState::Lost | VolumeState::Leaving | VolumeState::Retired);
+        counts && (self.is_studio || drive.node == self.me)
+    }
+
+    /// Whether a drive was not found for as long as a place may be silent. One that is made to travel may be away for months.
+    fn is_missed(&self, drive: &VolumeDoc, pace: &Pace) -> bool {
+        let travels = matches!(drive.media.as_str(), "usb" | "tape" | "optical");
+        let missed = |since: &Option<String>| {
+            since
+                .as_deref()
+                .and_then(millis)
+                .is_some_and(|since| since.saturating_add(pace.silent) <= self.now)
+        };
+        let mut silent = self.status.silent.iter().filter(|silent| silent.kind == SilentKind::Volume);
+        !travels && silent.any(|silent| silent.id == drive.id && missed(&silent.since))
+    }
+
+    /// Places of which no computer answers, each since the last one did.
+    fn silent_places(&self) -> Vec<Standing> {
+        let mut places: Vec<(String, Option<u64>)> = Vec::new();
+        for silent in self.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node) {
+            let (place, since) = (silent.site.to_lowercase(), silent.since.as_deref().and_then(millis));
+            match places.iter_mut().find(|(known, _)| *known == place) {
+                Some((_, last)) => *last = since.max(*last),
+                None => places.push((place, since)),
+            }
+        }
+        places.retain(|(place, _)| !self.answers(place));
+        let standing = |(place, since): (String, _)| Standing {
+            id: EventId::new(self.marker, Kind::PlaceSilent, &place),
+            since,
+        };
+        places.into_iter().map(standing).collect()
+    }
+
+    fn answers(&self, place: &str) -> bool {
+        let mut nodes = self.status.nodes.iter();
+        nodes.any(|node| node.state == NodeState::Online && node.site.to_lowercase() == place)
+    }
+
+    /// What a message says of an event: what happened, whether the photos are safe, and what to do.
+    pub fn line(&self, due: &Due) -> Line {
+        let (about, text) = match due.id.kind {
+            Kind::ShootAtRisk => self.of_shoot(due),
+            Kind::PlaceSilent => self.of_place(due),
+            Kind::DriveFailing | Kind::DriveFull | Kind::DriveOld => self.of_drive(due),
+            Kind::DrillFailed => self.of_drill(due),
+            Kind::CardSafe => self.of_card(due),
+            Kind::FilesNotBackedUp => (String::new(), self.of_backlog()),
+            Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
+        };
+        Line { event: due.id.kind, about, phase: due.phase, text }
+    }
+
+    fn of_shoot(&self, due: &Due) -> (String, String) {
+        let is_it = |shoot: &&ShootDoc| {
+            EventId::new(self.marker, Kind::ShootAtRisk, &shoot_name(shoot)).mark == due.id.mark
+        };
+        let Some(shoot) = self.status.shoots.iter().find(is_it) else {
+            return (String::new(), "A shoot that was at risk is not in the library any more.".to_owned());
+        };
+        let name = plain(shoot.name.as_deref().unwrap_or("A shoot"));
+        let text = match (due.phase, shoot.verdict) {
+            (Phase::Over, Verdict::Safe) => format!("{name} is safe again."),
+            (Phase::Over, _) => format!("{name} is out of danger; the last pieces are being copied."),
+            (_, verdict) => {
+                let what = if verdict == Verdict::Lost { "has lost photos" } else { "is at risk" };
+                let reason = shoot.reason.as_deref().map_or_else(String::new, sentence);
+                let now = match (verdict, shoot.readable_now) {
+                    (Verdict::Lost, _) => "",
+                    (_, true) => " All its photos can still be read.",
+                    (_, false) => " Some of its photos cannot be read right now.",
+                };
+                let next = shoot.remedy.as_deref().unwrap_or("See what to do: safelight status");
+                format!("{name} {what}. {reason}{now} {}", sentence(next))
+            }
+        };
+        (name, text)
+    }
+
+    fn of_place(&self, due: &Due) -> (String, String) {
+        let shown = self.status.nodes.iter().find(|node| node.site.to_lowercase() == due.id.about);
+        let place = plain(shown.map_or(due.id.about.as_str(), |node| &node.site));
+        let text = match (due.phase, self.answers(&due.id.about)) {
+            (Phase::Over, true) => format!("{place} answers again. {}", self.photos()),
+            (Phase::Over, false) => format!("Nobody waits for {place} any more. {}", self.photos()),
+            _ => format!(
+                "No computer at {place} has answered since {}. {} See whether it is on and has internet; if it is \
+                 gone for good: safelight lost {}",
+                moment(&rfc3339(due.since)),
+                self.photos(),
+                option("--site", &place)
+            ),
+        };
+        (place, text)
+    }
+
+    fn of_drive(&self, due: &Due) -> (String, String) {
+        let id = short(&due.id.about);
+        let Some(drive) = self.status.volumes.iter().find(|drive| drive.id == due.id.about) else {
+            return (
+                id.clone(),
+                format!("Drive {id} does not belong to the library any more. {}", self.photos()),
+            );
+        };
+        let name = format!("{} drive {id} at {}", plain(&drive.media), plain(&drive.site));
+        let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
+        let text = match (due.id.kind, due.phase == Phase::Over) {
+            (Kind::DriveFailing, false) => format!(
+                "The {name} cannot be read or found. {photos} Check its cable and power; if it will not come back: safelight \
+                 volume lost {id}"
+            ),
+            (Kind::DriveFailing, true) => format!("The {name} works again. {photos}"),
+            (Kind::DriveFull, false) => format!(
+                "The {name} is full. {photos} Free some room on it, or add another drive: safelight volume add"
+            ),
+            (Kind::DriveFull, true) => format!("The {name} has room again. {photos}"),
+            (_, false) => format!(
+                "The {name} is {years} old, and old drives fail more often. {photos} Add a new one, then let this one \
+                 go: safelight volume retire {id}"
+            ),
+            (_, true) => format!("The {name} need not be replaced any more. {photos}"),
+        };
+        (id, text)
+    }
+
+    fn of_drill(&self, due: &Due) -> (String, String) {
+        let place = plain(&due.id.about);
+        let drill = self.status.drills.iter().find(|drill| drill.without == due.id.about);
+        let again = format!("safelight drill {}", option("--without", &place));
+        let text = match (due.phase, drill) {
+            (Phase::Over, Some(_)) => {
+                format!(
+                    "The rehearsed loss of {place} went well: all the photos tested came back. {}",
+                    self.photos()
+                )
+            }
+            (Phase::Over, None) => {
+                format!("The loss of {place} is not rehearsed any more. {}", self.photos())
+            }
+            (_, drill) => {
+                let wrong = drill.map_or(0, |drill| drill.failed);
+                format!(
+                    "The rehearsed loss of {place} failed: {} not right. {} What is damaged is repaired by itself. To \
+                     see which, and whether it works now: {again}",
+                    counted(wrong, "file or piece was", "files or pieces were"),
+                    self.photos()
+                )
+            }
+        };
+        (place, text)
+    }
+
+    fn of_card(&self, due: &Due) -> (String, String) {
+        let Some(card) = self.cards.iter().find(|card| card.number.to_string() == due.id.about) else {
+            return (String::new(), "A card may be formatted.".to_owned());
+        };
+        let ids: Vec<String> = card.shoot_ids().iter().map(ToString::to_string).collect();
+        let shoot = self.status.shoots.iter().find(|shoot| ids.contains(&shoot.id));
+        let name = shoot.and_then(|shoot| shoot.name.as_deref()).map(plain);
+        let into = name.as_ref().map_or_else(String::new, |name| format!(" into {name}"));
+        let text = format!(
+            "The card that you took in at {}{into} ({}) is SAFE TO FORMAT: all its photos are protected as you want.",
+            moment(&rfc3339(card.taken_in)),
+            counted(card.files, "file", "files")
+        );
+        (name.unwrap_or_default(), text)
+    }
+
+    fn of_backlog(&self) -> String {
+        let backlog = &self.status.not_backed_up;
+        let Some(first) = backlog.named.first() else {
+            return format!("No files wait to be backed up any more. {}", self.photos());
+        };
+        format!(
+            "{} not backed up. {}: {} Keep the originals. To see all of them: safelight status",
+            counted(backlog.files, "file is", "files are"),
+            plain(&first.path),
+            sentence(&first.reason)
+        )
+    }
+
+    /// Whether the photos are safe, in one sentence.
+    fn photos(&self) -> &'static str {
+        let unreadable = self.status.shoots.iter().any(|shoot| !shoot.readable_now);
+        match self.status.verdict {
+            Verdict::CatchingUp | Verdict::AtRisk if !unreadable && self.status.not_backed_up.files > 0 => {
+                "No photo is lost, but some files are not backed up."
+            }
+            Verdict::Safe => "All photos are safe.",
+            Verdict::CatchingUp => "No photo is lost; what is missing is being copied again.",
+            Verdict::AtRisk if unreadable => "No photo is lost, but some cannot be read right now.",
+            Verdict::AtRisk => "No photo is lost, but some are less protected than you want.",
+            Verdict::Lost => "Some photos are on no known drive.",
+        }
+    }
+}
+
+fn of_phrase(phase: Phase) -> String {
+    match phase {
+        Phase::Over => "You have checked your 24 words. Keep the sheet in another building than the studio.",
+        _ => {
+            "Do you still have the sheet with your 24 words? Your photos are safe, but after a fire only these words \
+             bring them back. Take the sheet and type: safelight phrase check. Keep it in another building than the studio."
+        }
+    }
+    .to_owned()
+}
+
+fn is_at_risk(shoot: &ShootDoc) -> bool {
+    matches!(shoot.verdict, Verdict::AtRisk | Verdict::Lost)
+}
+
+/// What a shoot is told apart by: its ids change when more photos come.
+fn shoot_name(shoot: &ShootDoc) -> String {
+    shoot.name.as_deref().map_or_else(|| shoot.id.clone(), normal_name)
+}
+
+/// With a full stop, and nothing on the screen that is not seen.
+fn sentence(text: &str) -> String {
+    let text = plain(text.trim());
+    if text.ends_with(['.', '!', '?']) { text } else { text + "." }
+}
+
+fn millis(rfc3339: &str) -> Option<u64> {
+    DateTime::parse_from_rfc3339(rfc3339).ok().and_then(|at| at.timestamp_millis().try_into().ok())
+}

@@ -1,0 +1,27 @@
+//! Carries one message in one way. Each attempt ends within [`PATIENCE`], whatever the other side does.
+
+mod desktop;
+mod mail;
+pub mod tls;
+pub mod web;
+
+use std::time::Duration;
+
+use super::message::Message;
+use super::ways::How;
+
+/// An attempt that takes longer has failed.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// Sends a message; a failure says in a sentence what is wrong.
+pub async fn send(how: &How, message: &Message) -> Result<(), String> {
+    let sent = async {
+        match how {
+            How::Desktop => desktop::send(message).await,
+            How::Mail { .. } => mail::send(how, message).await,
+            How::Ntfy { .. } | How::Webhook { .. } | How::Ping { .. } => web::send(how, message).await,
+        }
+    };
+    let late = |_| format!("the other side did not answer within {} seconds", PATIENCE.as_secs());
+    tokio::time::timeout(PATIENCE, sent).await.map_err(late)?
+}

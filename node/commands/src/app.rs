@@ -1,0 +1,28 @@
+//! The handle that commands and pages share.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use safelight_library::Library;
+
+use crate::accounts::People;
+use crate::alerts::notifier::Notifier;
+use crate::web_server::WebServer;
+
+/// The library, and the state that concerns people. Dereferences to the library.
+pub struct App {
+    pub library: Arc<Library>,
+    /// Decides and records which alerts are sent.
+    pub notifier: Arc<Notifier>,
+    /// Accounts and sessions of the dashboard.
+    pub people: People,
+    pub web: Arc<dyn WebServer>,
+}
+
+impl Deref for App {
+    type Target = Library;
+
+    fn deref(&self) -> &Library {
+        &self.library
+    }
+}

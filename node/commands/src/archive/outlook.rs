@@ -1,0 +1,94 @@
+//! What people are told before an import begins.
+
+use std::time::Duration;
+
+use safelight_common::units::{about, bytes, counted};
+
+use super::{ArchiveDoc, FolderDoc, NeedDoc};
+
+/// A line that takes longer than this is slower than carrying a computer to its place.
+const QUICKER_BY_HAND_DAYS: f64 = 14.0;
+
+pub fn told(folder: &FolderDoc) -> String {
+    format!("{} ({}, {})", folder.shoot, counted(folder.files, "file", "files"), bytes(folder.bytes))
+}
+
+/// What people want to know before it begins.
+pub fn outlook(found: &ArchiveDoc) -> Vec<String> {
+    let (before, new): (Vec<_>, Vec<_>) = found.shoots().partition(|folder| folder.taken_in);
+    let (files, size) = (new.iter().map(|f| f.files).sum(), new.iter().map(|f| f.bytes).sum());
+    let mut lines = vec![format!(
+        "{} to take in, the newest first: {}, {}.",
+        counted(new.len() as u64, "shoot", "shoots"),
+        counted(files, "file", "files"),
+        bytes(size)
+    )];
+    if !before.is_empty() {
+        let shoots = counted(before.len() as u64, "shoot was", "shoots were");
+        lines.push(format!("{shoots} taken in before, by the names, sizes and dates of the files."));
+    }
+    if !new.is_empty() {
+        lines.extend(room(found));
+    }
+    lines
+}
+
+fn room(found: &ArchiveDoc) -> Option<String> {
+    if let Some(remedy) = &found.remedy {
+        return Some(format!("Your drives cannot protect all of it. What would help: {remedy}."));
+    }
+    let place = |need: &NeedDoc| {
+        let time = need.days.map(|days| format!(" ({} on this line)", about(span(days)))).unwrap_or_default();
+        format!("{} on {}{time}", bytes(need.bytes), need.node)
+    };
+    let places: Vec<String> = found.needs.iter().map(place).collect();
+    let slow = found.needs.iter().any(|need| need.days.is_some_and(|days| days > QUICKER_BY_HAND_DAYS));
+    let by_hand = match slow {
+        true => {
+            " It is quicker to fill a computer here and then take it to its place: safelight join --seeding"
+        }
+        false => "",
+    };
+    (!places.is_empty()).then(|| format!("It takes {}.{by_hand}", places.join(", ")))
+}
+
+fn span(days: f64) -> Duration {
+    Duration::from_secs_f64((days * 86_400.0).clamp(0.0, 1e12))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use super::*;
+
+    fn folder(shoot: &str, taken_in: bool) -> FolderDoc {
+        let path = PathBuf::from("/archive").join(shoot).into();
+        FolderDoc { path, shoot: shoot.into(), files: 1000, bytes: 2_000_000_000_000, taken_in }
+    }
+
+    #[test]
+    fn people_hear_what_it_takes_before_it_begins() {
+        let need = |node: &str, days| NeedDoc { node: node.into(), bytes: 1_000_000_000_000, days };
+        let mut found = ArchiveDoc {
+            folders: vec![folder("Smith", false), folder("Jones", true)],
+            beside: 0,
+            loose: vec![],
+            files_failed: vec![],
+            needs: vec![need("studio", None), need("nas", Some(46.3))],
+            remedy: None,
+        };
+        let told = |found: &ArchiveDoc| outlook(found).join("\n");
+        assert_eq!(
+            told(&found),
+            "1 shoot to take in, the newest first: 1,000 files, 2.0 TB.\n\
+             1 shoot was taken in before, by the names, sizes and dates of the files.\n\
+             It takes 1.0 TB on studio, 1.0 TB on nas (about 46 days on this line). It is quicker to fill a computer here and \
+             then take it to its place: safelight join --seeding"
+        );
+        found.remedy = Some("add a drive with 4,000 GB of room at another place".into());
+        assert!(
+            told(&found).ends_with("What would help: add a drive with 4,000 GB of room at another place.")
+        );
+    }
+}

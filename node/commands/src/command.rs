@@ -1,0 +1,165 @@
+//! Everything that can be asked of Safelight. Each command has a module of its own here: its request, what is done, the document that
+//! comes of it. The command line (`cli/`) has its words and its text, `api/` carries it to a node that runs.
+//!
+//! What a running node performs is an [`Action`] and stands in the one list below; the HTTP API follows from that.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_engine::rights;
+use safelight_library::ingest::{self, preview};
+use safelight_library::{drill, restore};
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::{cards, shoots, status};
+
+/// The one list of commands.
+macro_rules! commands {
+    ($($name:ident($request:ty),)*) => {
+        /// One operation, as the command line and the dashboard ask for it: `{"command":"shoots"}`.
+        ///
+        /// Names of shoots, nodes and sites are as a person typed them; the node looks them up.
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[serde(tag = "command", rename_all = "kebab-case")]
+        pub enum Command {
+            $($name($request),)*
+        }
+
+        impl Command {
+            /// What each command answers with.
+            pub fn documents(schemas: &mut SchemaGenerator) -> Vec<(String, Schema)> {
+                vec![$((kebab(stringify!($name)), schemas.subschema_for::<<$request as Action>::Document>()),)*]
+            }
+
+            pub async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome, Failure> {
+                match self {
+                    $(Self::$name(request) => {
+                        if <$request as Action>::MEMBERS_ONLY {
+                            rights::members_only(app).await?;
+                        }
+                        Ok(Box::pin(request.perform(app, reporter)).await?.encode())
+                    })*
+                }
+            }
+        }
+
+        $(impl From<$request> for Command {
+            fn from(request: $request) -> Self {
+                Self::$name(request)
+            }
+        })*
+    };
+}
+
+commands! {
+    Ingest(ingest::Ingest),
+    IngestPreview(preview::IngestPreview),
+    Cards(cards::Cards),
+    CardEject(eject::CardEject),
+    Archive(archive::Archive),
+    ArchiveImport(archive::import::ArchiveImport),
+    Status(status::Status),
+    Shoots(shoots::Shoots),
+    Files(files::Files),
+    Find(find::Find),
+    Previews(previews::Previews),
+    LinkAdd(links::LinkAdd),
+    LinkList(links::LinkList),
+    LinkEnd(links::LinkEnd),
+    ShootMove(shoot::ShootMove),
+    Working(working::Working),
+    NamingShow(naming::NamingShow),
+    NamingSet(naming::NamingSet),
+    Nodes(nodes::Nodes),
+    NodeAddress(nodes::address::NodeAddress),
+    NodeCall(nodes::call::NodeCall),
+    Volumes(volumes::Volumes),
+    Invite(invite::MakeInvite),
+    Newcomers(invite::Newcomers),
+    InviteWait(invite::InviteWait),
+    InviteAnswer(invite::InviteAnswer),
+    Restore(restore::Restore),
+    Verify(verify::Verify),
+    Drill(drill::Drill),
+    Delete(trash::delete::Delete),
+    Trash(trash::ListTrash),
+    Inbox(inbox::Inbox),
+    Undelete(trash::undelete::Undelete),
+    Lost(lost::DeclareLost),
+    VolumeAdd(volume::add::VolumeAdd),
+    VolumeEject(volume::VolumeEject),
+    VolumeLost(volume::VolumeLost),
+    VolumeRetire(volume::VolumeRetire),
+    Retire(retire::Retire),
+    Remove(remove::Remove),
+    Moved(moved::Moved),
+    Plan(plan::Plan),
+    RuleShow(rule::RuleShow),
+    RuleSet(rule::RuleSet),
+    ConfigGet(config::ConfigGet),
+    ConfigSet(config::ConfigSet),
+    Open(open::Open),
+    PeopleAdd(people::PeopleAdd),
+    PeopleList(people::PeopleList),
+    PeopleRemove(people::PeopleRemove),
+    Doctor(doctor::Doctor),
+    NotifyAdd(notify::NotifyAdd),
+    NotifyList(notify::NotifyList),
+    NotifyRemove(notify::NotifyRemove),
+    NotifyTest(notify::NotifyTest),
+    SupportBundle(support_bundle::SupportBundle),
+    WatchAdd(watch::WatchAdd),
+    WatchCards(watch::WatchCards),
+    WatchLeaveOut(watch::WatchLeaveOut),
+    WatchList(watch::WatchList),
+    WatchRemove(watch::WatchRemove),
+    LandingAdd(landing::LandingAdd),
+    LandingList(landing::LandingList),
+    LandingRemove(landing::LandingRemove),
+    PhraseQuestion(phrase_check::PhraseQuestion),
+    PhraseCheck(phrase_check::PhraseCheck),
+}
+
+/// `VolumeAdd` as requests name it: `volume-add`.
+fn kebab(name: &str) -> String {
+    let mut kebab = String::new();
+    for letter in name.chars() {
+        if letter.is_uppercase() && !kebab.is_empty() {
+            kebab.push('-');
+        }
+        kebab.extend(letter.to_lowercase());
+    }
+    kebab
+}
+
+/// A command, and how long the caller waits for peers that do not answer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Request {
+    /// What to do.
+    #[serde(flatten)]
+    pub command: Command,
+    /// The caller's patience; the default of the command line when left out.
+    #[serde(default = "default_timeout_seconds")]
+    pub timeout_seconds: u64,
+}
+
+impl Request {
+    pub fn patience(&self) -> Duration {
+        Duration::from_secs(self.timeout_seconds).min(MAX_PATIENCE)
+    }
+}
+
+/// Longest patience a caller may ask for.
+const MAX_PATIENCE: Duration = Duration::from_secs(7 * 24 * 3600);
+
+fn default_timeout_seconds() -> u64 {
+    DEFAULT_TIMEOUT.as_secs()
+}

@@ -1,0 +1,174 @@
+//! What is wrong with this computer's connections, the worst first, each with what to do about it. Pure: it judges facts.
+
+use safelight_common::units::plain;
+
+use super::document::{Finding, OwnAddress, Reached, Severity, Source};
+use crate::overview::nodes::{NodeDoc, NodeState};
+
+/// What is known.
+pub struct Facts {
+    /// All members, this one included.
+    pub nodes: Vec<NodeDoc>,
+    pub own: Vec<OwnAddress>,
+    /// Names that the owner announces and that stand for nothing.
+    pub names_without_address: Vec<String>,
+    /// Why the nodes that are away were not reached last.
+    pub missed: Vec<(String, String)>,
+    /// Clocks that differ, as sentences.
+    pub clocks: Vec<String>,
+    /// Drives that cannot be used, by folder, and why.
+    pub drives: Vec<(String, String)>,
+}
+
+/// Ports and addresses as people forward them.
+const PORT: u16 = 3210;
+
+pub fn findings(facts: &Facts) -> Vec<Finding> {
+    let mut found = Vec::new();
+    found.extend(facts.names_without_address.iter().map(|name| {
+        Finding {
+            code: "name-without-address".into(),
+            severity: Severity::Problem,
+            text: format!(
+                "The name {} stands for no address. Others cannot find this computer by it",
+                plain(name)
+            ),
+            next: Some(
+                "put it right where the name is managed, or announce another: safelight config announce HOST"
+                    .into(),
+            ),
+        }
+    }));
+    found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
+    found.extend(reachability(facts));
+    found.extend(facts.clocks.iter().map(|text| Finding {
+        code: "clock".into(),
+        severity: Severity::Problem,
+        text: text.clone(),
+        next: Some("timedatectl set-ntp true".into()),
+    }));
+    found.extend(facts.drives.iter().map(|(folder, reason)| Finding {
+        code: "drive".into(),
+        severity: Severity::Problem,
+        text: format!("The drive at {} cannot be used: {}", plain(folder), plain(reason)),
+        next: Some("plug it in, or give Safelight's user the right to write there".into()),
+    }));
+    found.sort_by_key(|finding| finding.severity);
+    found
+}
+
+/// Whether others get here, and what keeps them out.
+fn reachability(facts: &Facts) -> Option<Finding> {
+    let relayed = || facts.own.iter().any(|own| own.source == Source::Relay);
+    let reached = |wanted| facts.own.iter().find(|own| own.reached == wanted && own.source != Source::Relay);
+    if let Some(own) = reached(Reached::Yes) {
+        return Some(Finding {
+            code: "reachable".into(),
+            severity: Severity::Fine,
+            text: format!("Others reach this computer directly, at {}", own.address),
+            next: None,
+        });
+    }
+    let lan = facts.own.iter().find(|own| own.source == Source::Machine && !own.public);
+    let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
+    let advice = format!(
+        "forward port {PORT} (TCP and UDP) on your router to {lan}, then say where others find it: safelight config announce HOST, \
+         with your router's name or address. Or add a cloud server: `safelight join` there, `safelight nodes call HOST` here"
+    );
+    let firewall = facts.own.iter().find(|own| own.reached == Reached::No && own.public);
+    match firewall {
+        _ if relayed() => Some(Finding {
+            code: "reachable-through-others".into(),
+            severity: Severity::Note,
+            text: "Nobody reaches this computer directly. Others come through a computer that everybody reaches, which is slower".into(),
+            next: Some(advice),
+        }),
+        Some(own) => Some(Finding {
+            code: "blocked".into(),
+            severity: Severity::Problem,
+            text: format!(
+                "Others tried {} and did not get through ({}): a firewall or the router keeps them out",
+                own.address,
+                own.reason.as_deref().map(plain).unwrap_or_default()
+            ),
+            next: Some(advice),
+        }),
+        None if facts.own.iter().any(|own| own.public) => Some(Finding {
+            code: "untried".into(),
+            severity: Severity::Note,
+            text: "Nobody at another place has tried yet whether this computer can be reached".into(),
+            next: Some(format!("if another one does not get through, {advice}")),
+        }),
+        None => Some(Finding {
+            code: "only-here".into(),
+            severity: Severity::Problem,
+            text: "Only computers in this home or office can reach this one. An invite from here is of no use elsewhere".into(),
+            next: Some(advice),
+        }),
+    }
+}
+
+fn away(node: &str, reason: &str) -> Finding {
+    Finding {
+        code: "not-connected".into(),
+        severity: Severity::Problem,
+        text: format!("{} is not connected: {}", plain(node), plain(reason)),
+        next: Some(format!(
+            "check that Safelight runs there. If its address has changed: safelight nodes address {} HOST",
+            plain(node)
+        )),
+    }
+}
+
+/// Nodes that should be here and are not.
+pub fn absent(nodes: &[NodeDoc]) -> impl Iterator<Item = &NodeDoc> {
+    nodes.iter().filter(|node| matches!(node.state, NodeState::Away | NodeState::Unseen))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn own(address: &str, source: Source, public: bool, reached: Reached) -> OwnAddress {
+        let reason = (reached == Reached::No).then(|| "timed out".to_owned());
+        OwnAddress { address: address.into(), source, public, reached, reason, seconds: 60 }
+    }
+
+    fn facts(own: Vec<OwnAddress>) -> Facts {
+        Facts {
+            nodes: Vec::new(),
+            own,
+            names_without_address: Vec::new(),
+            missed: Vec::new(),
+            clocks: Vec::new(),
+            drives: Vec::new(),
+        }
+    }
+
+    fn first(facts: &Facts) -> Finding {
+        findings(facts).remove(0)
+    }
+
+    #[test]
+    fn the_first_finding_names_what_keeps_others_out() {
+        let lan = || own("/ip4/192.168.1.2/tcp/3210", Source::Machine, false, Reached::Unknown);
+        let found = first(&facts(vec![lan()]));
+        assert_eq!((found.code.as_str(), found.severity), ("only-here", Severity::Problem));
+        assert!(found.next.is_some_and(|next| next.contains("192.168.1.2")), "where the port has to lead");
+        let closed = || own("/ip6/2001:db8::1/tcp/3210", Source::Machine, true, Reached::No);
+        let found = first(&facts(vec![lan(), closed()]));
+        assert!(found.code == "blocked" && found.text.contains("timed out"), "{found:?}");
+        let relay = own("/ip4/198.51.100.1/tcp/1/p2p-circuit", Source::Relay, false, Reached::Unknown);
+        assert_eq!(first(&facts(vec![lan(), closed(), relay])).code, "reachable-through-others");
+        let open = own("/ip4/198.51.100.9/tcp/3210", Source::Router, true, Reached::Yes);
+        assert_eq!(first(&facts(vec![lan(), closed(), open])).severity, Severity::Fine);
+    }
+
+    #[test]
+    fn problems_come_before_notes() {
+        let mut facts = facts(vec![own("/ip4/198.51.100.9/tcp/3210", Source::Machine, true, Reached::Yes)]);
+        facts.missed.push(("toms-nas".into(), "connection refused".into()));
+        let found = findings(&facts);
+        assert_eq!(found.iter().map(|f| f.code.as_str()).collect::<Vec<_>>(), ["not-connected", "reachable"]);
+    }
+}

@@ -1,0 +1,60 @@
+//! `eject`: a memory card is unmounted. That works for the user who mounted it, so the command line does it without the node.
+
+use std::path::Path;
+use std::process::Command;
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::RawPath;
+use safelight_library::cards::plugged_in;
+use safelight_platform::path::real;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+
+/// Unmounts a memory card.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardEject {
+    /// As `cards` lists it.
+    pub path: RawPath,
+}
+
+/// What came of it.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct Ejected {
+    pub path: String,
+    /// Why it is still mounted.
+    pub problem: Option<String>,
+}
+
+impl Action for CardEject {
+    type Document = Ejected;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, _app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<Ejected>, Failure> {
+        let ejected = blocking(move || unmount(self.path.as_path())).await;
+        Ok(Outcome::judged(ejected.problem.is_none(), ejected))
+    }
+}
+
+/// Unmounts a card, and nothing that is none.
+pub fn unmount(card: &Path) -> Ejected {
+    let folder = real(card);
+    // `umount` hands what a desktop has mounted over to that desktop's service.
+    let problem = match plugged_in()
+        .iter()
+        .any(|(at, _)| *at == folder)
+        .then(|| Command::new("umount").arg(&folder).output())
+    {
+        None => Some("no memory card is mounted there".into()),
+        Some(Ok(done)) if done.status.success() => None,
+        Some(Ok(done)) => Some(String::from_utf8_lossy(&done.stderr).trim().to_owned()),
+        Some(Err(error)) => Some(format!("umount cannot be started: {error}")),
+    };
+    Ejected { path: card.display().to_string(), problem }
+}

@@ -1,0 +1,46 @@
+//! `ingest`, and the preview of the names that it would give.
+
+use std::sync::Arc;
+
+use rand_chacha::rand_core::SeedableRng;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_engine::settings;
+use safelight_library::ingest::document::IngestDoc;
+use safelight_library::ingest::error::IngestError;
+use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, preview_names};
+use safelight_library::ingest::{Ingest, ingest};
+use safelight_library::naming::Rules;
+
+use crate::action::Action;
+use crate::app::App;
+
+impl Action for Ingest {
+    type Document = IngestDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
+        self.options.explain(reporter);
+        ingest(app, self, reporter).await
+    }
+}
+
+impl Action for IngestPreview {
+    type Document = IngestPreviewDoc;
+
+    async fn perform(
+        self,
+        app: &Arc<App>,
+        reporter: &Reporter,
+    ) -> Result<Outcome<IngestPreviewDoc>, Failure> {
+        let (rules, reporter) =
+            (Rules::of(&app.store, self.ingest.options.name_template.as_ref()), reporter.clone());
+        let folder = settings::working_folder(&app.store).map(|folder| folder.display().to_string());
+        let files = blocking(move || preview_names(&self.ingest, &rules, &reporter)).await;
+        if files.is_empty() {
+            return Err(IngestError::NoPhotos { paths: String::new() }.into());
+        }
+        Ok(Outcome::done(IngestPreviewDoc { folder, files }))
+    }
+}

@@ -1,0 +1,196 @@
+//! `join`: into a library by an invite.
+
+pub(crate) mod ask;
+mod error;
+mod short;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::Failure;
+use safelight_common::reporter::Reporter;
+use safelight_common::units::plain;
+use safelight_engine::provision::folders::{Reusable, check};
+use safelight_engine::provision::make::{Keys, NodePlan, make};
+use safelight_engine::provision::{MemberDoc, key, node_id};
+use safelight_net::{Channel, NetEvent, NetHandle};
+use safelight_proto::invite::{Invite, ShortCode};
+use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
+use safelight_proto::record::{Body, Hlc, Record, Seeding};
+use safelight_proto::vocabulary::{Role, Site};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc::Receiver;
+use tokio_util::task::AbortOnDropHandle;
+
+use self::ask::{checked, converse, network, usable, welcomed};
+use self::error::{JoinError, refused};
+use self::short::{Code, UNKNOWN_LIBRARY, which_library};
+
+/// Between two requests that keep the connection open: well below the time after which a stranger's idle one is closed.
+const KEEP_ALIVE: Duration = Duration::from_secs(10);
+
+/// `joining-id`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct JoiningDoc {
+    /// Id of the node that this machine will be.
+    pub node: String,
+}
+
+/// A machine on its way into the library that an invite opens.
+///
+/// All steps use one key and one network, and so need one runtime: a connection that the inviter made by `nodes call` cannot be
+/// made again from this side, and the inviter remembers the address for the key that answered.
+pub struct Joining {
+    home: PathBuf,
+    plan: NodePlan,
+    invite: Invite,
+    secret: [u8; 32],
+    /// The home was not there before.
+    fresh: bool,
+    net: NetHandle,
+    /// The network ends when this is dropped.
+    _events: Receiver<NetEvent>,
+    _keep_alive: AbortOnDropHandle<()>,
+}
+
+/// What people compare before a studio is let in.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Compare {
+    /// What both screens show.
+    pub code: ShortCode,
+    /// Whether somebody waits at the inviting screen, and is asked, too.
+    pub attended: bool,
+    /// Where the inviting node stands.
+    pub site: Site,
+}
+
+impl Compare {
+    /// What is said where nobody can be asked.
+    pub fn told(&self) -> String {
+        let Self { code, site, .. } = self;
+        format!(
+            "The short code of this joining is {code}. Tell it to the person who made the invite at {}. This computer waits \
+             until that person says yes to it, or types `safelight invite-answer {code}`.",
+            plain(site.name())
+        )
+    }
+}
+
+impl Joining {
+    /// Ready to join with a short or long code: nothing but the key of this attempt is written.
+    pub async fn begin(
+        home: PathBuf,
+        plan: NodePlan,
+        code: &str,
+        reporter: &Reporter,
+    ) -> Result<Self, Failure> {
+        let code = Code::read(code)?;
+        let secret = key::joining_key(&home, &code.secret())?;
+        let (net, _events) = network(secret, UNKNOWN_LIBRARY, false).await?;
+        let invite = code.open(&net, reporter).await?;
+        // Without a key no attempt has come so far as to make a volume.
+        check(&home, &plan, &Reusable::Joined(invite.library))?;
+        let fresh = !home.exists();
+        key::save(&home, &invite.secret, secret)?;
+        let _keep_alive = AbortOnDropHandle::new(tokio::spawn(keep_alive(net.clone(), invite.clone())));
+        Ok(Self { home, plan, invite, secret, fresh, net, _events, _keep_alive })
+    }
+
+    /// Comes to the inviting node's door. A studio is sent back with a short code to compare; a vault need not knock.
+    pub async fn knock(&self, reporter: &Reporter) -> Result<Option<Compare>, Failure> {
+        if self.invite.role != Role::Studio {
+            return Ok(None);
+        }
+        match self.call(Comparison::Open, reporter).await? {
+            JoinReply::Confirm { attended, site } => {
+                Ok(Some(Compare { code: self.short_code(), attended, site }))
+            }
+            JoinReply::Refused(reason) => Err(refused(&reason)),
+            JoinReply::Welcome { .. } | JoinReply::Library(_) => Err(JoinError::Unexpected {
+                what: "it does not wait until the short code was compared".into(),
+            }
+            .into()),
+        }
+    }
+
+    /// Wants nothing more to do with the invite, because the other screen shows another short code: nothing is left
+    /// here, and the inviting side hears of it if it can be reached.
+    pub async fn decline(self, reporter: &Reporter) {
+        if let Err(failure) = self.call(Comparison::Different, reporter).await {
+            reporter.notice(format!("the inviting side was not told: {failure}"));
+        }
+        self.net.shutdown().await;
+        key::forget(&self.home);
+        if self.fresh {
+            let _ = std::fs::remove_dir(&self.home);
+        }
+    }
+
+    /// Goes in and makes the home; for a studio, after its people found the short code to be the same. Waits for those
+    /// on the inviting side.
+    pub async fn finish(self, reporter: &Reporter) -> Result<MemberDoc, Failure> {
+        let Self { home, plan, invite, secret, .. } = &self;
+        let reply = self.call(Comparison::Equal, reporter).await;
+        self.net.shutdown().await;
+        let (records, reading_key) = welcomed(invite.library, reply?)?;
+        let manifest = checked(invite.library, &records)?;
+        let role = manifest.members().get(&node_id(secret)).map(|member| member.role);
+        if role != Some(invite.role) || manifest.members().get(&invite.inviter).is_none() {
+            return Err(JoinError::Unexpected {
+                what: "it let this one in, but not as the code says".into(),
+            }
+            .into());
+        }
+        if invite.role == Role::Studio && reading_key.is_none() {
+            return Err(JoinError::Unexpected {
+                what: "it did not hand over the library's reading key".into(),
+            }
+            .into());
+        }
+        let keys = Keys { secret: *secret, library: invite.library, reading_key };
+        let inviter = manifest.members().get(&invite.inviter).map(|member| member.site.clone());
+        let mut records = records;
+        if plan.seeding {
+            let standing = Body::Seeding(Seeding { node: node_id(secret), at: inviter });
+            let key = SigningKey::from_bytes(secret);
+            records.push(Record::sign(invite.library, Hlc::at(wall_millis()), standing, &key));
+        }
+        make(home, plan, keys, &records, invite.addresses.clone()).await?;
+        key::forget(home);
+        Ok(MemberDoc { library: invite.library.to_string(), node: node_id(secret).to_string() })
+    }
+
+    /// What both screens show. The channel proves the ids that it hangs on: this node's is its own key's, and whoever
+    /// answers as another than the inviter is not talked to.
+    fn short_code(&self) -> ShortCode {
+        let Invite { library, secret, inviter, .. } = &self.invite;
+        ShortCode::of(library, secret, inviter, &node_id(&self.secret))
+    }
+
+    async fn call(&self, comparison: Comparison, reporter: &Reporter) -> Result<JoinReply, Failure> {
+        let request = JoinRequest {
+            library: self.invite.library,
+            proof: Proof::Invite(self.invite.secret),
+            site: self.plan.site.clone(),
+            name: self.plan.name.clone(),
+            comparison,
+            records: Vec::new(),
+        };
+        converse(&self.net, &usable(&self.invite.addresses)?, Some(self.invite.inviter), &request, reporter)
+            .await
+    }
+}
+
+/// Keeps the connection to the inviter in use while a person here compares the short code.
+async fn keep_alive(net: NetHandle, invite: Invite) {
+    let question = Bytes::from(which_library(invite.secret).encode());
+    loop {
+        tokio::time::sleep(KEEP_ALIVE).await;
+        // The next step of joining reports a connection that is gone.
+        let _ = net.request(invite.inviter, Channel::Join, question.clone(), KEEP_ALIVE).await;
+    }
+}

@@ -1,0 +1,325 @@
+//! `send`, `links`, `links end`: links with which clients look at photos and download them.
+//!
+//! A link shows the very files that were chosen, as long as each is the latest version in its shoot. Nothing that comes later
+//! joins it, not even under the same name: the next `001.jpg` may be another client's.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::{Explain, Failure};
+use safelight_common::outcome::Outcome;
+use safelight_common::random::random;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::PhraseText;
+use safelight_common::units::rfc3339;
+use safelight_engine::Engine;
+use safelight_engine::names::normal_name;
+use safelight_engine::rights::studio_only;
+use safelight_library::Library;
+use safelight_library::browse::{album, index};
+use safelight_library::cache::albums::{Album, AlbumFile};
+use safelight_library::restore::filter::Pattern;
+use safelight_library::shoots::{shoot_called, shoot_of, title};
+use safelight_store::db::links::{FileMark, Link};
+use safelight_store::{Store, StoreError};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization;
+
+use crate::accounts::passwords;
+use crate::action::Action;
+use crate::app::App;
+use crate::web_server::Reach;
+
+/// Links that work at one time.
+const MAX_LINKS: usize = 1000;
+/// Ten years.
+const MAX_SECONDS: u64 = 3653 * 24 * 3600;
+const MAX_PASSWORD_BYTES: usize = 256;
+
+/// Makes a link for a client.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LinkAdd {
+    /// The shoot, by its exact name or its id.
+    pub shoot: String,
+    /// Paths or globs as `files` lists them; none for all that the shoot has now.
+    #[serde(default)]
+    pub files: Vec<String>,
+    /// What the client has to type.
+    pub password: Option<PhraseText>,
+    /// How long it works.
+    pub expires_seconds: u64,
+    /// How many downloads it allows.
+    pub max_downloads: Option<u64>,
+}
+
+/// Lists the links of this computer that work.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LinkList {}
+
+/// Ends a link, and the downloads that are under way with it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LinkEnd {
+    /// As `links` lists it.
+    pub id: String,
+}
+
+/// `send`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ClientLinkDoc {
+    /// Names it, and opens nothing.
+    pub id: String,
+    /// The name of its shoot.
+    pub shoot: String,
+    /// What the client gets.
+    pub url: String,
+    /// From where that address can be opened.
+    pub reach: Reach,
+    /// What keeps the way to the client from being secure.
+    pub caveat: Option<String>,
+    /// Files that it shows now.
+    pub files: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// When it ends: RFC 3339, UTC.
+    pub expires: String,
+    /// How often a browser has taken its photos, as a ZIP or one by one.
+    pub downloads: u64,
+    /// How often that is allowed.
+    pub max_downloads: Option<u64>,
+    /// It asks for a password.
+    pub has_password: bool,
+}
+
+/// `links`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ClientLinksDoc {
+    /// The newest first.
+    pub links: Vec<ClientLinkDoc>,
+}
+
+impl Action for LinkAdd {
+    type Document = ClientLinkDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
+        studio_only(app, "send photos to clients")?;
+        let password = self.password.as_ref().map(|typed| normal_password(typed.as_str()));
+        self.check(password.as_deref())?;
+        if working(app).await?.len() >= MAX_LINKS {
+            return Err(LinkError::TooManyLinks.into());
+        }
+        // The name is not guessed: a wrong guess would show photos to the wrong person.
+        let shoot = title(&shoot_of(app, self.shoot).await?);
+        let album = album::open(app, &shoot).await?;
+        let measured_at = index::name(&album.shoot);
+        let (size, marks) =
+            blocking(move || choose(&album, &self.files).map(|marks| (size(&album, &marks), marks))).await?;
+        let password_hash = match password {
+            Some(password) => Some(passwords::hash(password).await?),
+            None => None,
+        };
+        let made_ms = wall_millis();
+        let link = Link {
+            id: HEXLOWER.encode(&random::<6>()?),
+            secret: bs58::encode(random::<16>()?).into_string(),
+            key: random()?,
+            password_hash,
+            title: shoot.clone(),
+            shoot,
+            size,
+            measured_at,
+            made_ms,
+            expires_ms: made_ms + 1000 * self.expires_seconds,
+            downloads: 0,
+            max_downloads: self.max_downloads,
+            counted: Vec::new(),
+        };
+        let done = document(app, &link);
+        with_store(app, move |store| {
+            store.remove_links(has_expired)?;
+            store.add_link(&link, &Vec::from_iter(marks))
+        })
+        .await?;
+        Ok(Outcome::done(done))
+    }
+}
+
+impl LinkAdd {
+    fn check(&self, password: Option<&str>) -> Result<(), Failure> {
+        let wrong = if !(1..=MAX_SECONDS).contains(&self.expires_seconds) {
+            "a link works for a second at least, and for ten years at most"
+        } else if self.max_downloads == Some(0) {
+            "a link allows one download at least"
+        } else if password.is_some_and(|password| !(1..=MAX_PASSWORD_BYTES).contains(&password.len())) {
+            "the password is empty or too long"
+        } else {
+            return Ok(());
+        };
+        Err(Failure::usage(format!("{wrong}; no link was made")))
+    }
+}
+
+impl Action for LinkList {
+    type Document = ClientLinksDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
+        let mut links = Vec::new();
+        for link in working(app).await? {
+            // A link has to be listed, so that it can be ended, also while its shoot cannot be.
+            let size = size_now(app, &link).await.unwrap_or(link.size);
+            links.push(document(app, &Link { size, ..link }));
+        }
+        Ok(Outcome::done(ClientLinksDoc { links }))
+    }
+}
+
+impl Action for LinkEnd {
+    type Document = ClientLinksDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
+        if find(app, &self.id).await?.is_none() {
+            return Err(LinkError::NoLink { id: self.id }.into());
+        }
+        with_store(app, move |store| store.remove_links(|link| link.id == self.id || has_expired(link)))
+            .await?;
+        LinkList {}.perform(app, reporter).await
+    }
+}
+
+/// The link of this id, if it works.
+pub async fn find(engine: &Engine, id: &str) -> Result<Option<Link>, Failure> {
+    let id = id.to_owned();
+    Ok(with_store(engine, move |store| store.link(&id)).await?.filter(|link| !has_expired(link)))
+}
+
+/// The links that work, the newest first.
+async fn working(engine: &Engine) -> Result<Vec<Link>, Failure> {
+    let mut links = with_store(engine, Store::links).await?;
+    links.retain(|link| !has_expired(link));
+    links.sort_by_key(|link| Reverse(link.made_ms));
+    Ok(links)
+}
+
+/// The links of a shoot go along when all its files move to another.
+pub async fn follow(engine: &Engine, from: &str, into: &str) -> Result<(), Failure> {
+    for link in working(engine).await? {
+        if normal_name(&link.shoot) == normal_name(from) {
+            let into = into.to_owned();
+            let rename = move |link: &mut Link| {
+                link.shoot.clone_from(&into);
+                true
+            };
+            with_store(engine, move |store| store.change_link(&link.id, rename)).await?;
+        }
+    }
+    Ok(())
+}
+
+fn has_expired(link: &Link) -> bool {
+    wall_millis() >= link.expires_ms
+}
+
+/// By its content and the path that it came in under: its name in the shoot may change.
+fn mark(file: &AlbumFile) -> FileMark {
+    let hash = blake3::keyed_hash(&file.entry.hash.0, file.entry.path_bytes());
+    std::array::from_fn(|at| hash.as_bytes()[at])
+}
+
+/// Whether a link with these marks shows a file of its shoot.
+pub fn shows(marks: &HashSet<FileMark>, file: &AlbumFile) -> bool {
+    !file.is_earlier && marks.contains(&mark(file))
+}
+
+fn choose(album: &Album, asked: &[String]) -> Result<HashSet<FileMark>, LinkError> {
+    let latest = || album.files.iter().filter(|file| !file.is_earlier);
+    let (all, mut marks) = (["*".to_owned()], HashSet::new());
+    for text in BTreeSet::from_iter(if asked.is_empty() { &all[..] } else { asked }) {
+        let meant: Vec<&AlbumFile> = match album.file(text) {
+            _ if asked.is_empty() => latest().collect(),
+            Some(file) if !file.is_earlier => vec![file],
+            _ => {
+                let mut pattern = Pattern::new(text, false);
+                latest().filter(|file| pattern.means(&file.name)).collect()
+            }
+        };
+        if meant.is_empty() {
+            return Err(LinkError::NothingToSend { file: text.clone() });
+        }
+        marks.extend(meant.into_iter().map(mark));
+    }
+    Ok(marks)
+}
+
+fn size(album: &Album, marks: &HashSet<FileMark>) -> (u64, u64) {
+    let shown = album.files.iter().filter(|file| shows(marks, file));
+    shown.fold((0, 0), |(files, bytes), file| (files + 1, bytes + file.entry.bytes))
+}
+
+async fn size_now(library: &Arc<Library>, link: &Link) -> Result<(u64, u64), Failure> {
+    let Some(shoot) = shoot_called(library, &link.shoot).await? else { return Ok((0, 0)) };
+    if index::name(&shoot) == link.measured_at {
+        return Ok(link.size);
+    }
+    let (album, id) = (album::open(library, &link.shoot).await?, link.id.clone());
+    with_store(library, move |store| Ok(size(&album, &store.link_files(&id)?))).await
+}
+
+fn document(app: &App, link: &Link) -> ClientLinkDoc {
+    let (url, reach) = app.web.client_link(&format!("/g/{}#{}", link.id, link.secret));
+    ClientLinkDoc {
+        id: link.id.clone(),
+        shoot: link.shoot.clone(),
+        caveat: app.web.caveat(&url, reach),
+        url,
+        reach,
+        files: link.size.0,
+        bytes: link.size.1,
+        expires: rfc3339(link.expires_ms),
+        downloads: link.downloads,
+        max_downloads: link.max_downloads,
+        has_password: link.password_hash.is_some(),
+    }
+}
+
+/// A password as it is compared: phones add spaces, and keyboards differ in how they write é.
+pub fn normal_password(typed: &str) -> String {
+    PhraseText::new(typed).as_str().nfc().collect()
+}
+
+/// Works with the store on a thread that may block.
+pub async fn with_store<T: Send + 'static>(
+    engine: &Engine,
+    work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, Failure> {
+    let store = Arc::clone(&engine.store);
+    Ok(blocking(move || work(&store)).await?)
+}
+
+/// Why a link is not made or ended.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum LinkError {
+    #[error("no file of the shoot fits '{file}', leaving earlier versions aside; no link was made")]
+    NothingToSend { file: String },
+    #[error("this computer has as many links as it can have; no link was made")]
+    TooManyLinks,
+    #[error("this computer has no link '{id}' that still works; nothing was changed")]
+    NoLink { id: String },
+}
+
+impl Explain for LinkError {
+    fn next(&self) -> Option<String> {
+        let next = match self {
+            Self::NothingToSend { .. } => "`safelight files SHOOT` lists the names",
+            Self::TooManyLinks => "end one that is not needed any more: safelight links end ID",
+            Self::NoLink { .. } => "run `safelight links` on the computer that made it",
+        };
+        Some(next.to_owned())
+    }
+}

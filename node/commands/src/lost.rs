@@ -1,0 +1,84 @@
+//! `lost`: a node or a whole place is gone for good.
+
+use std::sync::Arc;
+
+use safelight_common::failure::{Explain, Failure};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::verdict::Verdict;
+use safelight_core::event::Event;
+use safelight_engine::resolve::{LostSubject, resolve_nodes};
+use safelight_engine::rights::studio_only;
+use safelight_proto::record::{Body, Lost};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::overview::nodes::{NodeDoc, NodeState};
+use crate::status::{no_shoots, snapshot};
+
+/// Declares a node or a site lost.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeclareLost {
+    /// Which.
+    pub what: LostSubject,
+}
+
+impl Action for DeclareLost {
+    type Document = LostDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
+        lost(app, self.what).await
+    }
+}
+
+/// `lost`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LostDoc {
+    /// The nodes now declared lost.
+    pub lost: Vec<NodeDoc>,
+    /// The library's verdict without them.
+    pub verdict: Verdict,
+}
+
+async fn lost(app: &Arc<App>, what: LostSubject) -> Result<Outcome<LostDoc>, Failure> {
+    studio_only(app, "give up another computer")?;
+    let me = app.me;
+    let found = app.core.ask(move |node| resolve_nodes(node, &what)).await??;
+    for id in &found {
+        if *id == me {
+            return Err(LostError::ItIsThisOne.into());
+        }
+    }
+    let nodes = snapshot(app, no_shoots).await?.nodes;
+    let online =
+        nodes.iter().find(|n| n.state == NodeState::Online && found.iter().any(|id| id.to_string() == n.id));
+    if let Some(online) = online {
+        return Err(LostError::IsOnline { name: online.name.clone() }.into());
+    }
+    let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
+    app.core.settle(Event::Say(bodies)).await?;
+    let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+    let lost = after.nodes.into_iter().filter(|n| found.iter().any(|id| id.to_string() == n.id)).collect();
+    Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))
+}
+
+/// Why a computer is not given up.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum LostError {
+    #[error("this is the computer you are at; it is not lost")]
+    ItIsThisOne,
+    #[error("{name} is online, so it is not lost")]
+    IsOnline { name: String },
+}
+
+impl Explain for LostError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::IsOnline { .. } => "switch it off first if you want to give it up".into(),
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,60 @@
+//! `moved`: says that a node which was filled elsewhere has arrived at its own site.
+
+use std::sync::Arc;
+
+use safelight_common::failure::{Explain, Failure};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_core::event::Event;
+use safelight_engine::resolve::node_named;
+use safelight_proto::record::{Body, Seeding};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::nodes::NodesDoc;
+use crate::status::{no_shoots, snapshot};
+
+/// Declares that a node stands at its own site from now on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Moved {
+    /// By name or id.
+    pub node: String,
+}
+
+impl Action for Moved {
+    type Document = NodesDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
+        moved(app, &self.node).await
+    }
+}
+
+/// A node that was filled elsewhere stands at its own site from now on.
+pub async fn moved(app: &Arc<App>, text: &str) -> Result<Outcome<NodesDoc>, Failure> {
+    let id = node_named(app, text).await?;
+    if app.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
+        return Err(MovedError::IsAtItsPlace { node: text.to_owned() }.into());
+    }
+    app.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
+    let mut nodes = snapshot(app, no_shoots).await?.nodes;
+    nodes.retain(|node| node.id == id.to_string());
+    Ok(Outcome::done(NodesDoc { nodes }))
+}
+
+/// Why nothing has moved.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum MovedError {
+    #[error("{node} counts at its own place already")]
+    IsAtItsPlace { node: String },
+}
+
+impl Explain for MovedError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::IsAtItsPlace { .. } => "safelight nodes".into(),
+        })
+    }
+}

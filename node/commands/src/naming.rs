@@ -1,0 +1,66 @@
+//! `naming`: how files are named in this computer's working folder.
+
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_library::naming::Rules;
+use safelight_library::naming::template::Template;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::config::SettingError;
+
+/// Most cameras with a template of their own.
+const MAX_CAMERAS: usize = 256;
+
+/// Shows the templates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NamingShow {}
+
+impl Action for NamingShow {
+    type Document = Rules;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+        Ok(Outcome::done(Rules::of(&app.store, None)))
+    }
+}
+
+/// Changes how files are named from now on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NamingSet {
+    /// Null for the usual one.
+    pub template: Option<Template>,
+    /// For this camera alone: a part of its name, or its serial number.
+    pub camera: Option<String>,
+}
+
+impl Action for NamingSet {
+    type Document = Rules;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
+        self.template.iter().for_each(|template| reporter.notice(template.explained()));
+        let (mut rules, store) = (Rules::of(&app.store, None), Arc::clone(&app.store));
+        let refused = |reason: String| Failure::from(SettingError::NotAValue { reason });
+        match (self.camera, self.template) {
+            (None, template) => rules.template = template.unwrap_or_default(),
+            (Some(camera), Some(template)) => drop(rules.cameras.insert(camera, template)),
+            (Some(camera), None) => {
+                rules
+                    .cameras
+                    .remove(&camera)
+                    .ok_or_else(|| refused(format!("'{camera}' has no template of its own")))?;
+            }
+        }
+        if rules.cameras.len() > MAX_CAMERAS {
+            return Err(refused(format!("at most {MAX_CAMERAS} cameras can have a template of their own")));
+        }
+        Ok(Outcome::done(blocking(move || rules.keep(&store).map(|()| rules)).await?))
+    }
+}

@@ -1,0 +1,129 @@
+//! What `status` answers with.
+
+use safelight_common::verdict::Verdict;
+use safelight_engine::home_disk::HomeDoc;
+use safelight_engine::phrase_quiz::PhraseDoc;
+use safelight_library::backlog::BacklogDoc;
+use safelight_library::drill::document::CertificateDoc;
+use safelight_library::risk::RiskDoc;
+use safelight_library::shoots::ShootDoc;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::links::LinkDoc;
+use super::nodes::NodeDoc;
+use super::volumes::VolumeDoc;
+
+/// `status`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct StatusDoc {
+    /// Library id.
+    pub library: String,
+    /// The library's rule, `C-M-S`.
+    pub rule: String,
+    /// The worst verdict of its shoots and of `not_backed_up`; `safe` when there is nothing.
+    pub verdict: Verdict,
+    /// What was handed to this computer and is not in the library.
+    #[serde(default)]
+    pub not_backed_up: BacklogDoc,
+    /// The shoots, newest first.
+    pub shoots: Vec<ShootDoc>,
+    /// The nodes, this one included.
+    pub nodes: Vec<NodeDoc>,
+    /// The volumes.
+    pub volumes: Vec<VolumeDoc>,
+    /// What moves now.
+    pub transfers: Vec<TransferDoc>,
+    /// What care has to do, on its way or not: what goes where, and why.
+    #[serde(default)]
+    pub work: Vec<LinkDoc>,
+    /// The hours in which shards may go to and from this node; null when they may at any time.
+    #[serde(default)]
+    pub hours: Option<HoursDoc>,
+    /// The last drill without each site, where there was one.
+    #[serde(default)]
+    pub drills: Vec<CertificateDoc>,
+    /// Sentences on anything that makes the verdict weaker than it looks (shared drives, a clock that is wrong).
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// The chance that any of these shoots is lost within a year, if all stays as it is; null without photos, and where
+    /// some of them cannot be read now.
+    #[serde(default)]
+    pub risk: Option<RiskDoc>,
+    /// Declarations are taken as they are (`SAFELIGHT_TRUST_DECLARED`): for demonstrations only.
+    #[serde(default)]
+    pub trust_declared: bool,
+    /// Computers and drives that belong to the library and do not answer now.
+    #[serde(default)]
+    pub silent: Vec<SilentDoc>,
+    /// Where no other computer answers: what was known when one last did. Then no shoot is told to be `safe`.
+    #[serde(default)]
+    pub last_answer: Option<LastAnswerDoc>,
+    /// The disk that this node's home is on; null where it does not say.
+    #[serde(default)]
+    pub home: Option<HomeDoc>,
+    /// Whether people still have the recovery phrase; null on a vault.
+    #[serde(default)]
+    pub phrase: Option<PhraseDoc>,
+}
+
+/// A computer or a drive that does not answer.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct SilentDoc {
+    /// Which of the two.
+    pub kind: SilentKind,
+    /// Its id.
+    pub id: String,
+    /// What to call it.
+    pub name: String,
+    /// Where it is.
+    pub site: String,
+    /// Since when: RFC 3339, UTC; null where that is not known.
+    pub since: Option<String>,
+    /// It has answered this computer at some time.
+    pub answered_ever: bool,
+}
+
+/// What does not answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum SilentKind {
+    /// A computer.
+    Node,
+    /// A drive.
+    Volume,
+}
+
+/// What a computer that reaches nobody knew last.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LastAnswerDoc {
+    /// When another computer last answered: RFC 3339, UTC; null where that is not known.
+    pub at: Option<String>,
+    /// So many of the shoots were safe then.
+    pub safe: u64,
+}
+
+/// One peer to or from which shards move now.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct TransferDoc {
+    /// Its name.
+    pub peer: String,
+    /// Bytes moved.
+    pub bytes_done: u64,
+    /// Bytes to move in all.
+    pub bytes_total: u64,
+    /// Time to go at the present pace; null while unknown.
+    pub eta_seconds: Option<u64>,
+}
+
+/// The hours of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HoursDoc {
+    /// As `limit.hours` says: `22:00-07:00`.
+    pub limit: String,
+    /// It is within them.
+    pub within: bool,
+    /// When they begin next, while it is not: `22:00`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub begins: Option<String>,
+}

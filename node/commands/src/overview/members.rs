@@ -1,0 +1,47 @@
+//! What people are told of nodes that do not belong to the library any more, and of those whose key two computers have.
+
+use safelight_common::units::rfc3339;
+use safelight_core::node::Node;
+use safelight_proto::vocabulary::Role;
+
+/// Nodes that nobody who counts has let in any more: whether they are known is for the owner to say.
+pub fn cut_off(node: &Node) -> impl Iterator<Item = String> {
+    let cut_off = node.manifest().cut_off();
+    let others = cut_off.into_iter().filter(|(id, _)| *id != node.id() && node.belongs());
+    others.map(|(id, name)| {
+        format!(
+            "{name} ({}) does not belong to your library any more: a computer that was removed had let it in. \
+             What is on its drives does not count. If you know it, invite it again, with a new data folder, and \
+             add its drives there: safelight volume add",
+            id.short()
+        )
+    })
+}
+
+/// A sentence for each node of whose home a copy ran lately.
+pub fn twins(node: &Node) -> impl Iterator<Item = String> {
+    node.manifest().members().iter().filter_map(|(id, member)| {
+        let seen = rfc3339(node.twin_seen(id)?);
+        let name = node.name_of(id);
+        let (whose, place) = match *id == node.id() {
+            true => ("this computer", "here"),
+            false => (name.as_str(), "there"),
+        };
+        let (can, next) = match member.role {
+            Role::Studio => (
+                "can read your photos",
+                format!("stop Safelight {place}, give it a new key with `safelight rekey --phrase-file FILE`, and \
+                         start it again"),
+            ),
+            Role::Vault => (
+                "can pass for that computer, though not read your photos",
+                format!("`safelight remove {name}` on a studio shuts both out; then invite it again, with a new \
+                         data folder"),
+            ),
+        };
+        Some(format!(
+            "A COPY OF SAFELIGHT'S DATA FOLDER of {whose} was started elsewhere, last at {seen}. No photos are \
+             lost, and the copy stops by itself. But whoever has it {can}. If you do not know who that is: {next}"
+        ))
+    })
+}

@@ -1,0 +1,19 @@
+//! The state of the library as documents: shoots, computers, drives, transfers and warnings. `status` and other commands show them.
+
+mod certificates;
+mod collisions;
+mod consent;
+pub mod document;
+pub(crate) mod home;
+pub(crate) mod library;
+pub mod links;
+pub mod local;
+mod members;
+pub mod newcomers;
+pub mod nodes;
+pub mod parcels;
+mod silence;
+mod transfers;
+mod versions;
+pub mod volumes;
+pub(crate) mod warnings;

@@ -1,0 +1,51 @@
+//! Who and what does not answer, for the first lines of `status`.
+
+use std::collections::BTreeMap;
+
+use safelight_common::units::rfc3339;
+use safelight_core::node::{Finding, Node};
+use safelight_drive::volumes::State;
+use safelight_proto::id::VolumeId;
+use safelight_proto::vocabulary::Site;
+
+use super::document::{LastAnswerDoc, SilentDoc, SilentKind};
+
+/// Computers that are expected to answer and do not, and drives that computers within reach do not find. A drive that was
+/// taken to a place of its own is where it belongs.
+pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)>) -> Vec<SilentDoc> {
+    let manifest = node.manifest();
+    let site = |site: Option<Site>| site.map(|site| site.name().to_owned()).unwrap_or_default();
+    let computers = node.silent().map(|id| SilentDoc {
+        kind: SilentKind::Node,
+        id: id.to_string(),
+        name: node.name_of(&id),
+        site: site(manifest.stands_at(&id)),
+        since: node.last_answer(&id).map(rfc3339),
+        answered_ever: node.has_answered(&id),
+    });
+    let drives = manifest.volumes().into_iter().filter(|(id, (host, info))| {
+        let missing = match *host == node.id() {
+            true => matches!(here.get(id), Some((_, State::Unavailable(_)))),
+            false => info.absent > 0,
+        };
+        missing && node.is_near(host) && !node.is_leaving(id) && info.site.is_none()
+    });
+    let drives = drives.map(|(id, (host, info))| SilentDoc {
+        kind: SilentKind::Volume,
+        id: id.to_string(),
+        name: node.drive_name(&id),
+        site: site(manifest.site_of(info, &host)),
+        since: node.missed_since(&id).map(rfc3339),
+        answered_ever: true,
+    });
+    computers.chain(drives).collect()
+}
+
+/// What was known when the last other computer answered; nothing while one does.
+pub fn last_answer(node: &Node, found: &[Finding]) -> Option<LastAnswerDoc> {
+    let last = node.manifest().members().iter().filter_map(|(id, _)| node.last_answer(id)).max();
+    node.is_alone().then(|| LastAnswerDoc {
+        at: last.map(rfc3339),
+        safe: found.iter().filter(|found| found.was_safe).count() as u64,
+    })
+}

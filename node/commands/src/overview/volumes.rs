@@ -1,0 +1,138 @@
+//! The drives of the library, as `status` and `volumes` show them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use safelight_common::clock::wall_millis;
+use safelight_common::units::rfc3339;
+use safelight_core::node::Node;
+use safelight_drive::volumes::State;
+use safelight_proto::id::VolumeId;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::local::Local;
+
+/// How a volume stands.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum VolumeState {
+    /// Mounted and written to.
+    Ok,
+    /// Mounted, and no room left.
+    Full,
+    /// Mounted, and takes no writes.
+    ReadOnly,
+    /// Not there now: unmounted, another volume in its place, or its node is away. Never "deleted".
+    Unavailable,
+    /// Declared lost, or on a lost node.
+    Lost,
+    /// To be emptied; some shoots still need what is on it.
+    Leaving,
+    /// Emptied: nothing on it is needed any more.
+    Retired,
+}
+
+/// One volume, in `status` and `volumes`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct VolumeDoc {
+    /// Volume id.
+    pub id: String,
+    /// Id of its node.
+    pub node: String,
+    /// What people call that one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_name: Option<String>,
+    /// Where it is.
+    pub site: String,
+    /// What it is.
+    pub media: String,
+    /// Room on it that Safelight may use.
+    pub capacity_bytes: u64,
+    /// Room that shards, staging and trash take.
+    pub used_bytes: u64,
+    /// How it stands.
+    pub state: VolumeState,
+    /// When every shard on it was last read and verified: RFC 3339, UTC; null when it never was.
+    #[serde(default)]
+    pub scrubbed: Option<String>,
+    /// Shards that were found bad then.
+    #[serde(default)]
+    pub scrubbed_bad: u64,
+    /// Bytes on it that moves and repairs left over, and that go after their quarantine; known on its own node only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surplus_bytes: Option<u64>,
+    /// When it was made: RFC 3339, UTC; null where that is not known.
+    #[serde(default)]
+    pub since: Option<String>,
+    /// How old it is since then.
+    #[serde(default)]
+    pub age_days: Option<u64>,
+    /// It is as old as `volume.age` or older: its replacement is to be planned.
+    #[serde(default)]
+    pub replace: bool,
+    /// Its folder, known on its own node only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+}
+
+const DAY_SECONDS: u64 = 86_400;
+
+/// `volumes`.
+pub fn volumes(node: &Node, local: &Local) -> Vec<VolumeDoc> {
+    let manifest = node.manifest();
+    let (used, now) = (used(node), wall_millis());
+    manifest
+        .volumes()
+        .into_iter()
+        .filter(|(id, _)| !node.drive_has_left(id))
+        .map(|(id, (host, info))| {
+            let here = local.volumes.get(&id).filter(|_| host == node.id());
+            let scrubbed = manifest.scrubbed(&id);
+            let unavailable = matches!(here, Some((_, State::Unavailable(_))));
+            let state = match () {
+                () if !node.counts(&host) => VolumeState::Lost,
+                () if unavailable || info.absent > 0 => VolumeState::Unavailable,
+                () if node.is_leaving(&id) && node.is_missed(&id) => VolumeState::Leaving,
+                () if node.is_leaving(&id) => VolumeState::Retired,
+                () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
+                () => VolumeState::Ok,
+            };
+            let age = (info.since > 0).then(|| Duration::from_millis(now.saturating_sub(info.since)));
+            let stays = !matches!(state, VolumeState::Lost | VolumeState::Leaving | VolumeState::Retired);
+            let old = age.is_some_and(|age| age >= local.volume_age);
+            VolumeDoc {
+                id: id.to_string(),
+                node: host.to_string(),
+                node_name: manifest.node(&host).map(|said| said.name.clone()),
+                site: manifest.site_of(info, &host).map(|site| site.name().to_owned()).unwrap_or_default(),
+                media: info.media.to_string(),
+                capacity_bytes: info.capacity,
+                used_bytes: used.get(&id).copied().unwrap_or_default(),
+                state,
+                since: age.map(|_| rfc3339(info.since)),
+                age_days: age.map(|age| age.as_secs() / DAY_SECONDS),
+                replace: old && stays,
+                scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
+                scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
+                surplus_bytes: here.map(|_| node.surplus_on(&id)),
+                path: here.map(|(path, _)| path.display().to_string()),
+            }
+        })
+        .collect()
+}
+
+/// Bytes of shards on each volume, by the holdings.
+fn used(node: &Node) -> BTreeMap<VolumeId, u64> {
+    let manifest = node.manifest();
+    let mut used = BTreeMap::new();
+    for (roll, _) in manifest.rolls() {
+        for (coding, held) in manifest.holdings(&roll.roll) {
+            let bytes = manifest.coding(&roll.roll, &coding).map_or(0, |coding| coding.shard_bytes);
+            for (volume, indexes) in held {
+                *used.entry(volume).or_default() += bytes * indexes.len() as u64;
+            }
+        }
+    }
+    used
+}

@@ -1,0 +1,199 @@
+//! What makes a verdict weaker than it looks, and what its owner has to know and to do: sentences.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::clock::wall_millis;
+use safelight_common::units;
+use safelight_core::node::{Node, TurnedAway};
+use safelight_core::place::Topology;
+use safelight_drive::FsVolume;
+use safelight_drive::volumes::State;
+use safelight_engine::Engine;
+use safelight_proto::id::{NodeId, VolumeId};
+
+use super::volumes::VolumeDoc;
+use super::{collisions, consent, members, newcomers, parcels};
+
+/// Clocks that differ by more than this are worth a word.
+const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
+
+pub fn warnings(node: &Node, topology: &Topology) -> Vec<String> {
+    let mut warnings: Vec<String> = topology
+        .collisions()
+        .into_iter()
+        .map(|collision| collisions::sentence(topology, &collision))
+        .collect();
+    warnings.extend(removed(node));
+    warnings.extend(stranger(node));
+    warnings.extend(newcomers::waiting(node));
+    warnings.extend(members::cut_off(node));
+    warnings.extend(members::twins(node));
+    warnings.extend(failing(node));
+    warnings.extend(consent::warnings(node));
+    warnings.extend(parcels::pressing(node));
+    warnings.extend(clocks(node, wall_millis()));
+    warnings.extend(scrubs(node, wall_millis()));
+    warnings.extend(stuck(node).filter(|_| node.belongs()));
+    warnings.extend(full(node));
+    if node.missing_catalogs() > 0 {
+        warnings.push(format!("{} lists of files are still on their way here", node.missing_catalogs()));
+    }
+    warnings
+}
+
+/// What the owner of a machine has to know that was removed, perhaps by mistake.
+fn removed(node: &Node) -> Option<String> {
+    let members = node.manifest().members();
+    let by = members.removed_by(&node.id())?;
+    let by = match members.is_authority(&by) {
+        true => "with the recovery phrase".to_owned(),
+        false => format!("by {}", node.name_of(&by)),
+    };
+    Some(format!(
+        "THIS COMPUTER WAS REMOVED from the library, {by}. The others do not talk to it any more. What is on its \
+         drives is still there, and the recovery phrase opens it: safelight salvage. To belong again, it needs a \
+         new data folder and a new invite"
+    ))
+}
+
+/// What the owner of a machine has to know that nobody who counts has let in.
+fn stranger(node: &Node) -> Option<String> {
+    (!node.belongs() && !node.is_removed()).then(|| {
+        "THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was removed. What is \
+         on its drives is still there. To belong again, it needs a new data folder and a new invite; then add its \
+         drives: safelight volume add"
+            .to_owned()
+    })
+}
+
+/// Volumes of others that do not prove what they say they hold.
+fn failing(node: &Node) -> impl Iterator<Item = String> {
+    node.failing().map(|(volume, rolls)| {
+        let host = node.manifest().host_of(&volume).map_or_else(String::new, |host| node.name_of(&host));
+        let what = match node.is_failing(&volume) {
+            true => "Its photos are copied to other drives",
+            false => "It may find them again by itself",
+        };
+        format!(
+            "{host}'s drive {} cannot show {rolls} batches of photos that it says it has, so they do not count. \
+             {what}. Have a look at that drive",
+            volume.short()
+        )
+    })
+}
+
+/// Drives that are to be replaced, all in one sentence.
+pub fn aged(volumes: &[VolumeDoc]) -> Option<String> {
+    let old: Vec<&VolumeDoc> = volumes.iter().filter(|volume| volume.replace).collect();
+    let days = old.iter().filter_map(|volume| volume.age_days).max()?;
+    let age = units::age(days);
+    let which = match old.as_slice() {
+        [one] => format!("The {} drive {} ({}) is {age} old", one.media, units::short(&one.id), one.site),
+        several => format!("{} drives are to be replaced, the oldest is {age} old", several.len()),
+    };
+    Some(format!("{which}: plan its replacement. `safelight volumes` says how"))
+}
+
+/// Volumes that count and that nobody has read through for long.
+fn scrubs(node: &Node, now: u64) -> Vec<String> {
+    let manifest = node.manifest();
+    let most = node.settings().scrub_period.saturating_mul(2);
+    let counting = manifest.volumes().into_iter().filter(|(volume, _)| node.volume_counts(volume));
+    let old = counting.filter_map(|(volume, (host, info))| {
+        let last = manifest.scrubbed(&volume).map(|(at, _)| at.millis());
+        let age = now.saturating_sub(last.unwrap_or(info.since).max(info.since));
+        let name = node.name_of(&host);
+        (age > most).then(|| {
+            let span = humantime::format_duration(Duration::from_secs(age / 1000 / 3600 * 3600));
+            format!(
+                "{name}'s {} drive {} was last checked {span} ago. To check it now, on that computer: safelight \
+                 verify",
+                info.media,
+                volume.short()
+            )
+        })
+    });
+    old.collect()
+}
+
+/// Shards that are missing here and cannot be repaired from anything within reach.
+fn stuck(node: &Node) -> Option<String> {
+    let (shards, awaited) = node.stuck();
+    let names: Vec<String> = awaited.iter().map(|id| node.name_of(id)).collect();
+    let what = if shards == 1 { "1 piece".into() } else { format!("{shards} pieces") };
+    match (shards, names.is_empty()) {
+        (0, _) => None,
+        (_, false) => {
+            Some(format!("{what} can only be copied to this computer once {} is on", names.join(" or ")))
+        }
+        (_, true) => {
+            Some(format!("{what} of photos are on no known drive. Look for missing drives, and plug them in"))
+        }
+    }
+}
+
+/// Members whose clock is far ahead of this node's. One of the two is wrong; order is kept by hybrid time either way.
+pub fn clocks(node: &Node, now: u64) -> Vec<String> {
+    let mut ahead: BTreeMap<NodeId, u64> = BTreeMap::new();
+    for (member, said, _) in node.manifest().heads() {
+        let by = said.millis().saturating_sub(now);
+        if by > CLOCKS_DIFFER.as_millis() as u64 && member != node.id() {
+            ahead.insert(member, by);
+        }
+    }
+    let sentence = |(member, by): (NodeId, u64)| {
+        let name = node.manifest().node(&member).map_or_else(|| member.short(), |info| info.name.clone());
+        let hours = Duration::from_millis(by).as_secs() / 3600;
+        let span =
+            if hours >= 48 { format!("{} days", hours / 24) } else { units::counted(hours, "hour", "hours") };
+        format!(
+            "The clock of {name} is {span} ahead of this computer's. Set the one that is wrong; no photo is at risk"
+        )
+    };
+    ahead.into_iter().map(sentence).collect()
+}
+
+/// Volumes with no room for what belongs there, where no other has room for it either: one sentence for each.
+pub fn full(node: &Node) -> Vec<String> {
+    let sentence = |(id, waits): (VolumeId, TurnedAway)| {
+        let (host, info) = node.manifest().volume(&id)?;
+        let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
+        let shards = units::counted(waits.shards, "piece", "pieces");
+        Some(format!(
+            "{name}'s {} drive {} is full, so {shards} ({bytes}) wait elsewhere, and some shoots are less \
+             protected than you asked for. Nothing is lost. Free {bytes} on that drive, or add another: \
+             `safelight plan add` says what helps",
+            info.media,
+            id.short()
+        ))
+    };
+    node.turned_away().into_iter().filter_map(sentence).collect()
+}
+
+/// Drives of this node on which nothing can be read any more: one sentence for each.
+pub fn failed(engine: &Engine) -> Vec<String> {
+    let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
+        State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(format!(
+            "{}: {why}. What was on it is copied to other drives. If it will not come back: safelight volume lost {}",
+            path.display(),
+            id.short()
+        )),
+        _ => None,
+    };
+    engine.volumes.all().into_iter().filter_map(sentence).collect()
+}
+
+/// What drives brought along and is still to be read: one sentence for each.
+pub fn coming(engine: &Engine) -> Vec<String> {
+    let sentence = |open: Arc<FsVolume>| {
+        let course = engine.volumes.intake(&open.id())?.course()?;
+        let left = units::counted(course.shards - course.shards_done, "piece", "pieces");
+        let bytes = units::bytes(course.bytes - course.bytes_done);
+        let place = open.dir().display();
+        Some(format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count"))
+    };
+    engine.volumes.open().into_iter().filter_map(sentence).collect()
+}

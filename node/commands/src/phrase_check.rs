@@ -1,0 +1,106 @@
+//! `phrase check`: whether people still have the sheet with the recovery phrase.
+//!
+//! A studio does not keep the phrase. It keeps slow hashes of two sets of three words, and asks for one of them in turn. Whoever
+//! steals the studio and breaks both has 66 of 256 bits, which opens nothing.
+
+use std::num::NonZeroU32;
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use ring::pbkdf2;
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::{Explain, Failure, NodeError};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::PhraseText;
+use safelight_core::seal::RecoveryPhrase;
+use safelight_engine::Engine;
+use safelight_engine::phrase_quiz::{CHECKED_KEY, PhraseDoc, QUIZ_KEY, WORDS_ASKED, sets, state, store_quiz};
+use safelight_engine::rights::studio_only;
+use safelight_proto::vocabulary::Role;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
+
+use crate::action::Action;
+use crate::app::App;
+use crate::phrase::phrase_of;
+
+/// Asks which words to type.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PhraseQuestion {}
+
+impl Action for PhraseQuestion {
+    type Document = QuestionDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<QuestionDoc>, Failure> {
+        studio_only(app, "check the recovery phrase")?;
+        let set = sets(&app.store).into_iter().next();
+        let places = set.map(|set| set.places.iter().map(|place| *place as u64 + 1).collect());
+        Ok(Outcome::done(QuestionDoc { places: places.unwrap_or_default() }))
+    }
+}
+
+/// Which words to type.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QuestionDoc {
+    /// Their numbers on the sheet, from 1; none where all of them are needed once.
+    pub places: Vec<u64>,
+}
+
+/// Checks words that were typed: those asked for, or all of them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PhraseCheck {
+    /// With spaces between them.
+    pub words: PhraseText,
+}
+
+impl Action for PhraseCheck {
+    type Document = PhraseDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<PhraseDoc>, Failure> {
+        studio_only(app, "check the recovery phrase")?;
+        let checker = Arc::clone(app);
+        blocking(move || check(&checker, &self.words)).await?;
+        // The others are to know, and whoever waits for it.
+        app.notifier.bell.notify_one();
+        Ok(Outcome::done(state(app).await?.unwrap_or_default()))
+    }
+}
+
+fn check(engine: &Engine, typed: &PhraseText) -> Result<(), Failure> {
+    let words: Vec<&str> = typed.words().collect();
+    let mut sets = sets(&engine.store);
+    if words.len() == WORDS_ASKED && !sets.is_empty() {
+        if !sets[0].fits(&words) {
+            return Err(CheckError::WrongWords.into());
+        }
+        // The next time others are asked for.
+        sets.rotate_left(1);
+        let text =
+            serde_json::to_string(&sets).map_err(|error| NodeError::broke_off("keeping hashes", error))?;
+        engine.store.set(QUIZ_KEY, &text)?;
+    } else {
+        store_quiz(&engine.store, &phrase_of(typed, engine)?)?;
+    }
+    Ok(engine.store.set(CHECKED_KEY, &wall_millis().to_string())?)
+}
+
+/// Why a check failed.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum CheckError {
+    #[error("these are not the words that were asked for. Your photos are safe as long as this studio runs")]
+    WrongWords,
+}
+
+impl Explain for CheckError {
+    fn next(&self) -> Option<String> {
+        Some(
+            "look at the numbers beside the words and try again: safelight phrase check. If the sheet is of another \
+             library or gone, get new words while this studio still runs"
+                .into(),
+        )
+    }
+}

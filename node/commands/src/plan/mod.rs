@@ -1,0 +1,274 @@
+//! `plan`: what would happen if volumes came, left or were lost. Nothing is said or changed.
+
+pub mod document;
+mod forecast;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use safelight_common::failure::{Explain, Failure, NodeError};
+use safelight_common::outcome::{Exit, Outcome};
+use safelight_common::reporter::Reporter;
+use safelight_common::typed::VolumeName;
+use safelight_common::units::quoted;
+use safelight_core::node::{Node, WhatIf};
+use safelight_core::place::VolumeView;
+use safelight_drive::arg::VolumeArg;
+use safelight_drive::folder::marker::Marker;
+use safelight_drive::volumes::State;
+use safelight_engine::Engine;
+use safelight_engine::resolve::{NameError, nodes_named, unknown_node, unknown_place};
+use safelight_engine::workers::drives;
+use safelight_platform::device::{Device, Space};
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::vocabulary::{Media, Role, Site};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::document::PlanDoc;
+use crate::action::Action;
+use crate::app::App;
+use crate::overview::links::Speeds;
+use crate::volume::error::VolumeError;
+use crate::volumes::volumes_named;
+
+/// Says what would happen; changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Plan {
+    /// What is supposed.
+    pub event: Supposed,
+}
+
+impl Action for Plan {
+    type Document = PlanDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<PlanDoc>, Failure> {
+        plan(app, self.event).await
+    }
+}
+
+/// What a plan is asked about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Supposed {
+    /// Volumes are added.
+    Add {
+        /// As they are typed, with absolute paths: `PATH[,media=ssd][,capacity=4TB]`.
+        volumes: Vec<String>,
+        /// Where; at the node's own site when left out.
+        #[serde(default)]
+        site: Option<String>,
+    },
+    /// A node, a volume or a site is lost.
+    Lose(Target),
+    /// A node or a volume leaves in order.
+    Retire(Target),
+}
+
+/// What it is that goes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Target {
+    /// A node by name or id, or a volume by path or id.
+    One(VolumeName),
+    /// All that is at a site.
+    Site(String),
+}
+
+/// Most volumes that one question adds.
+const MAX_ADDED: usize = 64;
+
+/// Answers what would come of `event`.
+pub async fn plan(engine: &Arc<Engine>, mut event: Supposed) -> Result<Outcome<PlanDoc>, Failure> {
+    if let Supposed::Lose(Target::One(name)) | Supposed::Retire(Target::One(name)) = &mut event {
+        *name = engine.volumes.resolve(name.clone()).await;
+    }
+    let (worker, here) = (Arc::clone(engine), engine.volumes.all());
+    let speeds = Speeds { of: engine.meter.speeds(), hours: engine.gate.hours() };
+    let wanted = match &event {
+        Supposed::Add { volumes, .. } => {
+            let volumes = volumes.clone();
+            let measured = tokio::task::spawn_blocking(move || volumes.iter().map(|v| newcomer(v)).collect());
+            measured.await.map_err(|error| NodeError::broke_off("looking at drives", error))?
+        }
+        _ => Ok(Vec::new()),
+    };
+    let wanted: Vec<Newcomer> = wanted?;
+    let answer = engine.core.ask(move |node| {
+        let (word, what) = match &event {
+            Supposed::Add { site, .. } => ("add", added(node, wanted, site.as_deref())?),
+            Supposed::Lose(target) => {
+                ("lose", WhatIf { lost: volumes_of(node, &here, target)?, ..WhatIf::default() })
+            }
+            Supposed::Retire(target) => {
+                ("retire", WhatIf { leaving: volumes_of(node, &here, target)?, ..WhatIf::default() })
+            }
+        };
+        Ok::<_, Failure>(forecast::plan(
+            node,
+            &worker.names,
+            worker.reading_key.as_ref(),
+            &speeds,
+            word,
+            &what,
+        ))
+    });
+    Ok(Outcome::done(answer.await??))
+}
+
+/// A volume that there may be, as far as this machine can tell.
+struct Newcomer {
+    arg: VolumeArg,
+    media: Media,
+    free: u64,
+    /// Identity of the drive below it, when it is here.
+    domain: Option<String>,
+}
+
+/// What `text` would come to as a volume.
+fn newcomer(text: &str) -> Result<Newcomer, Failure> {
+    let arg = text.parse::<VolumeArg>().map_err(|error| {
+        Failure::from(VolumeError::NotADrive { typed: text.to_owned(), reason: error.to_string() })
+    })?;
+    let path = arg.path.display().to_string();
+    if !arg.path.is_dir() {
+        return match (arg.media, arg.capacity) {
+            (Some(media), Some(free)) => Ok(Newcomer { arg, media, free, domain: None }),
+            _ => Err(PlanError::NoFolder {
+                path,
+                command: format!("safelight plan add {},media=hdd,capacity=4TB", quoted(&arg.path)),
+            }
+            .into()),
+        };
+    }
+    let failed = |error: String| Failure::from(PlanError::Unreadable { path: path.clone(), reason: error });
+    if Marker::read(&arg.path).map_err(|error| failed(error.to_string()))?.is_some() {
+        return Err(PlanError::IsADriveAlready { path }.into());
+    }
+    let device = Device::of(&arg.path).map_err(|error| failed(error.to_string()))?;
+    let space = Space::of(&arg.path).map_err(|error| failed(error.to_string()))?;
+    Ok(Newcomer {
+        media: arg.media.or(device.media).unwrap_or(Media::Hdd),
+        free: arg.capacity.map_or(space.free, |capacity| capacity.min(space.free)),
+        domain: Some(device.identity(arg.drive.as_ref().and_then(Option::as_ref))),
+        arg,
+    })
+}
+
+/// The question what came of `wanted` at `site`: on the node that stands there, else on a new one.
+fn added(node: &Node, wanted: Vec<Newcomer>, site: Option<&str>) -> Result<WhatIf, Failure> {
+    if wanted.len() > MAX_ADDED {
+        return Err(PlanError::TooMany { most: MAX_ADDED }.into());
+    }
+    let manifest = node.manifest();
+    let own = manifest.stands_at(&node.id());
+    let site = match site {
+        Some(name) => {
+            Site::new(name).ok_or_else(|| Failure::from(NameError::NotAPlace { place: name.to_owned() }))?
+        }
+        None => own.ok_or_else(|| Failure::from(PlanError::NoPlaceYet))?,
+    };
+    let mut volumes = Vec::new();
+    for (number, new) in (0u8..).zip(wanted) {
+        let site = new.arg.site.clone().unwrap_or_else(|| site.clone());
+        let there = |id: &NodeId| manifest.stands_at(id).as_ref() == Some(&site) && node.counts(id);
+        let first = [node.id()].into_iter().chain(manifest.members().iter().map(|(id, _)| *id)).find(there);
+        let host = first.unwrap_or_else(|| stranger(&site));
+        let role = manifest.members().get(&host).map_or(Role::Vault, |member| member.role);
+        let known = manifest.volumes().into_values().find(|(on, _)| *on == host);
+        let machine = known.map(|(_, info)| info.host.clone()).filter(|machine| !machine.is_empty());
+        let name = match first {
+            Some(host) => format!("{}'s new {} drive", node.name_of(&host), new.media),
+            None => format!("the new {} drive at {}", new.media, site.name()),
+        };
+        volumes.push(VolumeView {
+            id: VolumeId([0xff - number; VolumeId::LEN]),
+            name,
+            node: host,
+            role,
+            site,
+            media: new.media,
+            free: new.free,
+            used: 0,
+            domain: new.domain.filter(|_| host == node.id()),
+            host: machine,
+            trust_declared: drives::trust_declared(),
+        });
+    }
+    Ok(WhatIf { added: volumes, ..WhatIf::default() })
+}
+
+/// A node at a site where none stands: no key has its id.
+fn stranger(site: &Site) -> NodeId {
+    NodeId(blake3::derive_key("safelight node that there may be v1", site.key().as_bytes()))
+}
+
+/// The volumes that go with what a person named.
+fn volumes_of(
+    node: &Node,
+    here: &BTreeMap<VolumeId, (PathBuf, State)>,
+    target: &Target,
+) -> Result<BTreeSet<VolumeId>, Failure> {
+    let manifest = node.manifest();
+    let all = manifest.volumes();
+    match target {
+        Target::Site(name) => {
+            let site = Site::new(name).filter(|site| node.sites().contains(site));
+            let site = site.ok_or_else(|| unknown_place(name, &node.sites()))?;
+            let there =
+                all.iter().filter(|(_, (host, info))| manifest.site_of(info, host).as_ref() == Some(&site));
+            Ok(there.map(|(id, _)| *id).collect())
+        }
+        Target::One(name) => {
+            let text = &name.text;
+            match (nodes_named(node, text).as_slice(), volumes_named(node, here, name).as_slice()) {
+                ([], []) if Site::new(text).is_some_and(|site| node.sites().contains(&site)) => {
+                    Err(unknown_node(node, text))
+                }
+                ([], []) => Err(NameError::NoNodeOrDrive { name: text.clone() }.into()),
+                ([one], []) => {
+                    Ok(all.iter().filter(|(_, (host, _))| host == one).map(|(id, _)| *id).collect())
+                }
+                ([], [one]) => Ok(BTreeSet::from([*one])),
+                _ => Err(NameError::SeveralNodesOrDrives { name: text.clone() }.into()),
+            }
+        }
+    }
+}
+
+/// Why nothing can be said about what would happen.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum PlanError {
+    #[error("there is no folder {path} here to look at")]
+    NoFolder { path: String, command: String },
+    #[error("{path} cannot be looked at: {reason}")]
+    Unreadable { path: String, reason: String },
+    #[error("{path} belongs to a library already")]
+    IsADriveAlready { path: String },
+    #[error("more than {most} drives cannot be added in one question")]
+    TooMany { most: usize },
+    #[error("this computer has no place yet")]
+    NoPlaceYet,
+}
+
+impl Explain for PlanError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoFolder { command, .. } => format!("say what it would be: {command}"),
+            Self::Unreadable { .. } => "check that its drive is plugged in".into(),
+            Self::IsADriveAlready { .. } => "safelight volumes".into(),
+            Self::NoPlaceYet => "name one with --site".into(),
+            _ => return None,
+        })
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::TooMany { .. } => Exit::Usage,
+            _ => Exit::Failed,
+        }
+    }
+}

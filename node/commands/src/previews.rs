@@ -1,0 +1,112 @@
+//! `previews`: a shoot as small JPEGs, to look through before its photos are here.
+
+use std::sync::Arc;
+
+use safelight_common::check::Wanted;
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::RawPath;
+use safelight_library::browse::thumbnails::sheets;
+use safelight_library::listing::{Listed, shown};
+use safelight_library::restore::error::RestoringError;
+use safelight_library::restore::target::Target;
+use safelight_library::restore::work::Work;
+use safelight_library::target::RestoreTarget;
+use safelight_proto::catalog::Extent;
+use safelight_proto::id::{Hash, RollId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::files::listing_of;
+
+/// No camera puts a longer JPEG into a RAW.
+pub const MAX_EMBEDDED_BYTES: u64 = 64 << 20;
+
+/// Writes a JPEG for each photo of a shoot that has a thumbnail: `IMG_1.CR3.jpg`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Previews {
+    /// The shoot.
+    pub shoot: String,
+    /// The folder to fill, absolute.
+    pub to: RawPath,
+    /// Of a RAW the camera's own preview rather than the thumbnail. These are read from the pieces.
+    #[serde(default)]
+    pub large: bool,
+}
+
+/// `previews`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct PreviewsDoc {
+    /// JPEGs in the folder now.
+    pub files: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// Files of the shoot that have none, such as sidecars and films.
+    pub without: u64,
+}
+
+impl Action for Previews {
+    type Document = PreviewsDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<PreviewsDoc>, Failure> {
+        let (shoot, listing) = listing_of(app, &self.shoot, reporter).await?;
+        let (large, small): (Vec<_>, Vec<_>) =
+            listing.files(shown(&shoot)).partition(|file| self.large && embedded(file).is_some());
+        let mut done = PreviewsDoc { without: (large.len() + small.len()) as u64, ..PreviewsDoc::default() };
+        let target =
+            Arc::new(blocking(move || RestoreTarget::new(self.to.as_path())).await.map_err(unwritten)?);
+        let mut work = Work::new(app, Target::Nowhere, Vec::new(), reporter, "previews");
+        let sheets = sheets(small.into_iter());
+        work.tally.expect(
+            (large.len() + sheets.iter().map(|sheet| sheet.thumbnails.len()).sum::<usize>()) as u64,
+            0,
+        );
+        for sheet in sheets {
+            for (jpeg, (_, path)) in sheet.read(app, &mut work).await?.into_iter().zip(&sheet.thumbnails) {
+                write(&target, path, jpeg, &mut done).await?;
+                work.tally.file();
+            }
+        }
+        for file in &large {
+            let Some((roll, at)) = embedded(file) else { continue };
+            write(&target, file.path, work.bytes(roll, at.range()).await?, &mut done).await?;
+            work.tally.file();
+        }
+        blocking(move || target.finish()).await.map_err(unwritten)?;
+        Ok(Outcome::done(done))
+    }
+}
+
+/// Where the preview inside a RAW lies.
+fn embedded(file: &Listed<'_>) -> Option<(RollId, Extent)> {
+    let (offset, len) = file.entry().details.embedded.filter(|(_, len)| *len <= MAX_EMBEDDED_BYTES)?;
+    let first = file.entry().extents.first().filter(|first| offset + len <= first.len)?;
+    Some((first.roll.unwrap_or(file.places[0].roll), Extent { offset: first.offset + offset, len, ..*first }))
+}
+
+async fn write(
+    target: &Arc<RestoreTarget>,
+    photo: &[u8],
+    jpeg: Vec<u8>,
+    done: &mut PreviewsDoc,
+) -> Result<(), Failure> {
+    let (target, path, len) = (Arc::clone(target), [photo, b".jpg"].concat(), jpeg.len() as u64);
+    let written = blocking(move || {
+        let mut file =
+            target.create(&path, 0, Wanted { len, hash: Hash::of(&jpeg), modified: None, rights: None })?;
+        file.write(&jpeg)?;
+        file.finish()
+    });
+    written.await.map_err(unwritten)?;
+    *done = PreviewsDoc { files: done.files + 1, bytes: done.bytes + len, without: done.without - 1 };
+    Ok(())
+}
+
+fn unwritten(error: impl ToString) -> Failure {
+    RestoringError::Target { reason: error.to_string() }.into()
+}

@@ -1,0 +1,48 @@
+//! Why the library does not come back here.
+
+use safelight_common::failure::Explain;
+use safelight_common::outcome::Exit;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why the library does not come back here.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum RecoverError {
+    #[error("{reason}")]
+    NoWayIn { reason: String },
+    #[error(
+        "no computer of your library was found near by, so this needs the address of one that survived; nothing was made"
+    )]
+    NoPeer,
+    #[error("{reason}")]
+    BadAddress { reason: String },
+    #[error(
+        "the computer at that address does not belong to the library of this phrase, or was removed with it"
+    )]
+    OtherLibrary,
+    #[error("the surviving computer let this one in, and then fell silent")]
+    FellSilent,
+    #[error("{path}: {reason}")]
+    Target { path: String, reason: String },
+}
+
+impl Explain for RecoverError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoWayIn { .. } => "check the phrase and the address; any computer of the library that still runs will do. Without one, `safelight salvage DRIVE... --phrase-file FILE --to DIR` reads the photos from the drives themselves".into(),
+            Self::NoPeer => "safelight recover --phrase-file FILE --peer HOST".into(),
+            Self::BadAddress { .. } => "`safelight nodes` and the recovery kit list addresses".into(),
+            Self::FellSilent => "this computer is ready: safelight run, then safelight restore --all --to DIR".into(),
+            Self::Target { .. } => "name another folder with --to".into(),
+            _ => return None,
+        })
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::NoPeer | Self::BadAddress { .. } | Self::Target { .. } => Exit::Usage,
+            _ => Exit::Failed,
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! What a removal means: what stays, what is taken back, and what whoever has the machine can do and cannot.
+
+use std::collections::BTreeSet;
+
+use safelight_common::failure::Failure;
+use safelight_common::units;
+use safelight_common::verdict::Verdict;
+use safelight_core::event::Confirmed;
+use safelight_core::node::Node;
+use safelight_engine::resolve::NameError;
+use safelight_library::shoots::ShootView;
+use safelight_proto::id::{NodeId, Prefix};
+use safelight_proto::record::{Body, Record};
+use safelight_proto::vocabulary::Role;
+
+use super::document::{RemovalDoc, SetRuleDoc};
+use super::error::RemoveError;
+use crate::overview::local::Local;
+use crate::overview::nodes;
+
+/// The nodes that `gone` had let in or removed, and that people say do not belong, by name or id.
+pub fn strangers_of(node: &Node, gone: &NodeId, texts: &[String]) -> Result<BTreeSet<NodeId>, Failure> {
+    let legacy = node.legacy(gone);
+    let concerned: BTreeSet<NodeId> =
+        legacy.iter().filter_map(|r| admitted(r).or_else(|| ended(r))).collect();
+    let find = |text: &String| {
+        let is_it = |id: &&NodeId| {
+            [node.name_of(id), named_anyhow(node, id), with_id(node, id)].contains(text)
+                || Prefix::parse(text).is_some_and(|prefix| prefix.matches(*id))
+        };
+        let mut found = concerned.iter().filter(is_it);
+        found
+            .next()
+            .filter(|_| found.next().is_none())
+            .copied()
+            .ok_or_else(|| Failure::from(RemoveError::NotConcerned { name: text.clone() }))
+    };
+    texts.iter().map(find).collect()
+}
+
+pub fn describe(
+    node: &Node,
+    id: &NodeId,
+    role: Role,
+    confirmed: &Confirmed,
+    shoots: &[ShootView],
+    here: &Local,
+) -> Result<RemovalDoc, Failure> {
+    let manifest = node.manifest();
+    let removed = nodes::nodes(node, here).into_iter().find(|doc| doc.id == id.to_string());
+    let removed = removed.ok_or_else(|| NameError::NoNode { node: id.short() })?;
+    let legacy = node.legacy(id);
+    let own = || legacy.iter().filter(|record| record.author == *id);
+    let let_in: BTreeSet<NodeId> = own().filter_map(admitted).collect();
+    let (out, back): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
+        own().filter_map(ended).partition(|id| confirmed.strangers.contains(id));
+    let (undone, deleted): (Vec<&Record>, Vec<&Record>) = own()
+        .filter(|record| deletes(record))
+        .partition(|record| !confirmed.deletions && node.can_be_taken_back(&record.body, id));
+    let members = manifest.members();
+    let stay = |id: &&NodeId| members.get(id).is_some() && !confirmed.strangers.contains(id);
+    let (shards, bytes) = on_volumes_of(node, id);
+    let studios =
+        members.iter().filter(|(other, member)| member.role == Role::Studio && *other != id).count();
+    let (can, cannot) = plainly(role, shards, bytes);
+    Ok(RemovalDoc {
+        removed,
+        needs_phrase: false,
+        preview: false,
+        adopted: legacy.len() as u64,
+        shards,
+        bytes,
+        can,
+        cannot,
+        let_in: let_in.iter().filter(stay).map(|id| told_apart(node, id)).collect(),
+        had_removed: out.iter().map(ToString::to_string).collect(),
+        back: back.iter().map(|id| with_id(node, id)).collect(),
+        had_lost: own().filter_map(given_up).map(|id| node.name_of(&id)).collect(),
+        rules: own().filter_map(|record| rule_set(shoots, record)).collect(),
+        deletions: deleted.len() as u64,
+        undeleted: undone.len() as u64,
+        studios: studios as u64,
+        verdict: Verdict::Safe,
+        shoots: Vec::new(),
+    })
+}
+
+/// The name of a member, with its id where another has the same name: a thief may call his machine like a friend's.
+fn told_apart(node: &Node, id: &NodeId) -> String {
+    let members = node.manifest().members();
+    let named_alike = members.iter().filter(|(other, _)| node.name_of(other) == node.name_of(id)).count();
+    if named_alike > 1 { with_id(node, id) } else { node.name_of(id) }
+}
+
+fn with_id(node: &Node, id: &NodeId) -> String {
+    format!("{} ({})", named_anyhow(node, id), id.short())
+}
+
+/// A node that is no member now: its name is known to those alone who knew it as one.
+fn named_anyhow(node: &Node, id: &NodeId) -> String {
+    let cut_off = node.manifest().cut_off();
+    let site = node.manifest().members().ever(id).map(|member| format!(" at {}", member.site));
+    let name = cut_off.get(id).map_or_else(|| node.name_of(id), |name| (*name).to_owned());
+    format!("{name}{}", site.unwrap_or_default())
+}
+
+fn admitted(record: &Record) -> Option<NodeId> {
+    match &record.body {
+        Body::Admit(admit) => Some(admit.node),
+        _ => None,
+    }
+}
+
+fn ended(record: &Record) -> Option<NodeId> {
+    match &record.body {
+        Body::Remove(remove) => Some(remove.node),
+        _ => None,
+    }
+}
+
+fn given_up(record: &Record) -> Option<NodeId> {
+    match &record.body {
+        Body::Lost(lost) if lost.lost => Some(lost.node),
+        _ => None,
+    }
+}
+
+fn rule_set(shoots: &[ShootView], record: &Record) -> Option<SetRuleDoc> {
+    let Body::Rule(said) = &record.body else { return None };
+    let of = |id| shoots.iter().find(|shoot| shoot.ids.contains(&id));
+    Some(SetRuleDoc {
+        shoot: said.shoot.map(|id| id.to_string()),
+        name: said.shoot.and_then(of).and_then(|shoot| shoot.name.clone()),
+        rule: said.rule.to_string(),
+    })
+}
+
+fn deletes(record: &Record) -> bool {
+    matches!(&record.body, Body::Trash(trash) if trash.all || !trash.hidden.is_empty())
+}
+
+/// Shards on the volumes of `id` by its own word, and their bytes.
+fn on_volumes_of(node: &Node, id: &NodeId) -> (u64, u64) {
+    let manifest = node.manifest();
+    let (mut shards, mut bytes) = (0, 0);
+    for (roll, _) in manifest.rolls() {
+        for (coding, held) in manifest.holdings(&roll.roll) {
+            let of_it = held.iter().filter(|(volume, _)| manifest.host_of(volume) == Some(*id));
+            let count: u64 = of_it.map(|(_, indexes)| indexes.len() as u64).sum();
+            shards += count;
+            bytes += count * manifest.coding(&roll.roll, &coding).map_or(0, |coding| coding.shard_bytes);
+        }
+    }
+    (shards, bytes)
+}
+
+/// What whoever has the machine can still do, and what not.
+fn plainly(role: Role, shards: u64, bytes: u64) -> (Vec<String>, Vec<String>) {
+    let holds = format!("{} ({})", units::counted(shards, "piece", "pieces"), units::bytes(bytes));
+    let can = match role {
+        Role::Vault => vec![
+            format!("keep {holds}, which it cannot read: the key was never on it"),
+            "see how much is in the library and when it came, and the names and addresses of your computers"
+                .into(),
+        ],
+        Role::Studio => vec![
+            format!(
+                "read the photos on its drives ({holds}) and every list of files: the library's reading key is on \
+                 it, and nothing takes that back"
+            ),
+            "read other drives of yours that they get hold of, such as a vault's".into(),
+        ],
+    };
+    let mut cannot = vec![
+        "read, change or delete anything on your other computers: they do not talk to it any more".into(),
+        "come back: its key is refused for good".into(),
+    ];
+    if role == Role::Studio {
+        cannot.push("take over the library or let anybody in: the recovery phrase is not on it".into());
+    }
+    (can, cannot)
+}

@@ -1,0 +1,146 @@
+//! `remove`: ends a node's membership for good, and says plainly what whoever has the machine can do and cannot.
+
+mod describe;
+pub mod document;
+pub mod error;
+
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::typed::PhraseText;
+use safelight_common::verdict::Verdict;
+use safelight_core::event::{Confirmed, Event};
+use safelight_core::node::Node;
+use safelight_core::shown::last_word;
+use safelight_engine::Engine;
+use safelight_engine::resolve::{LostSubject, NameError, resolve_nodes};
+use safelight_engine::rights::studio_only;
+use safelight_library::shoots::all_shoots;
+use safelight_proto::id::{NodeId, Prefix};
+use safelight_proto::vocabulary::Role;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::describe::{describe, strangers_of};
+use self::document::{FallenShootDoc, RemovalDoc};
+use self::error::RemoveError;
+use crate::action::Action;
+use crate::app::App;
+use crate::overview::local::local_state;
+use crate::overview::nodes::NodeState;
+use crate::phrase::phrase_of;
+use crate::status::snapshot;
+
+/// Ends a node's membership for good.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Remove {
+    /// By name or id.
+    pub node: String,
+    /// The recovery phrase, which only a studio's removal needs.
+    #[serde(default)]
+    pub phrase: Option<PhraseText>,
+    /// Only says what it would mean.
+    #[serde(default)]
+    pub preview: bool,
+    /// Nodes that it had let in or removed, and that do not belong to the library, by name or id. All others do.
+    #[serde(default)]
+    pub strangers: Vec<String>,
+    /// What it had deleted stays deleted, also where it can still be taken back.
+    #[serde(default)]
+    pub keep_deleted: bool,
+}
+
+impl Action for Remove {
+    type Document = RemovalDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RemovalDoc>, Failure> {
+        remove(app, self).await
+    }
+}
+
+/// The command `remove`.
+pub async fn remove(app: &Arc<App>, asked: Remove) -> Result<Outcome<RemovalDoc>, Failure> {
+    let Remove { node: text, phrase, preview, strangers, keep_deleted } = asked;
+    studio_only(app, "remove another computer")?;
+    let id = node_to_remove(app, &text).await?;
+    let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
+    let with_phrase = format!("safelight remove --phrase-file FILE {}", last_word(&text));
+    let authority = match &phrase {
+        Some(text) => Some(Box::new(phrase_of(text, app)?.authority())),
+        None if preview => None,
+        None if needs_phrase => {
+            return Err(RemoveError::NeedsPhrase { node: text.clone(), command: with_phrase }.into());
+        }
+        None if !delegate => {
+            return Err(RemoveError::MayNot { command: with_phrase }.into());
+        }
+        None => None,
+    };
+    let (here, reader) = (local_state(app), Arc::clone(app));
+    let described = app.core.ask(move |node| {
+        let strangers = strangers_of(node, &id, &strangers)?;
+        let confirmed = Confirmed { strangers, deletions: keep_deleted };
+        let shoots = all_shoots(node, &reader.names, reader.reading_key.as_ref());
+        describe(node, &id, role, &confirmed, &shoots, &here).map(|document| (document, confirmed))
+    });
+    let (mut document, confirmed) = described.await??;
+    document.preview = preview;
+    document.needs_phrase = needs_phrase || !delegate;
+    if !preview {
+        app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
+        document.removed.state = NodeState::Removed;
+        document.removed.addresses.clear();
+    }
+    let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+    document.verdict = after.verdict;
+    let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
+    let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name, verdict: shoot.verdict });
+    document.shoots = fallen.collect();
+    Ok(Outcome::done(document))
+}
+
+async fn node_to_remove(engine: &Arc<Engine>, text: &str) -> Result<NodeId, Failure> {
+    let what = LostSubject::Node(text.to_owned());
+    let found = engine.core.ask(move |node| {
+        resolve_nodes(node, &what).map_err(|failure| {
+            let was = Prefix::parse(text_of(&what)).filter(|prefix| was_removed(node, prefix));
+            match was {
+                Some(_) => Failure::from(RemoveError::RemovedBefore),
+                None => failure,
+            }
+        })
+    });
+    let id = found.await??.first().copied().ok_or_else(|| NameError::NoNode { node: text.to_owned() })?;
+    if id == engine.me {
+        return Err(RemoveError::ItIsThisOne.into());
+    }
+    Ok(id)
+}
+
+fn text_of(what: &LostSubject) -> &str {
+    match what {
+        LostSubject::Node(text) | LostSubject::Site(text) => text,
+    }
+}
+
+fn was_removed(node: &Node, prefix: &Prefix) -> bool {
+    node.manifest().members().removed().any(|id| prefix.matches(id))
+}
+
+/// What it takes to remove a node.
+struct Right {
+    role: Role,
+    /// Whom the authority let in it alone removes.
+    needs_phrase: bool,
+    /// This node may remove others without it.
+    delegate: bool,
+}
+
+fn right(node: &Node, id: &NodeId) -> Right {
+    let members = node.manifest().members();
+    let role = members.get(id).map_or(Role::Vault, |member| member.role);
+    let needs_phrase = role == Role::Studio || members.is_the_authoritys(id);
+    Right { role, needs_phrase, delegate: members.is_delegate(&node.id()) }
+}

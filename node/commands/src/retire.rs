@@ -1,0 +1,61 @@
+//! `retire`: empties a node before it leaves.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_core::event::Event;
+use safelight_engine::Engine;
+use safelight_engine::resolve::node_named;
+use safelight_engine::rights::RightsError;
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::{Body, Leaver, Retired};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::status::{no_shoots, snapshot};
+use crate::volumes::VolumesDoc;
+
+/// Lets a node leave, once it is emptied.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Retire {
+    /// By name or id.
+    pub node: String,
+}
+
+impl Action for Retire {
+    type Document = VolumesDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+        retire_node(app, &self.node).await
+    }
+}
+
+/// Lets a node leave with all its volumes.
+async fn retire_node(app: &Arc<App>, text: &str) -> Result<Outcome<VolumesDoc>, Failure> {
+    let id = node_named(app, text).await?;
+    if app.reading_key.is_none() && id != app.me {
+        return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
+    }
+    say_retired(app, Leaver::Node(id), true).await?;
+    let all = app.core.ask(|node| node.manifest().volumes().into_iter().map(|(v, (n, _))| (v, n)).collect());
+    let all: Vec<(VolumeId, NodeId)> = all.await?;
+    chosen(app, &all.into_iter().filter(|(_, host)| *host == id).map(|(volume, _)| volume).collect()).await
+}
+
+pub async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {
+    if engine.core.ask(move |node| node.manifest().is_retired(&what)).await? != retired {
+        engine.core.settle(Event::Say(vec![Body::Retired(Retired { what, retired })])).await?;
+    }
+    Ok(())
+}
+
+pub async fn chosen(app: &Arc<App>, chosen: &BTreeSet<VolumeId>) -> Result<Outcome<VolumesDoc>, Failure> {
+    let mut volumes = snapshot(app, no_shoots).await?.volumes;
+    volumes.retain(|volume| chosen.iter().any(|id| id.to_string() == volume.id));
+    Ok(Outcome::done(VolumesDoc { volumes }))
+}

@@ -1,0 +1,294 @@
+//! `shoot rename`, `merge` and `split`: files move to another shoot, and no photo is copied for it.
+//!
+//! New lists of files refer to the bytes where they lie. Once these lists are as safe as the old ones, the files are deleted in
+//! the old shoot. So every version of Safelight sees the move, and until then the files are in both.
+
+mod lists;
+mod together;
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::places::Places;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_core::event::Event;
+use safelight_engine::Engine;
+use safelight_engine::names::normal_name;
+use safelight_engine::rights::studio_only;
+use safelight_library::Library;
+use safelight_library::catalogs::wait_for_catalogs;
+use safelight_library::deletions::pending::{self, MoveError, PendingMove};
+use safelight_library::ingest::{Shoot, find_or_name, new_rng};
+use safelight_library::listing::date::{Date, Period, millis};
+use safelight_library::listing::groups::groups;
+use safelight_library::listing::{Listed, Listing, shown};
+use safelight_library::restore::filter::Filter;
+use safelight_library::shoots::{ShootView, find_shoot, list_shoots, shoot_named, title};
+use safelight_library::spelling::contains_loosely;
+use safelight_library::watches::WatchSettings;
+use safelight_proto::record::{Body, RuleInfo};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::trash::choose::{Chosen, pieces_of_deleted};
+use crate::{landing, links};
+
+/// What people are told of a move that is pending.
+const IN_BOTH: &str =
+    "The old shoot shows them, too, until your other places have stored the change. That finishes by itself.";
+
+/// Between two looks whether a move can be finished.
+const ROUND: Duration = Duration::from_millis(250);
+
+/// Moves files of a shoot to another.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ShootMove {
+    /// Where they are.
+    pub shoot: String,
+    /// Where they go.
+    pub into: String,
+    /// Which, and whether that shoot is new.
+    pub how: Move,
+}
+
+/// The three ways to move files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Move {
+    /// All, to a new shoot.
+    Rename,
+    /// All, to a known one.
+    Merge,
+    /// Some, to either. A photo takes along what belongs to it, and earlier versions.
+    Split(Part),
+}
+
+/// The photos that fit all that is given.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Part {
+    /// Paths or globs as `files` lists them.
+    #[serde(default)]
+    pub paths: Vec<String>,
+    /// When they were taken.
+    pub date: Option<Period>,
+    /// A part of the camera's name.
+    pub camera: Option<String>,
+}
+
+/// `shoot rename`, `shoot merge`, `shoot split`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ShootMoveDoc {
+    /// Where the files were.
+    pub shoot: String,
+    /// Where they are.
+    pub into: String,
+    /// How many.
+    pub files: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// The old shoot still shows them, until other places have the new list of files.
+    #[serde(default)]
+    pub pending: bool,
+}
+
+impl Action for ShootMove {
+    type Document = ShootMoveDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ShootMoveDoc>, Failure> {
+        studio_only(app, "move photos between shoots")?;
+        app.home.take_photos()?;
+        let waiting = pending::finish(app).await?;
+        let (from, known) = self.ends(&list_shoots(app).await?)?;
+        let listing = Listing::of(app, &from, wait_for_catalogs(app, &from.rolls, reporter).await?).await?;
+        let (how, shown) = (self.how.clone(), shown(&from));
+        let (chosen, sets) = blocking(move || {
+            let files: Vec<_> = listing.files(shown).collect();
+            how.choose(&files).map(|chosen| (chosen, together::sets(&files)))
+        })
+        .await?;
+        let begun = begun_before(waiting, &chosen, known.as_ref())?;
+        let mut into = find_or_name(app, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
+        carry_rule(app, &from, known.as_ref(), &mut into).await?;
+        let done = ShootMoveDoc {
+            shoot: title(&from),
+            into: into.name.clone(),
+            files: chosen.files,
+            bytes: chosen.bytes,
+            pending: false,
+        };
+        let is_split = matches!(self.how, Move::Split(_));
+        let begun = match begun {
+            Some(begun) => begun,
+            None => {
+                let pieces = match is_split {
+                    true => pieces_of_deleted(&from, &chosen).iter().map(|roll| roll.0).collect(),
+                    false => {
+                        from.rolls.iter().filter(|roll| roll.files == 0).map(|roll| roll.roll.0).collect()
+                    }
+                };
+                let lists = lists::write(app, &from, &chosen, &sets, &into, reporter).await?;
+                let new = PendingMove { lists, pieces };
+                new.begin(app).await?;
+                new
+            }
+        };
+        if !is_split {
+            follow_in_watches(app, &done).await?;
+            landing::follow(app, &done.shoot, &done.into).await?;
+            links::follow(app, &done.shoot, &done.into).await?;
+        }
+        let pending = !finishes_soon(app, &begun, &done, reporter).await?;
+        if pending {
+            reporter.notice(IN_BOTH);
+        }
+        Ok(Outcome::done(ShootMoveDoc { pending, ..done }))
+    }
+}
+
+/// The pending move of these very files to this very shoot. Any other move of them has to finish first.
+fn begun_before(
+    waiting: Vec<PendingMove>,
+    chosen: &Chosen,
+    into: Option<&ShootView>,
+) -> Result<Option<PendingMove>, MoveError> {
+    let chosen = Places(chosen.only_places());
+    let overlaps = |other: &PendingMove| {
+        other.new_lists().any(|list| chosen.0.contains_key(&list))
+            || other.old_entries().any(|(roll, place)| chosen.has(&roll, place))
+    };
+    let Some(other) = waiting.into_iter().find(overlaps) else { return Ok(None) };
+    let there: BTreeSet<_> = into.iter().flat_map(|into| &into.rolls).map(|roll| roll.roll).collect();
+    let is_same =
+        other.new_lists().any(|list| there.contains(&list)) && chosen == other.old_entries().collect();
+    if is_same { Ok(Some(other)) } else { Err(MoveError::StillMoving) }
+}
+
+/// Waits for a move while its lists travel, but not for the night or for computers that are off.
+async fn finishes_soon(
+    engine: &Engine,
+    begun: &PendingMove,
+    done: &ShootMoveDoc,
+    reporter: &Reporter,
+) -> Result<bool, Failure> {
+    let since = Instant::now();
+    while pending::finish(engine).await?.contains(begun) {
+        let lists: Vec<_> = begun.new_lists().collect();
+        let asked = engine.core.ask(move |node| {
+            let takers = node.pending(lists);
+            let needs_absent = match takers.is_empty() {
+                true => node.answering().volumes().len() < node.manifest().volumes().len(),
+                false => !takers.keys().any(|taker| node.is_near(taker)),
+            };
+            (!node.is_behind() && (needs_absent || !node.settings().within_hours), takers.is_empty())
+        });
+        let (takes_long, is_stuck) = asked.await?;
+        let is_late = since.elapsed() >= reporter.patience();
+        if takes_long || is_late || reporter.is_cancelled() {
+            // The last receipt may have come between the two looks.
+            let is_done = !pending::finish(engine).await?.contains(begun);
+            return match is_stuck && is_late && !takes_long && !is_done {
+                true => Err(MoveError::InBoth { shoot: done.shoot.clone(), into: done.into.clone() }.into()),
+                false => Ok(is_done),
+            };
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+    Ok(true)
+}
+
+impl ShootMove {
+    /// The shoot that the files are in, and the one that they go to unless it is new.
+    fn ends(&self, all: &[ShootView]) -> Result<(ShootView, Option<ShootView>), Failure> {
+        let from = find_shoot(all, &self.shoot)?;
+        let known = match self.how {
+            Move::Merge => Some(find_shoot(all, &self.into)?),
+            _ => shoot_named(all, &self.into).cloned(),
+        };
+        match &known {
+            Some(known) if known.ids == from.ids => Err(MoveError::SameShoot.into()),
+            Some(known) if self.how == Move::Rename => {
+                Err(MoveError::NameTaken { name: title(known) }.into())
+            }
+            _ => Ok((from, known)),
+        }
+    }
+}
+
+impl Move {
+    fn choose(&self, files: &[Listed<'_>]) -> Result<Chosen, MoveError> {
+        let paths = if let Self::Split(part) = self { Some(part.paths_among(files)?) } else { None };
+        let mut chosen = Chosen::default();
+        for file in
+            files.iter().filter(|file| paths.as_ref().is_none_or(|paths| paths.contains(&file.latest_path())))
+        {
+            file.places.iter().for_each(|place| chosen.add(place.roll, place.number, place.entry.bytes));
+        }
+        if chosen.files == 0 { Err(MoveError::NothingFits { what: "that".into() }) } else { Ok(chosen) }
+    }
+}
+
+impl Part {
+    fn paths_among(&self, files: &[Listed<'_>]) -> Result<HashSet<Vec<u8>>, MoveError> {
+        let mut filter = Filter::new(&self.paths, &[]);
+        files.iter().for_each(|file| filter.look(&file.name));
+        let is_named: Vec<bool> = files.iter().map(|file| filter.wants(&file.name)).collect();
+        if let Some(path) = filter.unmatched().next() {
+            return Err(MoveError::NothingFits { what: format!("'{path}'") });
+        }
+        let fits = |group: &Vec<usize>| {
+            let photo = files[group[0]].entry();
+            group.iter().any(|at| is_named[*at])
+                && self
+                    .date
+                    .as_ref()
+                    .is_none_or(|period| period.millis.contains(&millis(Date::of(photo).clock)))
+                && self.camera.as_ref().is_none_or(|part| contains_loosely(&photo.details.camera, part))
+        };
+        Ok(groups(files).into_iter().filter(fits).flatten().map(|at| files[at].path.to_vec()).collect())
+    }
+}
+
+/// No photo is protected less for being moved: of two rules the stricter holds.
+async fn carry_rule(
+    engine: &Engine,
+    from: &ShootView,
+    known: Option<&ShootView>,
+    into: &mut Shoot,
+) -> Result<(), Failure> {
+    let rule = known.map_or(from.rule, |known| known.rule.stricter(from.rule));
+    let ids = from.ids.clone();
+    let has_own = engine.core.ask(move |node| ids.iter().any(|id| node.manifest().has_rule(*id))).await?;
+    if has_own || rule != into.rule {
+        let ids: BTreeSet<_> =
+            known.into_iter().flat_map(|known| known.ids.iter().copied()).chain([into.id]).collect();
+        engine
+            .core
+            .settle(Event::Say(
+                ids.into_iter().map(|id| Body::Rule(RuleInfo { shoot: Some(id), rule })).collect(),
+            ))
+            .await?;
+        into.rule = rule;
+    }
+    Ok(())
+}
+
+/// What this computer watches for the old shoot goes to the new one.
+async fn follow_in_watches(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
+    WatchSettings::change(&library.watches, &library.store, |WatchSettings { folders, cards }| {
+        let shoots = folders
+            .iter_mut()
+            .map(|folder| &mut folder.shoot)
+            .chain(cards.iter_mut().flat_map(|cards| &mut cards.shoot));
+        shoots
+            .filter(|shoot| normal_name(shoot) == moved.shoot)
+            .for_each(|shoot| shoot.clone_from(&moved.into));
+        Ok(())
+    })
+    .await
+}

@@ -1,0 +1,61 @@
+//! Starts and stops a node: the engine, then the library, then alerts.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use safelight_common::runtime::blocking;
+use safelight_engine::Engine;
+use safelight_engine::startup::{End, Loaded, Running, StartError};
+use safelight_library::{Library, workers};
+use safelight_net::Endpoint;
+use safelight_store::home::Home;
+
+use crate::accounts::People;
+use crate::alerting;
+use crate::alerts::event::Marker;
+use crate::alerts::notifier::Notifier;
+use crate::app::App;
+use crate::web_server::WebServer;
+
+/// A node that runs, with all its layers.
+pub struct RunningApp {
+    pub app: Arc<App>,
+    running: Running,
+}
+
+impl RunningApp {
+    /// Starts the node of `home`. `web` makes its web server, which is returned, too.
+    pub async fn start<W: WebServer + 'static>(
+        home: &Home,
+        listen: Vec<SocketAddr>,
+        name: Option<Endpoint>,
+        web: impl FnOnce(&Arc<Engine>) -> Arc<W>,
+    ) -> Result<(Self, Arc<W>), StartError> {
+        let loaded = Loaded::load(home).await?;
+        let (dir, marker) = (
+            home.dir().to_owned(),
+            Marker::new(&loaded.identity.library, loaded.identity.reading_key.as_ref()),
+        );
+        let notifier = Arc::new(blocking(move || Notifier::open(&dir, marker)).await);
+        let sender = Arc::clone(&notifier);
+        let mut running = Running::start(loaded, listen, name, Box::new(move || sender.said())).await?;
+        let (sender, store) = (Arc::clone(&notifier), Arc::clone(&running.engine.store));
+        let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
+        let library = Library::open(&running.engine, home, on_card_stored).await?;
+        let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
+        let app = Arc::new(App { library, notifier, people, web: web.clone() });
+        workers::spawn(&mut running.tasks, &app.library);
+        running.tasks.spawn(alerting::run(Arc::clone(&app)));
+        Ok((Self { app, running }, web))
+    }
+
+    /// Returns when the node has to end by itself, with the reason.
+    pub async fn ends(&mut self) -> End {
+        self.running.ends().await
+    }
+
+    pub async fn stop(self) {
+        // Else what was told in the last moment would be told again after the next start.
+        self.running.stop(move || drop(self.app.notifier.keep_notes())).await;
+    }
+}

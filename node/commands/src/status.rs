@@ -1,0 +1,93 @@
+//! `status`: whether every shoot is safe, and what to do if not.
+
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::verdict::Verdict;
+use safelight_engine::phrase_quiz::{self, PhraseDoc};
+use safelight_library::backlog::BacklogDoc;
+use safelight_library::catalogs;
+use safelight_library::shoots::{self, ShootView, guess_shoot};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::overview::document::StatusDoc;
+use crate::overview::local::local_state;
+use crate::overview::{home, library, warnings};
+
+/// Says whether every shoot is safe, or one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Status {
+    /// One shoot only.
+    pub shoot: Option<String>,
+}
+
+impl Action for Status {
+    type Document = StatusDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<StatusDoc>, Failure> {
+        let reporter = reporter.clone();
+        let document = match self.shoot {
+            None => snapshot(app, |shoots| Ok(shoots.to_vec())).await?,
+            Some(text) => {
+                let stored = snapshot_of_stored(app, move |shoots| {
+                    Ok(vec![
+                        guess_shoot(shoots, &text)
+                            .inspect(|shoot| shoots::report_guess(shoot, &text, &reporter))?,
+                    ])
+                });
+                let stored = stored.await?;
+                let name = stored.shoots.first().and_then(|shoot| shoot.name.clone()).unwrap_or_default();
+                with_backlog(stored, app.backlog.document(Some(&name)))
+            }
+        };
+        Ok(Outcome::judged(document.verdict == Verdict::Safe, document))
+    }
+}
+
+pub fn no_shoots(_: &[ShootView]) -> Result<Vec<ShootView>, Failure> {
+    Ok(Vec::new())
+}
+
+/// The library as it stands, with the shoots that `choose` picks.
+pub async fn snapshot(
+    app: &Arc<App>,
+    choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
+) -> Result<StatusDoc, Failure> {
+    // First, so that a file which is stored meanwhile counts on one side at least.
+    let backlog = app.backlog.document(None);
+    Ok(with_backlog(snapshot_of_stored(app, choose).await?, backlog))
+}
+
+pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
+    StatusDoc { verdict: stored.verdict.max(not_backed_up.verdict()), not_backed_up, ..stored }
+}
+
+pub async fn snapshot_of_stored(
+    app: &Arc<App>,
+    choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
+) -> Result<StatusDoc, Failure> {
+    // First, so that a received file which is stored meanwhile is warned of or judged.
+    let landing = app.landing.warnings();
+    catalogs::measure_deleted(app).await?;
+    let worker = Arc::clone(app);
+    let local = local_state(app);
+    let asked = app.core.ask(move |node| {
+        let home = worker.home.look(worker.core.is_held_up());
+        library::status(node, &worker.names, worker.reading_key.as_ref(), &local, choose)
+            .map(|document| home::tell(document, home))
+    });
+    let mut document = asked.await??;
+    document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
+    document.warnings.extend(app.notice.clone());
+    document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
+    document.warnings.extend(landing);
+    document.phrase = phrase_quiz::state(app).await?;
+    document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
+    Ok(document)
+}

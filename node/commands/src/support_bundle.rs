@@ -1,0 +1,169 @@
+//! `support-bundle`: how things stand, for whoever helps. No name of a shoot or file is in it, and nothing secret.
+//!
+//! What may be in it is chosen field by field. Sentences and log lines could hold the name of a shoot all the same, so whatever names
+//! this node knows are taken out of every text at the end.
+
+use std::sync::Arc;
+
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::{Failure, NodeError};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::telemetry;
+use safelight_common::units::rfc3339;
+use safelight_library::shoots::ShootDoc;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::action::Action;
+use crate::app::App;
+use crate::config::ConfigGet;
+use crate::notify::NotifyList;
+use crate::overview::document::StatusDoc;
+use crate::status;
+
+/// Stands in texts where a shoot was named.
+const HIDDEN: &str = "[a shoot]";
+
+/// What is in a bundle, for people.
+const CONTENTS: [&str; 7] = [
+    "the version of Safelight",
+    "this computer's settings, without passwords and addresses of people",
+    "how well the photos are protected: numbers, without names of shoots",
+    "names, places and network addresses of your computers, and when they answered",
+    "your drives: kind, size, age, folder, and how they are",
+    "what is being copied, and how rehearsals went",
+    "the last lines of the log, if there are any",
+];
+
+/// Gathers what helps to find out what is wrong.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SupportBundle {}
+
+impl Action for SupportBundle {
+    type Document = BundleDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BundleDoc>, Failure> {
+        let settings = ConfigGet { key: None }.perform(app, reporter).await?.document;
+        let ways = NotifyList {}.perform(app, reporter).await?.document;
+        // To whom messages go is nobody's business.
+        let ways = ways.ways.iter().map(|way| {
+            json!({"kind": way.kind, "arrived": way.arrived, "failing_since": way.failing_since, "waiting": way.waiting})
+        });
+        let may_name_files = || [app.watches.warnings(), app.landing.warnings()].concat();
+        let mut naming_files = may_name_files();
+        let mut status = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        naming_files.extend(may_name_files());
+        status.warnings.retain(|warning| !naming_files.contains(warning));
+        status.not_backed_up.named.clear();
+        let names: Vec<String> = status.shoots.iter().filter_map(|shoot| shoot.name.clone()).collect();
+        let broke = |error| Failure::from(NodeError::broke_off("making the bundle", error));
+        let mut bundle = BundleDoc {
+            settings: serde_json::to_value(settings.settings).map_err(broke)?,
+            ways: ways.collect(),
+            status: without_names(status).map_err(broke)?,
+            log: telemetry::recent(),
+            ..BundleDoc::new()
+        };
+        bundle.hide(&names);
+        Ok(Outcome::done(bundle))
+    }
+}
+
+/// `support-bundle`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BundleDoc {
+    /// What is in it, in words.
+    pub contents: Vec<String>,
+    /// When it was made: RFC 3339, UTC.
+    pub made: String,
+    /// Of the program.
+    pub version: String,
+    /// Why the rest is missing, where Safelight did not run.
+    pub problem: Option<String>,
+    /// As `config` lists them.
+    pub settings: Value,
+    /// How messages to people get on.
+    pub ways: Vec<Value>,
+    /// `status`, its shoots without names.
+    pub status: Value,
+    /// The last lines of the log.
+    pub log: Vec<String>,
+}
+
+impl BundleDoc {
+    /// One that says nothing of the library.
+    pub fn new() -> Self {
+        Self {
+            contents: CONTENTS.map(str::to_owned).into(),
+            made: rfc3339(wall_millis()),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            problem: None,
+            settings: Value::Null,
+            ways: Vec::new(),
+            status: Value::Null,
+            log: Vec::new(),
+        }
+    }
+
+    fn hide(&mut self, names: &[String]) {
+        // A name within another would leave the rest of that one behind.
+        let mut names: Vec<&str> =
+            names.iter().map(|name| name.trim()).filter(|name| !name.is_empty()).collect();
+        names.sort_by_key(|name| std::cmp::Reverse(name.len()));
+        hide(&mut self.status, &names);
+        self.log.iter_mut().for_each(|line| *line = hidden(line, &names));
+    }
+}
+
+/// `status` without what speaks of single shoots, but for numbers.
+fn without_names(mut status: StatusDoc) -> Result<Value, serde_json::Error> {
+    let shoot = |shoot: &ShootDoc| {
+        json!({
+            "files": shoot.files, "bytes": shoot.bytes, "stored_bytes": shoot.stored_bytes, "verdict": shoot.verdict,
+            "rule": shoot.rule, "sites": shoot.sites, "pending_bytes": shoot.pending_bytes, "readable_now": shoot.readable_now,
+            "safe_without_silent": shoot.safe_without_silent, "risk": shoot.risk,
+        })
+    };
+    let shoots: Vec<Value> = status.shoots.iter().map(shoot).collect();
+    status.shoots.clear();
+    let mut value = serde_json::to_value(status)?;
+    value["shoots"] = shoots.into();
+    Ok(value)
+}
+
+/// Takes names out of every text below a value. Keys are ours.
+fn hide(value: &mut Value, names: &[&str]) {
+    match value {
+        Value::String(text) => *text = hidden(text, names),
+        Value::Array(values) => values.iter_mut().for_each(|value| hide(value, names)),
+        Value::Object(fields) => fields.values_mut().for_each(|value| hide(value, names)),
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+fn hidden(text: &str, names: &[&str]) -> String {
+    names.iter().fold(text.to_owned(), |text, name| text.replace(name, HIDDEN))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_taken_out_of_every_text() {
+        let mut bundle = BundleDoc {
+            status: json!({"warnings": ["Smith wedding and Smith wait"], "volumes": [{"path": "/mnt/Smith"}], "n": 1}),
+            log: vec!["Smith: full".into()],
+            ..BundleDoc::new()
+        };
+        bundle.hide(&["Smith".into(), "Smith wedding".into(), " ".into()]);
+        assert_eq!(
+            bundle.status,
+            json!({"warnings": ["[a shoot] and [a shoot] wait"], "volumes": [{"path": "/mnt/[a shoot]"}], "n": 1})
+        );
+        assert_eq!(bundle.log, ["[a shoot]: full"]);
+    }
+}

@@ -1,0 +1,96 @@
+//! `delete`: photos go to the trash.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_core::event::Event;
+use safelight_engine::{Engine, rights};
+use safelight_library::catalogs::{self, wait_for_catalogs};
+use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
+use safelight_library::listing::{Listing, shown};
+use safelight_library::shoots::{self, ShootView};
+use safelight_proto::id::RollId;
+use safelight_proto::record::{Body, Trash};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::choose::{Chosen, choose, pieces_of_deleted};
+use super::document::DeletionDoc;
+use crate::action::Action;
+use crate::app::App;
+
+/// Puts a shoot, or some of its files, into the trash.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Delete {
+    /// The shoot.
+    pub shoot: String,
+    /// Paths or globs as `files` lists them; all of the shoot when there are none.
+    #[serde(default)]
+    pub paths: Vec<String>,
+}
+
+impl Action for Delete {
+    type Document = DeletionDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DeletionDoc>, Failure> {
+        delete(app, self.shoot, self.paths, reporter).await
+    }
+}
+
+/// The command `delete`.
+pub(super) async fn delete(
+    engine: &Arc<Engine>,
+    shoot: String,
+    paths: Vec<String>,
+    reporter: &Reporter,
+) -> Result<Outcome<DeletionDoc>, Failure> {
+    rights::studio_only(engine, "delete photos")?;
+    let _one = CHANGE_LOCK.lock().await;
+    catalogs::measure_deleted(engine).await?;
+    let found = shoots::shoot_of(engine, shoot).await?;
+    let (bodies, files, bytes, all_found) = match paths.is_empty() {
+        true => {
+            let rolls = found.rolls.iter().map(|roll| trash_whole_roll(roll.roll));
+            (rolls.collect(), found.files(), found.bytes(), true)
+        }
+        false => {
+            let listing =
+                Listing::of(engine, &found, wait_for_catalogs(engine, &found.rolls, reporter).await?).await?;
+            let (chosen, missing) = choose(&found, &listing, &paths, shown(&found))?;
+            missing.iter().for_each(|missing| reporter.notice(missing));
+            (deleting(engine, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())
+        }
+    };
+    let document = discard(engine, found, bodies, (files, bytes)).await?;
+    Ok(if all_found { Outcome::done(document) } else { Outcome::attention(document) })
+}
+
+/// The words that delete some files of a shoot.
+async fn deleting(engine: &Engine, found: &ShootView, chosen: &Chosen) -> Result<Vec<Body>, Failure> {
+    let (pieces, places) = (pieces_of_deleted(found, chosen), chosen.only_places());
+    let said = engine.core.ask(move |node| node.manifest().deleting(&places)).await?;
+    Ok(said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(trash_whole_roll)).collect())
+}
+
+/// Says `words` that delete so many files, and their bytes, of the shoot that was found.
+pub async fn discard(
+    engine: &Engine,
+    found: ShootView,
+    words: Vec<Body>,
+    (files, bytes): (u64, u64),
+) -> Result<DeletionDoc, Failure> {
+    engine.core.settle(Event::Say(words)).await?;
+    let rolls: BTreeSet<RollId> =
+        found.rolls.iter().flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
+    let asked = engine.core.ask(move |node| {
+        let dead = rolls.iter().filter(|roll| node.is_dead(roll));
+        let stored: u64 = dead.map(|roll| node.stored_bytes(roll)).sum();
+        (stored, node.settings().quarantine / 1000, node.braked().is_some())
+    });
+    let (frees_bytes, quarantine_seconds, braked) = asked.await?;
+    let (shoot, taken_in_by) = (found.name, None);
+    Ok(DeletionDoc { shoot, files, bytes, frees_bytes, quarantine_seconds, braked, taken_in_by })
+}

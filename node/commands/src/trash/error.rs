@@ -1,0 +1,27 @@
+//! Why nothing is deleted or taken back.
+
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why nothing is deleted or taken back.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum TrashError {
+    #[error("there is no file {files} in {shoot}; nothing was changed")]
+    NoSuchFile { files: String, shoot: String },
+    #[error("nothing of {shoot} is in the trash")]
+    NothingDeleted { shoot: String },
+    #[error("what you asked for of {shoot} is erased for good: its time in the trash was over")]
+    Erased { shoot: String },
+}
+
+impl Explain for TrashError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoSuchFile { .. } => "`safelight files` and `safelight trash` list the names".into(),
+            Self::NothingDeleted { .. } => "safelight trash".into(),
+            Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),
+        })
+    }
+}

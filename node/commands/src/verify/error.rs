@@ -1,0 +1,27 @@
+//! Why drives are not read through.
+
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why drives are not checked.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum VerifyError {
+    #[error("the drive at {path} is not there now: {reason}. Nothing on it is given up")]
+    NotThere { path: String, reason: String },
+    #[error("that drive is on {host}, and a computer checks its own drives only")]
+    Elsewhere { host: String },
+    #[error("interrupted. What was found damaged until then is being repaired")]
+    Interrupted,
+}
+
+impl Explain for VerifyError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NotThere { .. } => "plug it in and run it again".into(),
+            Self::Elsewhere { host } => format!("run `safelight verify` on {host}"),
+            Self::Interrupted => "run it again: it begins anew".into(),
+        })
+    }
+}

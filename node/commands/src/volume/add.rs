@@ -1,0 +1,157 @@
+//! `volume add`: a new drive, or one of this library that comes from elsewhere.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::runtime::blocking;
+use safelight_drive::arg::VolumeArg;
+use safelight_drive::folder::marker::Marker;
+use safelight_drive::folder::naming;
+use safelight_drive::volumes::{State, is_same_folder};
+use safelight_drive::{DriveError, FsVolume, VolumeSpec};
+use safelight_engine::Engine;
+use safelight_engine::workers::drives::{self, Claim};
+use safelight_engine::workers::intake;
+use safelight_proto::id::VolumeId;
+use safelight_proto::record::Leaver;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::PAUSE;
+use super::error::VolumeError;
+use crate::action::Action;
+use crate::app::App;
+use crate::retire::{chosen, say_retired};
+use crate::volumes::VolumesDoc;
+
+/// Adds a volume to this node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct VolumeAdd {
+    /// As it is typed, with an absolute path: `PATH[,media=ssd][,capacity=4TB]`.
+    pub volume: String,
+}
+
+impl Action for VolumeAdd {
+    type Document = VolumesDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+        add(app, &self.volume, reporter).await
+    }
+}
+
+/// A node needs so long to find out that a drive was taken from it, and to say so.
+const NOTICE: Duration = Duration::from_secs(12);
+
+/// Adds a volume: a new one, or one of this library that comes from another node, was ejected or retired here, or is mounted
+/// elsewhere now. What it brings along is read and verified before it counts.
+pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+    let arg = text.parse::<VolumeArg>().map_err(|error| {
+        Failure::from(VolumeError::NotADrive { typed: text.to_owned(), reason: error.to_string() })
+    })?;
+    let failed = |error: DriveError| Failure::from(VolumeError::CannotBeAdded { reason: error.to_string() });
+    let folder = arg.path.clone();
+    let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
+    check_name(app, &arg).await?;
+    let id = match known.map_err(|error| failed(error.into()))? {
+        Some(marker) if marker.library != app.library_id => {
+            return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
+        }
+        Some(marker) => {
+            refuse_copy(app, marker.volume, &arg.path, reporter).await?;
+            marker.volume
+        }
+        None => {
+            let (media, capacity, site) = (arg.media, arg.capacity, arg.site.clone());
+            let spec = VolumeSpec { library: app.library_id, media, capacity, site };
+            let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
+            made.shutdown().await;
+            made.id()
+        }
+    };
+    let marked = arg.clone();
+    blocking(move || mark(&marked)).await.map_err(failed)?;
+    arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
+    if app.volumes.get(&id).is_some() && (arg.media.is_some() || arg.capacity.is_some()) {
+        reporter.notice("This drive is in use: a new limit or kind applies once Safelight is restarted.");
+    }
+    if app.volumes.get(&id).is_none() {
+        let (store, path) = (Arc::clone(&app.store), arg.path.clone());
+        blocking(move || store.add_volume(id, &path)).await?;
+        app.volumes.expect(id, arg.path.clone());
+        open(app, id, arg.path.clone()).await;
+    }
+    if app.volumes.get(&id).is_none() {
+        let why = match app.volumes.all().remove(&id) {
+            Some((_, State::Unavailable(why))) => why,
+            _ => "it went away".into(),
+        };
+        return Err(VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason: why }.into());
+    }
+    drives::check_drives(app, drives::trust_declared()).await?;
+    say_retired(app, Leaver::Volume(id), false).await?;
+    intake::take_in_shards(app, id, reporter).await?;
+    chosen(app, &BTreeSet::from([id])).await
+}
+
+/// Whether the drive may be called as was said, beside those that are open.
+async fn check_name(engine: &Arc<Engine>, arg: &VolumeArg) -> Result<(), Failure> {
+    let Some(Some(drive)) = arg.drive.clone() else { return Ok(()) };
+    let (open, folder) = (engine.volumes.open(), arg.path.clone());
+    let checked = blocking(move || {
+        naming::check(&folder, &drive, open.iter().map(|volume| naming::as_marked(volume.dir())))
+    });
+    checked.await.map_err(|error| VolumeError::NameTaken { reason: error.to_string() }.into())
+}
+
+/// Writes down on the drive what was said of it.
+fn mark(arg: &VolumeArg) -> Result<(), DriveError> {
+    Marker::set_terms(&arg.path, arg.media, arg.capacity)?;
+    if let Some(site) = &arg.site {
+        Marker::set_site(&arg.path, site)?;
+    }
+    arg.drive.as_ref().map_or(Ok(()), |drive| Marker::set_drive(&arg.path, drive.as_ref()))
+}
+
+/// Two drives with one name are copies of each other, and only one of them can be in use.
+async fn refuse_copy(
+    engine: &Arc<Engine>,
+    id: VolumeId,
+    path: &Path,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    let refused = |original: String| {
+        Failure::from(VolumeError::IsACopy {
+            path: path.display().to_string(),
+            original,
+            id: id.short(),
+            folder: path.join("safelight").display().to_string(),
+        })
+    };
+    let (open, home, folder) = (engine.volumes.get(&id), engine.volumes.home(&id), path.to_owned());
+    let original = blocking(move || {
+        let open = open.map(|open| open.dir().to_owned());
+        let home = home.filter(|home| FsVolume::identify(home, id).is_ok());
+        open.or(home).filter(|original| !is_same_folder(original, &folder))
+    });
+    if let Some(original) = original.await {
+        return Err(refused(format!("the drive at {}", original.display())));
+    }
+    // A drive that was just unplugged there is missed in a moment.
+    let since = Instant::now();
+    while let Some(user) = drives::user_elsewhere(engine, id, Claim::Added).await {
+        if since.elapsed() > NOTICE.min(reporter.patience()) || reporter.is_cancelled() {
+            return Err(refused(user));
+        }
+        reporter.progress(Progress {
+            phase: format!("waiting to hear whether this is {user}"),
+            ..Progress::default()
+        });
+        tokio::time::sleep(PAUSE).await;
+    }
+    Ok(())
+}

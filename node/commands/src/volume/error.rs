@@ -1,0 +1,67 @@
+//! Why a drive is not added, unplugged or given up.
+
+use safelight_common::failure::Explain;
+use safelight_common::outcome::Exit;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why a drive is not added, unplugged or given up.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum VolumeError {
+    #[error("{typed}: {reason}")]
+    NotADrive { typed: String, reason: String },
+    #[error("the drive cannot be added: {reason}")]
+    CannotBeAdded { reason: String },
+    #[error("{path} belongs to another library; nothing was changed")]
+    OtherLibrary { path: String },
+    #[error("{path} was added, but cannot be used yet: {reason}")]
+    AddedButClosed { path: String, reason: String },
+    #[error("{reason}")]
+    NameTaken { reason: String },
+    #[error(
+        "{path} is a copy of {original} (drive {id}). Nothing was changed, and your photos are where they were"
+    )]
+    IsACopy { path: String, original: String, id: String, folder: String },
+    #[error("that drive is on {host}; nothing was changed")]
+    Elsewhere { host: String },
+    #[error("{job} is under way and may need this drive. Leave it plugged in")]
+    Busy { job: String },
+    #[error("a file on the drive is still being read or written. Leave it plugged in; your photos are safe")]
+    StillOpen,
+    #[error("{drive} is in use, so it is not lost")]
+    InUse { drive: String },
+    #[error("that drive has left before; nothing on it is needed")]
+    LeftBefore,
+}
+
+impl Explain for VolumeError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::CannotBeAdded { .. } => "name another folder, or free this one".into(),
+            Self::OtherLibrary { .. } => "name another folder".into(),
+            Self::AddedButClosed { .. } => {
+                "it is used as soon as it can be; `safelight volumes` lists it".into()
+            }
+            Self::NameTaken { .. } => "give both the same name, or leave drive= out".into(),
+            Self::IsACopy { folder, .. } => format!(
+                "to use it as a new drive, delete the folder {folder} and add it again; to use it instead of the other, unplug that one first"
+            ),
+            Self::Elsewhere { host } => format!("run `safelight volume eject` on {host}"),
+            Self::Busy { .. } => "wait until that has ended, then try again".into(),
+            Self::StillOpen => "try again in a minute".into(),
+            Self::InUse { .. } => {
+                "to empty it first: safelight volume retire; to unplug it: safelight volume eject".into()
+            }
+            Self::LeftBefore => "safelight volumes".into(),
+            _ => return None,
+        })
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::NotADrive { .. } => Exit::Usage,
+            _ => Exit::Failed,
+        }
+    }
+}

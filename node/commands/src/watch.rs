@@ -1,0 +1,224 @@
+//! `watch`: folders whose new files are taken in by themselves. The work is done in [`crate::workers::watch`].
+
+use std::path::Path;
+use std::sync::Arc;
+
+use safelight_common::failure::{Explain, Failure};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::RawPath;
+use safelight_engine::rights::studio_only;
+use safelight_engine::settings::working_folder;
+use safelight_library::Library;
+use safelight_library::backlog::BacklogDoc;
+use safelight_library::tally::FileTally;
+use safelight_library::watches::{
+    CardWatch, MAX_WATCHED, WatchSettings, WatchState, WatchTarget, WatchedFolder,
+};
+use safelight_library::working::WorkingError;
+use safelight_store::db::backlog::Inlet;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::action::Action;
+use crate::app::App;
+
+/// Watches a folder, or has its files go to another shoot.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchAdd {
+    /// The folder, and what becomes of its files.
+    #[serde(flatten)]
+    pub folder: WatchedFolder,
+}
+
+impl Action for WatchAdd {
+    type Document = WatchDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        studio_only(app, "watch folders: it cannot see what it has taken in")?;
+        let folder = self.folder.path.as_path().to_owned();
+        let path = folder.display().to_string();
+        if !blocking(move || folder.is_dir()).await {
+            return Err(WatchError::NoFolder { path }.into());
+        }
+        if self.folder.name_template.is_some() && working_folder(&app.store).is_none() {
+            return Err(WorkingError::NoWorkingFolder.into());
+        }
+        self.folder.name_template.iter().for_each(|template| reporter.notice(template.explained()));
+        change(app, |WatchSettings { folders, .. }| {
+            folders.retain(|folder| folder.path != self.folder.path);
+            folders.push(self.folder);
+            if folders.len() > MAX_WATCHED {
+                Err(WatchError::TooMany { most: MAX_WATCHED }.into())
+            } else {
+                Ok(())
+            }
+        })
+        .await
+    }
+}
+
+/// Has memory cards taken in when they are plugged in, or not any more.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchCards {
+    /// Null ends it.
+    pub cards: Option<CardWatch>,
+}
+
+impl Action for WatchCards {
+    type Document = WatchDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        studio_only(app, "watch for cards: it cannot see what it has taken in")?;
+        change(app, |watching| {
+            watching.cards = self.cards;
+            Ok(())
+        })
+        .await
+    }
+}
+
+/// Lists the watched folders.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchList {}
+
+impl Action for WatchList {
+    type Document = WatchDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        Ok(Outcome::done(list(app)))
+    }
+}
+
+/// Watches a folder no more. What was taken in stays.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchRemove {
+    /// The folder.
+    pub path: RawPath,
+}
+
+impl Action for WatchRemove {
+    type Document = WatchDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        let left = change(app, |WatchSettings { folders, .. }| {
+            let at = folders.iter().position(|folder| folder.path == self.path);
+            folders.remove(
+                at.ok_or(WatchError::NotWatched { path: self.path.as_path().display().to_string() })?,
+            );
+            Ok(())
+        })
+        .await?;
+        let (store, removed) =
+            (Arc::clone(&app.store), Inlet::Watched(self.path.as_path().display().to_string()));
+        app.backlog.close(|inlet| *inlet == removed).await;
+        blocking(move || store.forget_watched_files(self.path.as_path())).await?;
+        Ok(left)
+    }
+}
+
+/// Stops counting files that `status` names as not backed up. They are still taken in should that become possible.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchLeaveOut {
+    /// Paths as `status` names them, or folders that they lie in; none for all.
+    #[serde(default)]
+    pub paths: Vec<String>,
+}
+
+/// `watch leave-out`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LeftOutDoc {
+    /// Files that were left out now.
+    pub files: u64,
+    /// What remains.
+    pub not_backed_up: BacklogDoc,
+}
+
+impl Action for WatchLeaveOut {
+    type Document = LeftOutDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LeftOutDoc>, Failure> {
+        let is_chosen =
+            |path: &Path| self.paths.is_empty() || self.paths.iter().any(|named| path.starts_with(named));
+        match app.backlog.leave_out(is_chosen).await? {
+            0 if !self.paths.is_empty() => {
+                Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into())
+            }
+            files => Ok(Outcome::done(LeftOutDoc { files, not_backed_up: app.backlog.document(None) })),
+        }
+    }
+}
+
+async fn change(
+    library: &Library,
+    change: impl FnOnce(&mut WatchSettings) -> Result<(), Failure>,
+) -> Result<Outcome<WatchDoc>, Failure> {
+    WatchSettings::change(&library.watches, &library.store, change).await?;
+    Ok(Outcome::done(list(library)))
+}
+
+fn list(library: &Library) -> WatchDoc {
+    let document = |folder: WatchedFolder| {
+        let course = WatchState::of_folder(
+            &library.watches,
+            &library.backlog,
+            &WatchTarget::Folder(folder.path.as_path().to_owned()),
+        );
+        WatchedDoc { folder, files: course.taken, problem: course.problem, tally: course.tally }
+    };
+    let WatchSettings { folders, cards } = WatchSettings::of(&library.store);
+    WatchDoc { folders: folders.into_iter().map(document).collect(), cards }
+}
+
+/// `watch`: all watched folders, as they are now.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchDoc {
+    /// The folders.
+    pub folders: Vec<WatchedDoc>,
+    /// Null unless memory cards are taken in when they are plugged in.
+    pub cards: Option<CardWatch>,
+}
+
+/// One watched folder.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchedDoc {
+    /// The folder, and what becomes of its files.
+    #[serde(flatten)]
+    pub folder: WatchedFolder,
+    /// Files taken in since this node started.
+    pub files: u64,
+    /// What keeps files from being taken in; null when nothing does.
+    pub problem: Option<String>,
+    /// Its files, as of the last look.
+    #[serde(default)]
+    pub tally: FileTally,
+}
+
+/// Why a folder is not watched.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum WatchError {
+    #[error("there is no folder {path} on this computer")]
+    NoFolder { path: String },
+    #[error("{path} is not watched")]
+    NotWatched { path: String },
+    #[error("one computer watches at most {most} folders")]
+    TooMany { most: usize },
+    #[error("nothing at {paths} is waiting to be backed up, so nothing was left out")]
+    NothingToLeaveOut { paths: String },
+}
+
+impl Explain for WatchError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoFolder { .. } => "make it first, or mount its drive".into(),
+            Self::NotWatched { .. } => "`safelight watch list` lists the folders".into(),
+            Self::NothingToLeaveOut { .. } => "`safelight status` names what is not backed up".into(),
+            Self::TooMany { .. } => "watch a folder that the others lie in".into(),
+        })
+    }
+}

@@ -1,0 +1,35 @@
+//! A file by what is in it.
+
+use std::fs::File;
+use std::io;
+use std::io::Read;
+use std::path::Path;
+
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::Hash;
+use safelight_proto::limit::SEGMENT;
+
+/// What is in a file, as catalogs tell it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Content {
+    pub bytes: u64,
+    pub head: [u8; 16],
+    pub hash: Hash,
+}
+
+impl Content {
+    pub fn of(entry: &Entry) -> Self {
+        Self { bytes: entry.bytes, head: entry.head, hash: entry.hash }
+    }
+
+    /// Reads all of a file. Blocks.
+    pub fn read(path: &Path) -> io::Result<Self> {
+        if !path.symlink_metadata()?.is_file() {
+            return Err(io::Error::other("not a regular file"));
+        }
+        let (file, mut first, mut hasher) = (File::open(path)?, Vec::new(), blake3::Hasher::new());
+        (&file).take(SEGMENT as u64).read_to_end(&mut first)?;
+        hasher.update(&first).update_reader(file)?;
+        Ok(Self { bytes: hasher.count(), head: Entry::head_of(&first), hash: hasher.finalize().into() })
+    }
+}

@@ -1,0 +1,182 @@
+//! A command that was not done.
+//!
+//! What can go wrong in one area is an enum there, an [`Explain`]: its variants are what programs tell apart, its fields what they
+//! need for a sentence of their own, and it says the next step. A [`Failure`] is the same on its way to whoever asked.
+
+use std::fmt;
+use std::fmt::Display;
+use std::path::Path;
+
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+use serde_json::Value;
+
+use crate::outcome::Exit;
+use crate::units::plain;
+
+/// A command that was not done: what happened, whether the photos are safe, and the next step.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Failure {
+    /// One or two sentences for a person.
+    pub message: String,
+    /// The command or step to try next.
+    pub next: Option<String>,
+    /// [`Exit::Failed`], [`Exit::Usage`] when the request itself was wrong, or [`Exit::Elsewhere`].
+    pub exit: Exit,
+    /// What it is called in every version: `no-such-shoot`.
+    pub code: String,
+    /// What it is about, by name.
+    pub details: Value,
+}
+
+/// What can go wrong in one area.
+pub trait Explain: std::error::Error + Serialize {
+    /// The command or step to try next.
+    fn next(&self) -> Option<String>;
+
+    /// The exit code of a command that ends so.
+    fn exit(&self) -> Exit {
+        Exit::Failed
+    }
+}
+
+impl<E: Explain> From<E> for Failure {
+    fn from(error: E) -> Self {
+        let mut details = serde_json::to_value(&error).unwrap_or_default();
+        let code = details.as_object_mut().and_then(|fields| fields.remove("code"));
+        let code = code.and_then(|code| code.as_str().map(str::to_owned)).unwrap_or_default();
+        Self { message: error.to_string(), next: error.next(), exit: error.exit(), code, details }
+    }
+}
+
+impl Failure {
+    /// The command failed, for a reason that no program has to tell from others.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self {
+            message: message.into(),
+            next: None,
+            exit: Exit::Failed,
+            code: "failed".into(),
+            details: Value::Null,
+        }
+    }
+
+    /// The command was wrong in itself.
+    pub fn usage(message: impl Into<String>) -> Self {
+        Self { exit: Exit::Usage, code: "usage".into(), ..Self::new(message) }
+    }
+
+    /// The same failure with a next step.
+    pub fn next(self, next: impl Into<String>) -> Self {
+        Self { next: Some(next.into()), ..self }
+    }
+
+    /// The failure as people are told of it.
+    pub fn told(&self) -> String {
+        let next = self.next.as_ref().map_or_else(String::new, |next| format!("\nNext: {}", plain(next)));
+        format!("safelight: {}{next}", plain(&self.message))
+    }
+}
+
+impl Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+/// For serde: an error of the system by its text.
+pub fn as_text<T: Display, S: Serializer>(error: &T, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(error)
+}
+
+/// For serde: a path as people see it, which need not be valid text.
+pub fn as_display_path<S: Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(&path.display())
+}
+
+/// What can go wrong on a node whatever it is asked.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum NodeError {
+    /// It is being stopped.
+    #[error("Safelight is stopping on this computer. What is stored stays stored")]
+    Stopping,
+    /// The disk of the home is full, so nothing was done.
+    #[error("the disk with Safelight's data folder is full, so nothing was changed")]
+    HomeFull,
+    /// The same, and it is done once there is room.
+    #[error("the disk with Safelight's data folder is full, so this happens only once there is room again")]
+    WaitsForRoom,
+    /// The database of the home.
+    #[error("{reason}")]
+    Database {
+        /// What it said.
+        reason: String,
+    },
+    /// The keys of this node.
+    #[error("{reason}")]
+    Keys {
+        /// What is wrong with them.
+        reason: String,
+    },
+    /// The system did not give what is needed: a thread, random numbers, a signal.
+    #[error("the system refused: {reason}")]
+    System {
+        /// What it said.
+        reason: String,
+    },
+    /// A bug of ours.
+    #[error("{what} broke off: {reason}")]
+    BrokeOff {
+        /// What was being done.
+        what: String,
+        /// What is known of it.
+        reason: String,
+    },
+}
+
+impl NodeError {
+    /// What was being done ended by a bug of ours.
+    pub fn broke_off(what: &str, reason: impl Display) -> Self {
+        Self::BrokeOff { what: what.to_owned(), reason: reason.to_string() }
+    }
+}
+
+impl Explain for NodeError {
+    fn next(&self) -> Option<String> {
+        let next = match self {
+            Self::Stopping => "start it again: safelight run",
+            Self::HomeFull => "free some room on that disk and try again; `safelight status` says how much",
+            Self::WaitsForRoom => "free some room on that disk; `safelight status` says how much",
+            Self::Database { .. } => "check the drive that Safelight's data folder is on",
+            // It says itself what to do.
+            Self::Keys { .. } => return None,
+            Self::System { .. } => "restart this computer if it happens again",
+            Self::BrokeOff { .. } => {
+                "try again; if it happens again, please report it with the log of `safelight run`"
+            }
+        };
+        Some(next.to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn programs_tell_errors_apart_by_their_code_and_people_by_their_sentence() {
+        let failure = Failure::from(NodeError::broke_off("the restore", "a thread panicked"));
+        assert_eq!(failure.code, "broke-off");
+        assert_eq!(failure.details, json!({"what": "the restore", "reason": "a thread panicked"}));
+        assert!(
+            failure
+                .told()
+                .starts_with("safelight: the restore broke off: a thread panicked\nNext: try again")
+        );
+    }
+}

@@ -1,0 +1,194 @@
+//! What can go wrong with a volume. "Unavailable" is never "deleted": nothing here says that a shard is gone
+//! for good.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use safelight_proto::id::{Hash, LibraryId, VolumeId};
+
+use crate::groups::Groups;
+
+/// Why a store could not do what it was asked.
+#[derive(Debug, thiserror::Error)]
+pub enum DriveError {
+    /// The volume cannot be used now; its shards count as they did, and nothing was deleted.
+    #[error(transparent)]
+    Unavailable(#[from] Unavailable),
+    /// The volume's share of the disk is used up.
+    #[error("the drive at {path} is full: {needed} bytes are needed, {room} are free")]
+    Full {
+        /// The volume's directory.
+        path: PathBuf,
+        /// Bytes asked for.
+        needed: u64,
+        /// Bytes of room left.
+        room: u64,
+    },
+    /// The disk is full, or a quota of the system is used up: it did not say how much is missing.
+    #[error("the disk is full: {0} could not be written")]
+    DiskFull(PathBuf),
+    /// The system failed at a file.
+    #[error("{path}: {source}")]
+    Io {
+        /// The file or directory.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
+    /// The volume does not hold the shard.
+    #[error("piece {0} is not on this drive")]
+    NotHere(Hash),
+    /// The shard is on the volume already.
+    #[error("piece {0} is on this drive already")]
+    AlreadyHere(Hash),
+    /// Another transfer is bringing the same shard.
+    #[error("shard {0} is being received already")]
+    Busy(Hash),
+    /// The shard's bytes are not what its hash says: it is to be quarantined and repaired.
+    #[error(transparent)]
+    Damaged(#[from] Damage),
+    /// What was read back after writing is not what was to be written. The bytes were moved aside.
+    #[error("shard {expected} was read back from the disk as {got}")]
+    ReadBack {
+        /// The hash it was to have.
+        expected: Hash,
+        got: Hash,
+    },
+    /// A peer's stream does not verify: the peer is broken or lying. What came before the bad group is kept.
+    #[error("what came for piece {hash} is damaged: {why}")]
+    BadStream {
+        /// The shard.
+        hash: Hash,
+        /// Where it broke.
+        why: String,
+    },
+    /// A transfer broke off; it goes on with what is missing.
+    #[error("the transfer of piece {hash} broke off: {why}")]
+    Cut {
+        /// The shard.
+        hash: Hash,
+        /// What the connection said.
+        why: String,
+    },
+    /// A request outside the bounds of this module.
+    #[error("{0}")]
+    Refused(&'static str),
+    /// The index of iroh-blobs failed, also after it was rebuilt.
+    #[error("the index of pieces failed: {0}")]
+    Index(String),
+}
+
+/// Groups of a shard that are not what its hash says.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("shard {hash} is damaged in {} of its groups", bad.count())]
+pub struct Damage {
+    /// The shard.
+    pub hash: Hash,
+    /// The bad groups; all of them where it cannot be told.
+    pub bad: Groups,
+}
+
+/// Why a volume cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Unavailable {
+    /// Nothing is at the path.
+    #[error("{0} does not exist; mount the drive or create the folder")]
+    Missing(PathBuf),
+    /// The path is a file or something else.
+    #[error("{0} is not a directory")]
+    NotADirectory(PathBuf),
+    /// An empty directory where a volume was: most likely a drive that is not mounted.
+    #[error("{0} has no photos of Safelight in it; is its drive mounted?")]
+    NotMounted(PathBuf),
+    /// The file system cannot be written.
+    #[error("{0} is read-only")]
+    ReadOnly(PathBuf),
+    /// No right to write there.
+    #[error("{0} cannot be written by this user")]
+    Denied(PathBuf),
+    /// Another volume's marker is there.
+    #[error("another drive seems to be mounted at {path}: it is {found}, not {expected}")]
+    OtherVolume {
+        /// The directory.
+        path: PathBuf,
+        expected: VolumeId,
+        found: VolumeId,
+    },
+    /// Another library's volume is there.
+    #[error("{path} belongs to another library ({found})")]
+    OtherLibrary {
+        /// The directory.
+        path: PathBuf,
+        /// The library it belongs to.
+        found: LibraryId,
+    },
+    /// A volume is there where a new one was to be made.
+    #[error("{path} is the drive {found} already")]
+    Taken {
+        /// The directory.
+        path: PathBuf,
+        found: VolumeId,
+    },
+    /// The marker cannot be read.
+    #[error("the marker {path} cannot be read: {why}")]
+    Marker {
+        /// The marker file.
+        path: PathBuf,
+        /// What is wrong with it.
+        why: String,
+    },
+    /// The marker is of a later version of this program.
+    #[error("{path} was written by a newer Safelight (format {format}); update Safelight on this computer")]
+    Newer {
+        /// The marker file.
+        path: PathBuf,
+        format: u32,
+    },
+    /// Another process uses it.
+    #[error("{0} is in use by another Safelight process")]
+    InUse(PathBuf),
+    /// It has the name of a drive that is in use elsewhere.
+    #[error("{path} is a copy of {original}; only one of the two can be in use")]
+    Copy {
+        /// The directory.
+        path: PathBuf,
+        /// The other one, as a person would say it.
+        original: String,
+    },
+    /// It was let go of on purpose.
+    #[error("it was ejected and can be unplugged")]
+    Ejected,
+    /// It is plugged in, and nothing on it can be read.
+    #[error("the drive has failed: nothing on it can be read ({0})")]
+    Dead(String),
+    /// The drive went away or does not answer.
+    #[error("{path} does not answer: {why}")]
+    Gone {
+        /// The directory.
+        path: PathBuf,
+        /// What the system said.
+        why: String,
+    },
+}
+
+impl DriveError {
+    /// Whether there was no room.
+    pub fn is_full(&self) -> bool {
+        matches!(self, Self::Full { .. } | Self::DiskFull(_))
+    }
+
+    /// Sorts an I/O error at `path`: a full disk, an unavailable volume, or a fault of that file.
+    pub(super) fn io(path: &Path, source: io::Error) -> Self {
+        let path = path.to_owned();
+        match source.kind() {
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Self::DiskFull(path),
+            io::ErrorKind::ReadOnlyFilesystem => Unavailable::ReadOnly(path).into(),
+            io::ErrorKind::StaleNetworkFileHandle => {
+                Unavailable::Gone { path, why: source.to_string() }.into()
+            }
+            _ => Self::Io { path, source },
+        }
+    }
+}
+
+pub type Result<T> = std::result::Result<T, DriveError>;

@@ -1,0 +1,115 @@
+//! Scrub, quarantine and removal.
+
+use std::sync::Arc;
+use std::{fs, io};
+
+use safelight_platform::fs::durable::{drop_cache, sync_dir};
+use safelight_proto::id::Hash;
+
+use super::durable::Durable;
+use super::volume::{FsVolume, Inner};
+use crate::bao::tree::read_tree;
+use crate::error::{Damage, DriveError, Result};
+
+impl FsVolume {
+    /// Reads every group of a held shard from the medium. Unreadable sectors count as damage while the volume
+    /// itself answers. A bad outboard beside good data is made again and is no damage. Nothing is moved: see
+    /// [`FsVolume::quarantine`].
+    pub async fn verify(&self, hash: Hash) -> Result<Durable> {
+        self.verify_stepwise(hash, |_| true).await
+    }
+
+    /// The same, in steps: `step` hears how many bytes were read since it was last asked, on a thread that may block,
+    /// and says whether to go on; when it does not, the verification is refused.
+    pub async fn verify_stepwise(
+        &self,
+        hash: Hash,
+        mut step: impl FnMut(u64) -> bool + Send + 'static,
+    ) -> Result<Durable> {
+        let len = self.0.held(hash)?;
+        let reader = self.open_reader(hash, len).await?;
+        let mut read = move |inner: &Arc<Inner>| {
+            let path = inner.folders.shard(hash);
+            let there = reader.data().metadata()?.len();
+            drop_cache(reader.data())?;
+            let Some(bad) = reader.damaged(&mut step) else { return Ok(None) };
+            // The outboard may be what is bad: then the bytes alone still give the hash.
+            let whole =
+                there == len && (bad.is_empty() || read_tree(&path).is_ok_and(|read| read.hash() == hash));
+            Ok(Some((bad, whole)))
+        };
+        let read = move |inner: &Arc<Inner>| read(inner).map_err(|error: io::Error| inner.fail(hash, error));
+        let Some((bad, whole)) = self.0.work(read).await? else {
+            return Err(DriveError::Refused("the verification was stopped"));
+        };
+        if whole && bad.is_empty() {
+            return Ok(Durable::new(hash, len));
+        }
+        self.0.work(|inner| inner.check()).await?;
+        if whole {
+            tracing::warn!(shard = %hash.short(), "the outboard of a good shard was bad; it is made again");
+            return self.adopt(hash).await;
+        }
+        match bad.is_empty() {
+            true => Err(self.0.all_bad(hash, len)),
+            false => Err(Damage { hash, bad }.into()),
+        }
+    }
+
+    /// Moves a bad shard that was released to `bad/`, durably, unless a good one has taken its place. Its room stays used
+    /// until the volume is opened with a good one in its place, or the shard is removed.
+    pub async fn quarantine(&self, hash: Hash) -> Result<()> {
+        let _one = self.0.placing.lock().await;
+        let anew = self.0.state().held.contains_key(&hash);
+        if anew { Ok(()) } else { self.0.work(move |inner| inner.move_aside(hash)).await }
+    }
+
+    /// Deletes a shard for good, durably, or what has come of one that nobody is receiving now, and what of it was damaged
+    /// and moved aside. iroh-blobs keeps a stale line in its database; the shard can only come back by a write that is
+    /// read back, which replaces that line.
+    pub async fn remove(&self, hash: Hash) -> Result<()> {
+        let _one = self.0.placing.lock().await;
+        let removed = self.unlink(hash).await;
+        if matches!(removed, Ok(()) | Err(DriveError::NotHere(_))) {
+            self.0.state().held.remove(&hash);
+        }
+        removed
+    }
+
+    /// Holds a shard no longer; its file is still there. Quick, so that whoever gives a shard up, or finds it bad, can say so
+    /// before anything that comes later wants it anew.
+    pub fn release(&self, hash: Hash) {
+        let mut state = self.0.state();
+        state.held.remove(&hash);
+        state.released.insert(hash);
+    }
+
+    /// Deletes a shard that was released, as [`FsVolume::remove`] does; one that was taken on anew since then stays.
+    pub async fn remove_released(&self, hash: Hash) -> Result<()> {
+        let _one = self.0.placing.lock().await;
+        let anew = self.0.state().held.contains_key(&hash);
+        if anew { Ok(()) } else { self.unlink(hash).await }
+    }
+
+    async fn unlink(&self, hash: Hash) -> Result<()> {
+        let unlink = move |inner: &Arc<Inner>| {
+            let path = inner.folders.shard(hash);
+            let parts = inner.forget_partial(hash)? | inner.forget_aside(hash)?;
+            match fs::remove_file(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                    inner.check()?;
+                    return if parts { Ok(()) } else { Err(DriveError::NotHere(hash)) };
+                }
+                other => other.map_err(|e| inner.judge(DriveError::io(&path, e)))?,
+            }
+            // An outboard without its shard is only room; it is made anew, never trusted, should the hash come again.
+            let _ = fs::remove_file(inner.index.outboard(hash));
+            sync_dir(&inner.folders.shards()).map_err(|e| inner.judge(DriveError::io(&path, e)))
+        };
+        let unlinked = self.0.work(unlink).await;
+        if matches!(unlinked, Ok(()) | Err(DriveError::NotHere(_))) {
+            self.0.state().released.remove(&hash);
+        }
+        unlinked
+    }
+}

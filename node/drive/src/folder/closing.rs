@@ -1,0 +1,47 @@
+//! A volume is let go: its work breaks off, and its files and its database are closed, so that the drive can be unmounted.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use safelight_common::runtime::blocking;
+
+use super::volume::{FsVolume, Inner};
+
+/// Between two looks whether a volume that is closed is still in use.
+const GLANCE: Duration = Duration::from_millis(20);
+
+/// What may be left of a volume that is closed: files that somebody still reads or writes.
+#[derive(Debug, Clone)]
+pub struct FilesInUse(Weak<Inner>);
+
+impl FilesInUse {
+    /// Whether nobody has a file on the volume open any more.
+    pub fn are_gone(&self) -> bool {
+        self.0.strong_count() == 0
+    }
+}
+
+impl FsVolume {
+    /// Closes the index and waits for it. Work under way breaks off.
+    pub async fn shutdown(&self) {
+        self.0.closing.cancel();
+        self.0.index.shutdown().await;
+    }
+
+    /// Closes the volume and returns when nothing of it is open any more: its drive may keep the last call for long, and must
+    /// not do so on a thread that others need.
+    pub async fn let_go(self: Arc<Self>) {
+        self.shutdown().await;
+        let last = Arc::clone(&self.0);
+        drop(self);
+        while Arc::strong_count(&last) > 1 {
+            tokio::time::sleep(GLANCE).await;
+        }
+        blocking(move || drop(last)).await;
+    }
+
+    /// What will tell whether all of it is closed, once nobody has it any more.
+    pub fn remains(&self) -> FilesInUse {
+        FilesInUse(Arc::downgrade(&self.0))
+    }
+}

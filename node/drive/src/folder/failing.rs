@@ -1,0 +1,68 @@
+//! Whether a drive still reads. Its folder and all that was read lately may be answered from memory long after it died.
+
+use std::path::Path;
+use std::sync::atomic::Ordering;
+use std::{fs, io};
+
+use safelight_platform::device::Device;
+use safelight_platform::fs::direct::{is_fault_of_medium, read_start};
+
+use super::marker::{self, Folders};
+use super::volume::{FsVolume, Inner};
+
+/// Shards that are tried before a drive is taken for dead.
+const TRIED: usize = 8;
+
+/// What a drive does when it is asked past the memory.
+#[derive(Debug, PartialEq, Eq)]
+pub enum DriveAnswer {
+    /// It reads something.
+    Reads,
+    /// It is plugged in, and nothing that was tried can be read. What the system said of it.
+    Dead(String),
+    /// Nothing can be read, and nothing proves that a drive which is plugged in is to blame: it may be out, or a server off.
+    Away(String),
+}
+
+impl DriveAnswer {
+    /// Reads the beginning of a few files of the volume in `dir`. Blocks.
+    pub fn of(dir: &Path) -> Self {
+        let folders = Folders::of(dir);
+        let shards = fs::read_dir(folders.shards()).into_iter().flatten().flatten();
+        let tried = std::iter::once(marker::file(dir)).chain(shards.take(TRIED).map(|entry| entry.path()));
+        let mut failure = None;
+        for path in tried {
+            match read_start(&path) {
+                Ok(()) => return Self::Reads,
+                // Given up a moment ago.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                Err(error) if is_fault_of_medium(&error) => failure = Some(error.to_string()),
+                Err(error) => return Self::Away(error.to_string()),
+            }
+        }
+        let Some(why) = failure else { return Self::Reads };
+        match Device::of(dir) {
+            Ok(device) if device.is_plugged_in() => Self::Dead(why),
+            _ => Self::Away(why),
+        }
+    }
+}
+
+impl FsVolume {
+    /// Whether something on it could not be read since this was asked last. So it is for one that was just opened.
+    pub fn take_suspicion(&self) -> bool {
+        self.0.suspect.swap(false, Ordering::Relaxed)
+    }
+
+    /// Whether somebody works with its files now: then asking it past the memory wakes no drive that sleeps.
+    pub fn is_at_work(&self) -> bool {
+        self.0.calls.load(Ordering::Relaxed) > 0
+    }
+}
+
+impl Inner {
+    /// Something could not be read, or not as it was written.
+    pub(super) fn suspect(&self) {
+        self.suspect.store(true, Ordering::Relaxed);
+    }
+}

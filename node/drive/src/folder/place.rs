@@ -1,0 +1,227 @@
+//! The honest write: fsync, name, fsync of the directory, read back past the page cache, index; only then
+//! [`Durable`].
+
+use std::sync::Arc;
+use std::{fs, io};
+
+use safelight_core::code::HashedTree;
+use safelight_platform::fs::durable::{sync_dir, sync_file};
+use safelight_proto::id::Hash;
+
+use super::condition::{aside, size_of};
+use super::durable::{Durable, Sealed, ShardDraft};
+use super::volume::{FsVolume, Inner};
+use crate::bao::tree::read_tree;
+use crate::error::{Damage, DriveError, Result};
+use crate::groups::Groups;
+
+impl FsVolume {
+    /// Makes written shards durable, each under the hash it is to have. Many at once share the fsyncs of
+    /// directories and database. One that reads back as something else is moved aside; the others are not
+    /// affected.
+    pub async fn finish(&self, drafts: Vec<(ShardDraft, Hash)>) -> Vec<Result<Durable>> {
+        let count = drafts.len();
+        let seal = move || drafts.into_iter().map(|(draft, hash)| (hash, draft.seal())).collect::<Vec<_>>();
+        match self.0.work(move |_| Ok(seal())).await {
+            Ok(sealed) => self.place(sealed).await,
+            // The drafts went along with the volume.
+            Err(_) => (0..count).map(|_| Err(Inner::closing())).collect(),
+        }
+    }
+
+    /// Takes a shard file that the ledger does not know into account: makes it durable and verifies all of
+    /// it. One that is not what its name says is moved aside.
+    pub async fn adopt(&self, hash: Hash) -> Result<Durable> {
+        let _one = self.0.placing.lock().await;
+        let sync = move |inner: &Arc<Inner>| {
+            let path = inner.folders.shard(hash);
+            match fs::metadata(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Err(DriveError::NotHere(hash)),
+                Err(error) => Err(inner.fail(hash, error)),
+                Ok(meta) => {
+                    let synced = sync_file(&path).and_then(|()| sync_dir(&inner.folders.shards()));
+                    synced.map(|()| meta.len()).map_err(|error| inner.fail(hash, error))
+                }
+            }
+        };
+        let len = self.0.work(sync).await?;
+        let placed = self.read_back(hash, len).await.map(|()| (hash, len));
+        self.settle(vec![placed]).await.pop().unwrap_or(Err(DriveError::NotHere(hash)))
+    }
+
+    /// Gives sealed files their names and proves them.
+    pub(super) async fn place(&self, sealed: Vec<(Hash, Result<Sealed>)>) -> Vec<Result<Durable>> {
+        let _one = self.0.placing.lock().await;
+        let mut placed = Vec::with_capacity(sealed.len());
+        for (hash, sealed) in sealed {
+            placed.push(match sealed {
+                Ok(sealed) => self.name(hash, sealed).await.map(|len| (hash, len)),
+                Err(error) => Err(self.explain(error).await),
+            });
+        }
+        let synced = self.0.work(|inner| Ok(sync_dir(&inner.folders.shards()))).await;
+        for one in &mut placed {
+            if let Ok((hash, len)) = *one
+                && let Err(error) = self.proven(hash, len, &synced).await
+            {
+                *one = Err(error);
+            }
+        }
+        self.settle(placed).await
+    }
+
+    /// That a shard's name is durable and its file reads back as it is to be.
+    async fn proven(&self, hash: Hash, len: u64, synced: &Result<io::Result<()>>) -> Result<()> {
+        if let Ok(Err(error)) = synced {
+            return Err(self.fail(hash, error).await);
+        }
+        self.read_back(hash, len).await
+    }
+
+    /// Moves a sealed file to its name. A file that has the name already is kept if it is good: it was
+    /// durable, and the new one is not yet.
+    async fn name(&self, hash: Hash, sealed: Sealed) -> Result<u64> {
+        let is_there = self.0.work(move |inner| Ok(inner.folders.shard(hash).exists())).await?;
+        let stands = match is_there {
+            false => false,
+            true => match self.read_back(hash, sealed.len).await {
+                Ok(()) => true,
+                // Moved aside by the reading.
+                Err(DriveError::ReadBack { .. }) => false,
+                Err(error) => return Err(error),
+            },
+        };
+        let len = sealed.len;
+        let name = move |inner: &Arc<Inner>| match stands {
+            // A second copy of it among the drafts goes with `sealed`, or when the volume is opened next.
+            true => {
+                let _ = fs::remove_file(&sealed.path);
+                Ok(())
+            }
+            false => {
+                let named = fs::rename(&sealed.path, inner.folders.shard(hash));
+                named.map_err(|error| inner.fail(hash, error))
+            }
+        };
+        self.0.work(name).await.map(|()| len)
+    }
+
+    /// Reads a shard file from the medium, which makes its outboard on the way, and enters it in the index. A
+    /// file with other content is moved aside.
+    pub(super) async fn read_back(&self, hash: Hash, len: u64) -> Result<()> {
+        let read = move |inner: &Arc<Inner>| {
+            let read = read_tree(&inner.folders.shard(hash)).map_err(|error| inner.fail(hash, error))?;
+            if read.hash() == hash && read.len() == len {
+                return Ok(read);
+            }
+            inner.move_aside(hash)?;
+            Err(DriveError::ReadBack { expected: hash, got: read.hash() })
+        };
+        let read = self.0.work(read).await?;
+        self.enter(read).await
+    }
+
+    /// Enters a shard that was read in the index.
+    pub(super) async fn enter(&self, read: HashedTree) -> Result<()> {
+        match self.0.while_open(self.0.index.enter(read)).await? {
+            Ok(()) => Ok(()),
+            Err(error) => Err(self.explain(self.0.index_error(error)).await),
+        }
+    }
+
+    /// Makes outboards and index durable, and only then calls the shards durable and held.
+    async fn settle(&self, placed: Vec<Result<(Hash, u64)>>) -> Vec<Result<Durable>> {
+        let good: Vec<Hash> = placed.iter().flatten().map(|(hash, _)| *hash).collect();
+        let synced = self.0.work(move |inner| Ok(inner.sync_outboards(&good))).await;
+        let committed = self.0.while_open(self.0.index.sync()).await;
+        let mut settled = Vec::with_capacity(placed.len());
+        for one in placed {
+            settled.push(match (one, &synced, &committed) {
+                (Err(error), ..) => Err(error),
+                (Ok((hash, _)), Ok(Err(error)), _) => Err(self.fail(hash, error).await),
+                (Ok(_), _, Ok(Err(error))) => Err(DriveError::Index(format!("{error:?}"))),
+                (Ok(_), Err(_), _) | (Ok(_), _, Err(_)) => Err(Inner::closing()),
+                (Ok((hash, len)), Ok(Ok(())), Ok(Ok(()))) => {
+                    let mut state = self.0.state();
+                    state.held.insert(hash, len);
+                    state.released.remove(&hash);
+                    Ok(Durable::new(hash, len))
+                }
+            });
+        }
+        settled
+    }
+
+    /// One I/O error for each of the shards that it concerns.
+    async fn fail(&self, hash: Hash, error: &io::Error) -> DriveError {
+        let again = io::Error::new(error.kind(), error.to_string());
+        self.explain(DriveError::io(&self.0.folders.shard(hash), again)).await
+    }
+}
+
+impl Inner {
+    /// Moves a shard file to `bad/` under a name of its own and forgets that it is held. Its outboard goes.
+    pub(super) fn move_aside(&self, hash: Hash) -> Result<()> {
+        let (from, bad) = (self.folders.shard(hash), self.folders.bad());
+        let fail = |e| self.judge(DriveError::io(&from, e));
+        let mut number = 0_u32;
+        let to = loop {
+            let to = bad.join(format!("{hash}.{number}.shard"));
+            if !to.try_exists().map_err(fail)? {
+                break to;
+            }
+            number += 1;
+        };
+        match fs::rename(&from, &to) {
+            // Nothing there to move: it is not held either, if the volume is there at all.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => self.check()?,
+            other => other.map_err(fail)?,
+        }
+        // An outboard alone is never trusted: whoever brings the shard again makes it anew.
+        let _ = fs::remove_file(self.index.outboard(hash));
+        // The drive may take its time, and others need the state.
+        let left = size_of(&bad, ".shard");
+        {
+            let mut state = self.state();
+            state.held.remove(&hash);
+            // Should its file turn up again, it is another matter.
+            state.released.remove(&hash);
+            state.bad = left;
+        }
+        sync_dir(&self.folders.shards()).and_then(|()| sync_dir(&bad)).map_err(fail)
+    }
+
+    /// Deletes damaged copies of a shard that were moved aside, and says whether there were any. One that a power cut brings
+    /// back is found when the volume is opened next.
+    pub(super) fn forget_aside(&self, hash: Hash) -> Result<bool> {
+        let bad = self.folders.bad();
+        let fail = |e| self.judge(DriveError::io(&bad, e));
+        let mut copies = aside(&self.folders).map_err(fail)?;
+        copies.retain(|(_, of)| *of == hash);
+        for (path, _) in &copies {
+            fs::remove_file(path).map_err(fail)?;
+        }
+        if !copies.is_empty() {
+            let left = size_of(&bad, ".shard");
+            self.state().bad = left;
+        }
+        Ok(!copies.is_empty())
+    }
+
+    fn sync_outboards(&self, shards: &[Hash]) -> io::Result<()> {
+        for hash in shards {
+            match sync_file(&self.index.outboard(*hash)) {
+                // A shard of one group has none.
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
+        }
+        sync_dir(&self.index.outboards())
+    }
+
+    /// A shard whose file cannot be there at all: every group is bad.
+    pub(super) fn all_bad(&self, hash: Hash, len: u64) -> DriveError {
+        self.suspect();
+        Damage { hash, bad: Groups::all(len) }.into()
+    }
+}

@@ -1,0 +1,50 @@
+//! Whole shard files that nobody counts: on a drive that comes from another node, or of a disk that came late.
+
+use std::sync::Arc;
+
+use safelight_proto::id::Hash;
+use safelight_proto::shard::ShardId;
+
+use super::condition::shard_files;
+use super::volume::{FsVolume, Inner};
+use crate::error::{DriveError, Result};
+
+/// A shard file that is not counted. What it says of itself is to be believed only once all of it was verified.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Uncounted {
+    /// The hash that is its name.
+    pub hash: Hash,
+    /// Its length in bytes.
+    pub bytes: u64,
+    /// What its header says.
+    pub id: ShardId,
+}
+
+impl FsVolume {
+    /// The shard files that are on the volume and are not counted, but for those that were given up.
+    /// [`FsVolume::adopt`] verifies one and gives the proof for a row of the ledger.
+    pub async fn uncounted(&self) -> Result<Vec<Uncounted>> {
+        let volume = self.clone();
+        let look = move |_: &Arc<Inner>| {
+            let fail = |error| volume.0.judge(DriveError::io(&volume.0.folders.shards(), error));
+            let mut files = shard_files(&volume.0.folders).map_err(fail)?;
+            {
+                let state = volume.0.state();
+                files.retain(|hash, _| !state.held.contains_key(hash) && !state.released.contains(hash));
+            }
+            let mut found = Vec::new();
+            for (hash, bytes) in files {
+                volume.0.goes_on()?;
+                // One without a header is no shard of ours, or damaged beyond telling what it is of.
+                found.extend(volume.header(hash).ok().map(|id| Uncounted { hash, bytes, id }));
+            }
+            Ok(found)
+        };
+        self.0.work(look).await
+    }
+
+    /// Whether a shard was given up or withdrawn, and has not come back since.
+    pub fn is_released(&self, hash: &Hash) -> bool {
+        self.0.state().released.contains(hash)
+    }
+}

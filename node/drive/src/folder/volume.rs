@@ -1,0 +1,370 @@
+//! A volume on a file system: made, opened, reconciled with the ledger, accounted for, closed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{File, TryLockError};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{fs, io};
+
+use safelight_common::clock::wall_millis;
+use safelight_common::runtime::blocking;
+use safelight_platform::device::{Device, Space};
+use safelight_platform::fs::direct::{StillInUse, wait_for};
+use safelight_platform::fs::durable::sync_dir;
+use safelight_proto::id::{Hash, LibraryId, VolumeId};
+use safelight_proto::vocabulary::{Media, Site};
+use tokio_util::sync::CancellationToken;
+
+use super::condition::{Reconciled, Usage, reconcile, size_of};
+use super::durable::{LedgerRow, Reservation, ShardDraft};
+use super::index::{Index, IndexError};
+use super::marker::{Folders, Marker, base, why};
+use crate::bao::MAX_SHARD;
+use crate::error::{DriveError, Result, Unavailable};
+use crate::groups::Groups;
+
+/// Room that is never used, so that databases, logs and the owner can still breathe: this much, or 2 % of a
+/// small disk.
+const RESERVE: u64 = 2_000_000_000;
+
+/// A file system with less than this left is full: what a database takes when it grows.
+const NO_ROOM: u64 = 1 << 20;
+
+/// A volume to be made.
+#[derive(Debug, Clone)]
+pub struct VolumeSpec {
+    /// The library it is to hold shards of.
+    pub library: LibraryId,
+    /// Its medium, where it was declared; else it is detected, else it is `hdd`.
+    pub media: Option<Media>,
+    /// Most bytes to use on it; `None` leaves it to the file system.
+    pub capacity: Option<u64>,
+    /// The site it is at while it travels unmounted, where it has one of its own.
+    pub site: Option<Site>,
+}
+
+/// A volume on a file system. Cheap to clone; all clones are the same volume. It is locked against other
+/// processes until the last one is gone.
+#[derive(Debug, Clone)]
+pub struct FsVolume(pub(super) Arc<Inner>);
+
+#[derive(Debug)]
+pub(super) struct Inner {
+    pub(super) dir: PathBuf,
+    pub(super) folders: Folders,
+    pub(super) marker: Marker,
+    pub(super) device: Device,
+    pub(super) index: Index,
+    pub(super) state: Mutex<State>,
+    /// One shard or batch takes its place at a time: a spinning disk would gain nothing by more.
+    pub(super) placing: tokio::sync::Mutex<()>,
+    /// The volume is being closed: whoever works with it breaks off.
+    pub(super) closing: CancellationToken,
+    /// Something could not be read.
+    pub(super) suspect: AtomicBool,
+    /// Calls under way.
+    pub(super) calls: AtomicUsize,
+    reserved: Arc<AtomicU64>,
+    reserving: Mutex<()>,
+    drafts: AtomicU64,
+    _lock: File,
+}
+
+/// What is known of the files.
+#[derive(Debug, Default)]
+pub(super) struct State {
+    /// Shards the ledger counts, or is about to, and their lengths.
+    pub(super) held: BTreeMap<Hash, u64>,
+    /// What has come of shards being received, once it was verified in this process.
+    pub(super) partial: BTreeMap<Hash, Groups>,
+    /// Shards being received at this moment.
+    pub(super) receiving: BTreeSet<Hash>,
+    /// Shards that were given up, or withdrawn as bad, and whose files may still be there for a moment.
+    pub(super) released: BTreeSet<Hash>,
+    /// Bytes in `bad/`.
+    pub(super) bad: u64,
+}
+
+impl FsVolume {
+    /// Makes a new volume in `dir` and opens it. The directory is created if its parent is there; its other
+    /// content is left alone.
+    pub async fn create(dir: &Path, spec: VolumeSpec) -> Result<Self> {
+        let (at, library) = (dir.to_owned(), spec.library);
+        let made = blocking(move || Self::make(&at, spec)).await?;
+        Ok(Self::open(dir, made, library, &[]).await?.0)
+    }
+
+    fn make(dir: &Path, spec: VolumeSpec) -> Result<VolumeId> {
+        let dir = &absolute(dir)?;
+        match fs::create_dir(dir) {
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(why(dir, &error).into()),
+            Err(_) => {}
+            Ok(()) => dir.parent().map_or(Ok(()), sync_dir).map_err(|e| why(dir, &e))?,
+        }
+        match Marker::read(dir)? {
+            Some(marker) if marker.library != spec.library => {
+                return Err(Unavailable::OtherLibrary { path: dir.to_owned(), found: marker.library }.into());
+            }
+            Some(marker) => {
+                return Err(Unavailable::Taken { path: dir.to_owned(), found: marker.volume }.into());
+            }
+            None => {}
+        }
+        let device = Device::of(dir).map_err(|e| why(dir, &e))?;
+        let mut id = [0; VolumeId::LEN];
+        getrandom::fill(&mut id).map_err(|e| DriveError::io(dir, io::Error::other(e)))?;
+        let media = spec.media.or(device.media).unwrap_or(Media::Hdd);
+        let marker = Marker {
+            volume: VolumeId(id),
+            library: spec.library,
+            media,
+            capacity: spec.capacity,
+            made: wall_millis(),
+            site: spec.site,
+            drive: None,
+        };
+        Folders::of(dir).make().map_err(|e| DriveError::from(why(&base(dir), &e)))?;
+        marker.write(dir)?;
+        Ok(marker.volume)
+    }
+
+    /// Unmakes a volume that was made for `library` and never held anything; one of another library, or with
+    /// shards on it, is left as it is.
+    pub async fn unmake(dir: &Path, library: LibraryId) -> Result<()> {
+        let dir = absolute(dir)?;
+        let at = dir.clone();
+        let marker = blocking(move || Marker::read(&at)).await?;
+        let Some(marker) = marker.filter(|marker| marker.library == library) else {
+            return Ok(());
+        };
+        let (open, found) = Self::open(&dir, marker.volume, library, &[]).await?;
+        open.shutdown().await;
+        if found.unrecorded.is_empty() && found.partial.is_empty() && found.aside.is_empty() {
+            blocking(move || Marker::remove(&dir)).await?;
+        }
+        Ok(())
+    }
+
+    /// Opens the volume that is expected in `dir` and compares its files with the ledger's rows for it.
+    /// Drafts that were being written are removed: their roll starts again. Nothing else is ever deleted
+    /// here.
+    pub async fn open(
+        dir: &Path,
+        expected: VolumeId,
+        library: LibraryId,
+        rows: &[LedgerRow],
+    ) -> Result<(Self, Reconciled)> {
+        let dir = absolute(dir)?;
+        let (at, rows) = (dir.clone(), rows.to_vec());
+        let found = blocking(move || Found::at(&at, expected, library, &rows)).await?;
+        let store = found.folders.store();
+        let (index, rebuilt) = Index::open(store).await.map_err(|error| index_error(&dir, error))?;
+        let reconciled = Reconciled { index_rebuilt: rebuilt, ..found.reconciled };
+        let inner = Inner {
+            dir,
+            folders: found.folders,
+            marker: found.marker,
+            device: found.device,
+            index,
+            state: Mutex::new(found.state),
+            placing: tokio::sync::Mutex::new(()),
+            closing: CancellationToken::new(),
+            // Nothing was read past the memory yet.
+            suspect: AtomicBool::new(true),
+            calls: AtomicUsize::new(0),
+            reserved: Arc::default(),
+            reserving: Mutex::default(),
+            drafts: AtomicU64::new(0),
+            _lock: found.lock,
+        };
+        Ok((Self(Arc::new(inner)), reconciled))
+    }
+
+    /// The marker of the volume that is expected in `dir`; or what is there instead. Blocks.
+    pub fn identify(dir: &Path, expected: VolumeId) -> std::result::Result<Marker, Unavailable> {
+        let marker = Marker::read(dir)?.ok_or_else(|| Unavailable::NotMounted(dir.to_owned()))?;
+        if marker.volume != expected {
+            let (path, found) = (dir.to_owned(), marker.volume);
+            return Err(Unavailable::OtherVolume { path, expected, found });
+        }
+        Ok(marker)
+    }
+
+    pub fn id(&self) -> VolumeId {
+        self.0.marker.volume
+    }
+
+    /// Its marker: medium, capacity, library.
+    pub fn marker(&self) -> &Marker {
+        &self.0.marker
+    }
+
+    /// The device it was on when it was opened.
+    pub fn device(&self) -> &Device {
+        &self.0.device
+    }
+
+    /// Its directory.
+    pub fn dir(&self) -> &Path {
+        &self.0.dir
+    }
+
+    /// Whether it holds a shard.
+    pub fn holds(&self, hash: &Hash) -> bool {
+        self.0.state().held.contains_key(hash)
+    }
+
+    /// Whether the volume is still where it was. Cheap; asked again whenever a file is unexpectedly gone. Blocks, as everything
+    /// here does that looks at files and is not async.
+    pub fn check(&self) -> Result<()> {
+        self.0.check()
+    }
+
+    /// What is used and what is free.
+    pub fn usage(&self) -> Result<Usage> {
+        let space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
+        let (shards, bad) = {
+            let state = self.0.state();
+            (state.held.values().sum::<u64>(), state.bad)
+        };
+        // A shard being received has its full length from the start.
+        let receiving = size_of(&self.0.folders.drafts(), ".part");
+        let reserved = self.0.reserved.load(Ordering::Relaxed) + receiving;
+        let by_disk = space.free.saturating_sub(RESERVE.min(space.total / 50));
+        let by_capacity = self.0.marker.capacity.map_or(u64::MAX, |c| c.saturating_sub(shards + bad));
+        let room = by_disk.min(by_capacity).saturating_sub(reserved);
+        Ok(Usage { shards, bad, reserved, room, space })
+    }
+
+    /// A new shard of at most `len` bytes, to be written from a thread that may block.
+    pub fn draft(&self, len: u64) -> Result<ShardDraft> {
+        self.0.goes_on()?;
+        let (volume, inner) = (self.clone(), Arc::clone(&self.0));
+        let make = move || {
+            let number = volume.0.drafts.fetch_add(1, Ordering::Relaxed);
+            let path = volume.0.folders.drafts().join(format!("{number}.draft"));
+            let reserved = volume.reserve(len)?;
+            ShardDraft::create(path, reserved, volume.0.clone()).map_err(|e| volume.0.judge(e))
+        };
+        let goes_on: StillInUse = Arc::new(move || inner.goes_on().is_ok());
+        wait_for(&goes_on, make).unwrap_or_else(|error| Err(DriveError::io(self.dir(), error)))
+    }
+
+    /// Says whether there is room for a shard of `len` bytes that is to be received: what was begun has its room.
+    pub async fn has_room(&self, hash: Hash, len: u64) -> Result<()> {
+        let volume = self.clone();
+        let room = move |inner: &Arc<Inner>| {
+            if inner.begun(hash) == len { Ok(()) } else { volume.reserve(len).map(drop) }
+        };
+        self.0.work(room).await
+    }
+
+    /// Sets room aside, or says how much there is.
+    pub(super) fn reserve(&self, len: u64) -> Result<Reservation> {
+        if len == 0 || len > MAX_SHARD {
+            return Err(DriveError::Refused("a shard has at least one byte, and at most 64 GiB"));
+        }
+        // One at a time, so that two shards are never promised the same room.
+        let _one = self.0.reserving.lock().unwrap_or_else(PoisonError::into_inner);
+        let room = self.usage()?.room;
+        if room < len {
+            return Err(DriveError::Full { path: self.0.dir.clone(), needed: len, room });
+        }
+        Ok(Reservation::take(&self.0.reserved, len))
+    }
+}
+
+/// What is in the folder of a volume, before its index is open.
+struct Found {
+    folders: Folders,
+    marker: Marker,
+    device: Device,
+    state: State,
+    reconciled: Reconciled,
+    lock: File,
+}
+
+impl Found {
+    fn at(dir: &Path, expected: VolumeId, library: LibraryId, rows: &[LedgerRow]) -> Result<Self> {
+        let marker = FsVolume::identify(dir, expected)?;
+        if marker.library != library {
+            return Err(Unavailable::OtherLibrary { path: dir.to_owned(), found: marker.library }.into());
+        }
+        let folders = Folders::of(dir);
+        let lock = lock(&folders, dir)?;
+        // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
+        folders.make().map_err(|e| why(dir, &e))?;
+        let device = Device::of(dir).map_err(|e| why(dir, &e))?;
+        let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(dir, e))?;
+        state.bad = size_of(&folders.bad(), ".shard");
+        Ok(Self { folders, marker, device, state, reconciled, lock })
+    }
+}
+
+impl Inner {
+    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+        // The state is a set of facts, each true by itself: a panic elsewhere does not make it wrong.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The length of a held shard.
+    pub(super) fn held(&self, hash: Hash) -> Result<u64> {
+        self.state().held.get(&hash).copied().ok_or(DriveError::NotHere(hash))
+    }
+
+    /// Whether our marker is still at the path.
+    pub(super) fn check(&self) -> Result<()> {
+        Ok(FsVolume::identify(&self.dir, self.marker.volume).map(drop)?)
+    }
+
+    /// The error itself, or that the whole volume went away or is full, which explains it better.
+    pub(super) fn judge(&self, error: DriveError) -> DriveError {
+        match error {
+            DriveError::Io { .. } => {
+                self.suspect();
+                self.check().err().unwrap_or(error)
+            }
+            DriveError::Index(_) => self.check().err().or_else(|| self.full()).unwrap_or(error),
+            other => other,
+        }
+    }
+
+    /// That the file system has no room left. The index does not say so by itself: its database just fails.
+    fn full(&self) -> Option<DriveError> {
+        let room = Space::of(&self.dir).ok()?.free;
+        (room < NO_ROOM).then(|| DriveError::DiskFull(self.dir.clone()))
+    }
+
+    /// What a failure of the index is.
+    pub(super) fn index_error(&self, error: IndexError) -> DriveError {
+        index_error(&self.dir, error)
+    }
+}
+
+fn index_error(dir: &Path, error: IndexError) -> DriveError {
+    match error {
+        IndexError::Io(source) => DriveError::io(dir, source),
+        IndexError::Database(why) => DriveError::Index(why),
+    }
+}
+
+/// The index takes no relative path, and the working directory may change.
+fn absolute(dir: &Path) -> std::result::Result<PathBuf, Unavailable> {
+    std::path::absolute(dir).map_err(|e| why(dir, &e))
+}
+
+fn lock(folders: &Folders, dir: &Path) -> std::result::Result<File, Unavailable> {
+    let path = folders.lock();
+    let file =
+        File::options().create(true).truncate(false).write(true).open(&path).map_err(|e| why(dir, &e))?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::WouldBlock) => Err(Unavailable::InUse(dir.to_owned())),
+        Err(TryLockError::Error(error)) => {
+            // Some network file systems have no locks. The database below still has its own.
+            tracing::warn!(%error, "the volume cannot be locked against other processes");
+            Ok(file)
+        }
+    }
+}

@@ -1,0 +1,17 @@
+pub mod arg;
+mod bao;
+mod error;
+pub mod folder;
+mod groups;
+pub mod volumes;
+
+pub use crate::bao::stream::{check_proof, verify_stream};
+pub use crate::error::{DriveError, Unavailable};
+pub use crate::folder::condition::Reconciled;
+pub use crate::folder::durable::{LedgerRow, ShardDraft};
+pub use crate::folder::failing::DriveAnswer;
+pub use crate::folder::read::ShardReader;
+pub use crate::folder::receive::Received;
+pub use crate::folder::uncounted::Uncounted;
+pub use crate::folder::volume::{FsVolume, VolumeSpec};
+pub use crate::groups::{GROUP, Groups};

@@ -1,0 +1,287 @@
+//! This node's volumes: those that are open, and those that are not available now.
+
+mod intake;
+pub mod mounts;
+pub mod timeout;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::time::Instant;
+
+use futures::future::join_all;
+use safelight_common::typed::VolumeName;
+use safelight_proto::id::VolumeId;
+use tokio::sync::OwnedMutexGuard;
+
+use self::intake::Intake;
+use self::timeout::Line;
+use crate::folder::closing::FilesInUse;
+use crate::folder::volume::FsVolume;
+
+/// One volume as this node sees it.
+#[derive(Clone)]
+pub enum State {
+    Open(Arc<FsVolume>),
+    /// It is there and is being opened; with many shards on it that takes a while.
+    Opening,
+    /// It is not available, and why. Nothing on it is given up.
+    Unavailable(String),
+}
+
+/// What is known of a volume that belongs to this node.
+struct Known {
+    /// The folder where it was added: there it is looked for first.
+    home: PathBuf,
+    /// The folder where it is open, or was looked for last.
+    at: PathBuf,
+    state: State,
+    /// It was let go of on purpose, and has not been unplugged since.
+    ejected: bool,
+    /// It has left for good: nobody is told of it any more.
+    left: bool,
+    /// What may still be open of it since it was closed last.
+    remains: Option<FilesInUse>,
+    intake: Arc<Intake>,
+    /// The way to ask its drive something.
+    line: Line,
+    /// Whoever opens and closes it has it, one at a time.
+    turn: Arc<tokio::sync::Mutex<()>>,
+    /// Nothing on it could be read, and when that is to be tried again.
+    dead: Option<Instant>,
+}
+
+pub struct Volumes {
+    /// When the node started.
+    pub started: Instant,
+    known: RwLock<BTreeMap<VolumeId, Known>>,
+    /// The way to look through the folders in which drives are mounted: one that hangs there stops no more than that.
+    pub mounts: Line,
+    /// What people are doing with the drives now, and how often.
+    jobs: Mutex<BTreeMap<&'static str, usize>>,
+}
+
+/// Somebody's work with the drives, as long as it lives: see [`Volumes::begin`].
+pub struct Job<'a>(&'a Volumes, &'static str);
+
+impl Default for Volumes {
+    fn default() -> Self {
+        Self {
+            started: Instant::now(),
+            known: RwLock::default(),
+            mounts: Line::default(),
+            jobs: Mutex::default(),
+        }
+    }
+}
+
+impl Volumes {
+    /// Notes that a volume belongs to this node, and the folder where it was added.
+    pub fn expect(&self, volume: VolumeId, home: PathBuf) {
+        let unavailable = State::Unavailable("it has not been opened yet".into());
+        let mut all = self.write();
+        let known = all.entry(volume).or_insert_with(|| Known {
+            home: home.clone(),
+            at: home.clone(),
+            state: State::Unavailable(String::new()),
+            ejected: false,
+            left: false,
+            remains: None,
+            intake: Arc::default(),
+            line: Line::default(),
+            turn: Arc::default(),
+            dead: None,
+        });
+        (known.at, known.home, known.state) = (home.clone(), home, unavailable);
+        (known.ejected, known.left, known.dead) = (false, false, None);
+    }
+
+    /// Notes that a volume is open.
+    pub fn set_open(&self, volume: VolumeId, open: Arc<FsVolume>) {
+        if let Some(known) = self.write().get_mut(&volume) {
+            known.at = open.dir().to_owned();
+            (known.state, known.ejected, known.left, known.dead) = (State::Open(open), false, false, None);
+            known.intake.look_soon();
+        }
+    }
+
+    /// Notes that a volume is not available, and why. True when that is news.
+    pub fn set_unavailable(&self, volume: VolumeId, why: String) -> bool {
+        let mut all = self.write();
+        let Some(known) = all.get_mut(&volume) else { return false };
+        let news = !matches!(&known.state, State::Unavailable(old) if *old == why);
+        if let State::Open(open) = &known.state {
+            known.remains = Some(open.remains());
+        }
+        known.at.clone_from(&known.home);
+        known.state = State::Unavailable(why);
+        news
+    }
+
+    /// Notes that a volume is being opened.
+    pub fn set_opening(&self, volume: VolumeId) {
+        if let Some(known) = self.write().get_mut(&volume) {
+            known.state = State::Opening;
+        }
+    }
+
+    /// Notes that nothing on a volume can be read, and when that is to be tried again.
+    pub fn set_dead(&self, volume: VolumeId, again: Instant) {
+        if let Some(known) = self.write().get_mut(&volume) {
+            known.dead = Some(again);
+        }
+    }
+
+    /// Whether nothing on a volume could be read when it was tried last.
+    pub fn has_failed(&self, volume: &VolumeId) -> bool {
+        self.read().get(volume).is_some_and(|known| known.dead.is_some())
+    }
+
+    /// Whether a volume is not to be opened yet, since nothing on it could be read a moment ago.
+    pub fn is_dead(&self, volume: &VolumeId) -> bool {
+        self.read().get(volume).and_then(|known| known.dead).is_some_and(|again| again > Instant::now())
+    }
+
+    /// The volumes that belong to this node.
+    pub fn ids(&self) -> Vec<VolumeId> {
+        self.read().keys().copied().collect()
+    }
+
+    /// The right to open or close a volume, for as long as the guard lives.
+    pub async fn turn(&self, volume: &VolumeId) -> Option<OwnedMutexGuard<()>> {
+        let turn = Arc::clone(&self.read().get(volume)?.turn);
+        Some(turn.lock_owned().await)
+    }
+
+    /// Asks the drive of a volume something that blocks; nothing when it does not answer in time.
+    pub async fn ask<T: Send + 'static>(
+        &self,
+        volume: &VolumeId,
+        question: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        let line = self.read().get(volume)?.line.clone();
+        line.ask(question).await
+    }
+
+    /// What a person means by the name of a volume, with its folder as this node knows it: several paths lead to one folder.
+    pub async fn resolve(&self, name: VolumeName) -> VolumeName {
+        let (here, path) = (self.all(), name.path.as_path().to_owned());
+        let known = move || here.into_values().map(|(at, _)| at).find(|at| is_same_folder(at, &path));
+        match self.mounts.ask(known).await.flatten() {
+            Some(path) => VolumeName { path: path.into(), ..name },
+            None => name,
+        }
+    }
+
+    /// Whether a volume that is there is being opened.
+    pub fn is_opening(&self) -> bool {
+        self.read().values().any(|known| matches!(known.state, State::Opening))
+    }
+
+    /// Notes whether a volume was let go of on purpose and is still plugged in.
+    pub fn set_ejected(&self, volume: VolumeId, ejected: bool) {
+        if let Some(known) = self.write().get_mut(&volume) {
+            known.ejected = ejected;
+        }
+    }
+
+    /// Notes whether a volume that is not open has left for good.
+    pub fn set_left(&self, volume: VolumeId, left: bool) {
+        if let Some(known) = self.write().get_mut(&volume) {
+            known.left = left;
+        }
+    }
+
+    /// An open volume.
+    pub fn get(&self, volume: &VolumeId) -> Option<Arc<FsVolume>> {
+        match &self.read().get(volume)?.state {
+            State::Open(open) => Some(Arc::clone(open)),
+            State::Opening | State::Unavailable(_) => None,
+        }
+    }
+
+    /// All open volumes, by id.
+    pub fn open(&self) -> Vec<Arc<FsVolume>> {
+        let open = |known: &Known| match &known.state {
+            State::Open(open) => Some(Arc::clone(open)),
+            State::Opening | State::Unavailable(_) => None,
+        };
+        self.read().values().filter_map(open).collect()
+    }
+
+    /// The open volumes that answer, with the bytes that each of them takes.
+    pub async fn rooms(&self) -> BTreeMap<VolumeId, (Arc<FsVolume>, u64)> {
+        let room = async |volume: Arc<FsVolume>| {
+            let measured = Arc::clone(&volume);
+            let room =
+                self.ask(&volume.id(), move || measured.usage().map(|usage| usage.room)).await?.ok()?;
+            Some((volume.id(), (volume, room)))
+        };
+        join_all(self.open().into_iter().map(room)).await.into_iter().flatten().collect()
+    }
+
+    /// All of them that have not left, with where they are.
+    pub fn all(&self) -> BTreeMap<VolumeId, (PathBuf, State)> {
+        let there = |(id, known): (&VolumeId, &Known)| (*id, (known.at.clone(), known.state.clone()));
+        self.read().iter().filter(|(_, known)| !known.left).map(there).collect()
+    }
+
+    /// Whether a volume was let go of on purpose, and has not been unplugged since.
+    pub fn is_ejected(&self, volume: &VolumeId) -> bool {
+        self.read().get(volume).is_some_and(|known| known.ejected)
+    }
+
+    /// Whether all files on a volume are closed.
+    pub fn is_let_go(&self, volume: &VolumeId) -> bool {
+        self.read().get(volume).is_none_or(|known| {
+            matches!(known.state, State::Unavailable(_))
+                && known.remains.as_ref().is_none_or(FilesInUse::are_gone)
+        })
+    }
+
+    /// The folder where a volume was added.
+    pub fn home(&self, volume: &VolumeId) -> Option<PathBuf> {
+        self.read().get(volume).map(|known| known.home.clone())
+    }
+
+    /// What an open volume brought along, as far as it was read.
+    pub fn intake(&self, volume: &VolumeId) -> Option<Arc<Intake>> {
+        self.read().get(volume).map(|known| Arc::clone(&known.intake))
+    }
+
+    /// A person's work with the drives begins, such as "a restore": until it ends none of them is let go of.
+    pub fn begin(&self, what: &'static str) -> Job<'_> {
+        *self.jobs.lock().unwrap_or_else(PoisonError::into_inner).entry(what).or_default() += 1;
+        Job(self, what)
+    }
+
+    /// What people are doing with the drives now.
+    pub fn job(&self) -> Option<&'static str> {
+        self.jobs.lock().unwrap_or_else(PoisonError::into_inner).keys().next().copied()
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<VolumeId, Known>> {
+        self.known.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(&self) -> RwLockWriteGuard<'_, BTreeMap<VolumeId, Known>> {
+        self.known.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Job<'_> {
+    fn drop(&mut self) {
+        let mut jobs = self.0.jobs.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(count) = jobs.get_mut(self.1) {
+            *count -= 1;
+            if *count == 0 {
+                jobs.remove(self.1);
+            }
+        }
+    }
+}
+
+/// Whether two paths lead to one folder. Blocks.
+pub fn is_same_folder(a: &Path, b: &Path) -> bool {
+    a == b || matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b)
+}

@@ -1,0 +1,58 @@
+//! Questions to drives, which may never answer.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::runtime::blocking;
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+
+/// A drive that has not answered for so long does not answer. One that sleeps needs ten seconds to turn again.
+pub const DRIVE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The way to ask one drive. A question that it keeps for itself is the only one: the next waits its turn, and keeps no
+/// further thread.
+#[derive(Debug, Clone, Default)]
+pub struct Line(Arc<Mutex<()>>);
+
+impl Line {
+    /// Asks something that blocks; nothing when no answer comes in time.
+    pub async fn ask<T: Send + 'static>(&self, question: impl FnOnce() -> T + Send + 'static) -> Option<T> {
+        self.ask_within(DRIVE_TIMEOUT, question).await
+    }
+
+    async fn ask_within<T: Send + 'static>(
+        &self,
+        patience: Duration,
+        question: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        let line = Arc::clone(&self.0);
+        let asked = async {
+            let turn = line.lock_owned().await;
+            blocking(move || (question(), drop(turn)).0).await
+        };
+        timeout(patience, asked).await.ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::channel;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_drive_that_keeps_a_question_is_asked_nothing_more_until_it_answers() {
+        let (line, short) = (Line::default(), Duration::from_millis(20));
+        let ((answer, kept), (ask, asked)) = (channel::<()>(), channel());
+        assert_eq!(line.ask(|| 7).await, Some(7));
+        assert!(line.ask_within(short, move || kept.recv().is_ok()).await.is_none());
+        for _ in 0..3 {
+            let ask = ask.clone();
+            assert!(line.ask_within(short, move || ask.send(())).await.is_none());
+        }
+        assert!(asked.try_recv().is_err());
+        drop(answer);
+        assert_eq!(line.ask(|| 8).await, Some(8));
+    }
+}

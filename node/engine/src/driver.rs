@@ -1,0 +1,366 @@
+//! The one thread that owns the core: takes events in, makes what they change durable, and only then lets the effects
+//! out. It is the only reader of the clocks.
+//!
+//! Events that wait are handled together and share one commit, so a burst of receipts costs one fsync.
+//!
+//! While the disk of the home is full, the steps that found no room wait for it, and nothing of them gets out. Questions are
+//! answered, what peers want and would say again is turned away, what somebody waits for is refused, and the rest waits.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::{Failure, NodeError};
+use safelight_core::event::{Effect, Event, Step, Token};
+use safelight_core::node::Node;
+use safelight_core::time::Now;
+use safelight_store::{Store, StoreError};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+
+/// Events that wait for the core; who has more waits.
+const WAITING: usize = 1024;
+/// Questions that wait beside them, so that they are answered however many events wait for room on the disk.
+const QUESTIONS: usize = 256;
+/// Events that share one commit.
+const TOGETHER: usize = 256;
+/// Steps that found no room are tried again after this, once the disk has room; after every failure it is twice as long.
+const AGAIN: Duration = Duration::from_secs(1);
+/// They are tried again after this whatever the disk says: a quota does not show.
+const AGAIN_ANYHOW: Duration = Duration::from_secs(30);
+
+/// The core is gone: the node is stopping, or its database failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("Safelight is stopping")]
+pub struct Stopped;
+
+/// Why an event was not settled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Unsettled {
+    /// There is no core any more.
+    #[error(transparent)]
+    Stopped(#[from] Stopped),
+    /// The disk is full, so the core was not told of it.
+    #[error("the disk with this computer's data folder is full, so nothing was changed")]
+    NoRoom,
+    /// The core knows it, but the disk was full when it was to be written down. A power cut now would undo it.
+    #[error(
+        "the disk with this computer's data folder is full, so this is done only when there is room again"
+    )]
+    Waits,
+}
+
+/// Somebody who waits until an event is settled.
+type Settled = oneshot::Sender<Result<(), Unsettled>>;
+type Question = Box<dyn FnOnce(&Node) + Send>;
+
+/// An event on its way to the core.
+struct QueuedEvent {
+    event: Box<Event>,
+    settled: Option<Settled>,
+    /// Its place among those that may wait; a tick and settings need none.
+    _place: Option<OwnedSemaphorePermit>,
+}
+
+enum Message {
+    Event(QueuedEvent),
+    Question(Question),
+    Stop,
+}
+
+/// Performs effects. Called on the core's thread: it hands work over and returns.
+pub trait Perform: Send {
+    /// Starts to perform one effect.
+    fn perform(&mut self, effect: Effect);
+    /// Lets someone go who waits for an answer that cannot be given now.
+    fn turn_away(&mut self, token: Token);
+}
+
+/// The way to the core, for everyone else. Cheap to clone.
+#[derive(Clone)]
+pub struct Core {
+    messages: mpsc::Sender<Message>,
+    places: Arc<Semaphore>,
+    held_up: Arc<AtomicBool>,
+}
+
+impl Core {
+    /// Tells the core what happened.
+    pub async fn tell(&self, event: Event) {
+        // A core that is gone has no use for news.
+        let _ = self.send(event, None).await;
+    }
+
+    /// Tells the core what happened, and returns when what follows from it is durable.
+    pub async fn settle(&self, event: Event) -> Result<(), Unsettled> {
+        if self.is_held_up() {
+            // All places may be taken by what waits for room.
+            return Err(Unsettled::NoRoom);
+        }
+        let (done, settled) = oneshot::channel();
+        self.send(event, Some(done)).await?;
+        settled.await.map_err(|_| Stopped)?
+    }
+
+    /// The same for what will be said again anyhow: while there is no room to write it down, it is let go of.
+    pub async fn mention(&self, event: Event) -> Result<(), Stopped> {
+        match self.settle(event).await {
+            Err(Unsettled::Stopped(stopped)) => Err(stopped),
+            Ok(()) | Err(Unsettled::NoRoom | Unsettled::Waits) => Ok(()),
+        }
+    }
+
+    async fn send(&self, event: Event, settled: Option<Settled>) -> Result<(), Stopped> {
+        let place = match event {
+            // Time goes on however many events wait, and whoever makes it go on puts the settings of the hour to work.
+            Event::Tick | Event::Configure(_) => None,
+            _ => Some(Arc::clone(&self.places).acquire_owned().await.map_err(|_| Stopped)?),
+        };
+        let told = QueuedEvent { event: Box::new(event), settled, _place: place };
+        self.messages.send(Message::Event(told)).await.map_err(|_| Stopped)
+    }
+
+    /// Asks the core something. What it answers is durable already, unless it [is held up](Self::is_held_up).
+    pub async fn ask<T: Send + 'static>(
+        &self,
+        question: impl FnOnce(&Node) -> T + Send + 'static,
+    ) -> Result<T, Stopped> {
+        let (answer, answered) = oneshot::channel();
+        let question: Question = Box::new(move |node| drop(answer.send(question(node))));
+        self.messages.send(Message::Question(question)).await.map_err(|_| Stopped)?;
+        answered.await.map_err(|_| Stopped)
+    }
+
+    /// Whether some of what the core knows waits for room on the disk, and would be lost by a power cut. Within a question it
+    /// is the truth of that moment.
+    pub fn is_held_up(&self) -> bool {
+        self.held_up.load(Ordering::Acquire)
+    }
+
+    /// Ends the core, after all it was told before.
+    pub async fn stop(&self) {
+        // A core that is gone has stopped.
+        drop(self.messages.send(Message::Stop).await);
+    }
+}
+
+/// The receiving end, before the thread runs.
+pub struct Inbox {
+    messages: mpsc::Receiver<Message>,
+    places: Arc<Semaphore>,
+    held_up: Arc<AtomicBool>,
+}
+
+impl Drop for Inbox {
+    fn drop(&mut self) {
+        // Who waits for a place waits no longer.
+        self.places.close();
+    }
+}
+
+/// A way to a core that does not run yet.
+pub fn channel() -> (Core, Inbox) {
+    let (sender, messages) = mpsc::channel(WAITING + QUESTIONS);
+    let (places, held_up) = (Arc::new(Semaphore::new(WAITING)), Arc::<AtomicBool>::default());
+    let core = Core { messages: sender, places: Arc::clone(&places), held_up: Arc::clone(&held_up) };
+    (core, Inbox { messages, places, held_up })
+}
+
+/// Whether the core goes on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Next {
+    GoOn,
+    Stop,
+}
+
+/// Owns the core and runs until it is stopped, or the database fails.
+pub struct Driver<P> {
+    node: Node,
+    store: Arc<Store>,
+    perform: P,
+    inbox: Inbox,
+    /// Messages that were taken out of the inbox and come first.
+    waiting: VecDeque<Message>,
+    /// Steps from before it ran that found no room.
+    first: Vec<Step>,
+    started: Instant,
+}
+
+impl<P: Perform> Driver<P> {
+    /// A driver for `node`, with its store. What `first` writes is durable when this returns, unless the disk is full.
+    pub fn new(
+        node: Node,
+        first: Step,
+        store: Arc<Store>,
+        perform: P,
+        inbox: Inbox,
+    ) -> Result<Self, StoreError> {
+        let (waiting, started) = (VecDeque::new(), Instant::now());
+        let mut driver = Self { node, store, perform, inbox, waiting, first: vec![first], started };
+        match driver.store.commit(&driver.first) {
+            Ok(proofs) => {
+                let steps = std::mem::take(&mut driver.first);
+                driver.release(steps.into_iter().zip(proofs));
+            }
+            // Its thread tries them again.
+            Err(error) if error.is_full() => {}
+            Err(error) => return Err(error),
+        }
+        Ok(driver)
+    }
+
+    /// Runs. Blocks its thread.
+    pub fn run(mut self) -> Result<(), StoreError> {
+        let first = std::mem::take(&mut self.first);
+        if !first.is_empty() && self.make_durable(first, Vec::new())? == Next::Stop {
+            return Ok(());
+        }
+        loop {
+            let Some(message) = self.waiting.pop_front().or_else(|| self.inbox.messages.blocking_recv())
+            else {
+                return Ok(());
+            };
+            match message {
+                Message::Stop => return Ok(()),
+                Message::Question(question) => question(&self.node),
+                Message::Event(told) => {
+                    let batch = self.batch(told);
+                    if self.handle(batch)? == Next::Stop {
+                        return Ok(());
+                    }
+                }
+            }
+        }
+    }
+
+    /// The events that wait, up to the first message that is none.
+    fn batch(&mut self, first: QueuedEvent) -> Vec<QueuedEvent> {
+        let mut batch = vec![first];
+        while batch.len() < TOGETHER {
+            match self.waiting.pop_front().or_else(|| self.inbox.messages.try_recv().ok()) {
+                Some(Message::Event(told)) => batch.push(told),
+                Some(other) => {
+                    self.waiting.push_front(other);
+                    break;
+                }
+                None => break,
+            }
+        }
+        batch
+    }
+
+    fn handle(&mut self, batch: Vec<QueuedEvent>) -> Result<Next, StoreError> {
+        let (mut steps, mut settled) = (Vec::new(), Vec::new());
+        for told in batch {
+            steps.push(self.node.handle(*told.event, now(self.started)));
+            settled.extend(told.settled);
+        }
+        self.make_durable(steps, settled)
+    }
+
+    /// Commits steps, lets their effects out and tells who waits. On a full disk nobody waits longer than for the first try, and
+    /// the same steps are tried again until there is room.
+    fn make_durable(&mut self, steps: Vec<Step>, mut settled: Vec<Settled>) -> Result<Next, StoreError> {
+        let mut patience = AGAIN;
+        let proofs = loop {
+            match self.store.commit(&steps) {
+                Ok(proofs) => break proofs,
+                Err(error) if error.is_full() => {
+                    if !self.inbox.held_up.swap(true, Ordering::AcqRel) {
+                        tracing::error!(
+                            "the disk of the node's home is full, what happens waits for room: {error}"
+                        );
+                    }
+                    tell(settled.drain(..), Err(Unsettled::Waits));
+                    if self.wait_for_room(patience) == Next::Stop {
+                        return Ok(Next::Stop);
+                    }
+                    patience = AGAIN_ANYHOW.min(2 * patience);
+                }
+                Err(error) => return Err(error),
+            }
+        };
+        if self.inbox.held_up.swap(false, Ordering::AcqRel) {
+            tracing::info!("the disk of the node's home has room again, everything goes on");
+        }
+        self.release(steps.into_iter().zip(proofs));
+        tell(settled.into_iter(), Ok(()));
+        Ok(Next::GoOn)
+    }
+
+    fn release(&mut self, steps: impl Iterator<Item = (Step, safelight_core::event::Committed)>) {
+        for (step, proof) in steps {
+            for effect in step.release(proof) {
+                self.perform.perform(effect);
+            }
+        }
+    }
+
+    /// Answers questions until it is worth trying again.
+    fn wait_for_room(&mut self, patience: Duration) -> Next {
+        let since = Instant::now();
+        let mut before = std::mem::take(&mut self.waiting);
+        loop {
+            let Some(message) = before.pop_front().or_else(|| self.inbox.messages.blocking_recv()) else {
+                return Next::Stop;
+            };
+            match message {
+                Message::Stop => return Next::Stop,
+                Message::Question(question) => question(&self.node),
+                // Ticks are not kept: they only say that it may be time.
+                Message::Event(QueuedEvent { event, .. }) if matches!(*event, Event::Tick) => {
+                    let waited = since.elapsed();
+                    if waited >= AGAIN_ANYHOW || (waited >= patience && self.store.has_room()) {
+                        self.waiting.append(&mut before);
+                        return Next::GoOn;
+                    }
+                }
+                Message::Event(told) => self.put_off(told),
+            }
+        }
+    }
+
+    /// Keeps an event for later, or says no to whoever waits for what comes of it.
+    fn put_off(&mut self, mut told: QueuedEvent) {
+        if told.settled.is_some() {
+            return tell(told.settled.take().into_iter(), Err(Unsettled::NoRoom));
+        }
+        match &*told.event {
+            Event::Asked { token, .. } | Event::Gossip { token, .. } | Event::Join { token, .. } => {
+                self.perform.turn_away(*token);
+            }
+            _ => self.waiting.push_back(Message::Event(told)),
+        }
+    }
+}
+
+fn tell(settled: impl Iterator<Item = Settled>, outcome: Result<(), Unsettled>) {
+    for settled in settled {
+        // Whoever asked may have gone.
+        let _ = settled.send(outcome);
+    }
+}
+
+fn now(started: Instant) -> Now {
+    Now { wall: wall_millis(), steady: started.elapsed().as_millis() as u64 }
+}
+
+impl From<Stopped> for Failure {
+    fn from(_: Stopped) -> Self {
+        NodeError::Stopping.into()
+    }
+}
+
+impl From<Unsettled> for Failure {
+    fn from(unsettled: Unsettled) -> Self {
+        match unsettled {
+            Unsettled::Stopped(stopped) => stopped.into(),
+            Unsettled::Waits => NodeError::WaitsForRoom.into(),
+            Unsettled::NoRoom => NodeError::HomeFull.into(),
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Opening feeds: a reader on a volume here, or a stream from another node.
+
+use std::sync::Arc;
+
+use safelight_common::flow::Flow;
+use tokio::runtime::Handle;
+
+use super::feed::{Fault, Feed, Spans};
+use super::sources::Source;
+use crate::context::Engine;
+use crate::transfer::{CarryError, open_shard};
+
+/// How much what is read from other nodes may be in the way of everything else.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReadPriority {
+    /// It does not wait for another node's hours.
+    pub urgent: bool,
+    /// It comes in no faster than `limit.down` allows.
+    pub paced: bool,
+}
+
+/// Starts to read units of a shard of `bytes`.
+pub async fn open(
+    engine: &Arc<Engine>,
+    source: &Source,
+    spans: Spans,
+    bytes: u64,
+    manners: ReadPriority,
+) -> Result<Feed, Fault> {
+    if !source.here {
+        let (shard, groups) = ((source.hash, bytes), spans.groups());
+        let stream = open_shard(&engine.net, source.node, shard, &groups, manners.urgent).await;
+        // Whatever it was, the node may do better the next time it is asked.
+        let stream = stream.map_err(|error| match error {
+            CarryError::Refused(why) => Fault::Refused(why),
+            other => Fault::Passing(other.to_string()),
+        })?;
+        let (engine, paced) = (Arc::clone(engine), manners.paced);
+        let held_back = move |bytes| if paced { engine.pace.down.pass(bytes) } else { None };
+        let stream = Flow::new(stream, held_back);
+        return Ok(Feed::remote(source.index, source.hash, stream, spans, paced, Handle::current()));
+    }
+    let volume = engine.volumes.get(&source.volume);
+    let volume = volume.ok_or_else(|| Fault::Passing("the drive is not there".into()))?;
+    let reader = volume.reader(source.hash).await?;
+    match reader.len() == bytes {
+        true => Ok(Feed::local(source.index, reader, spans)),
+        false => Err(Fault::Damaged),
+    }
+}

@@ -1,0 +1,98 @@
+//! Sources that failed, and what that means for the rolls that need them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_drive::DriveError;
+use safelight_proto::id::{Hash, VolumeId};
+use safelight_proto::vocabulary::Site;
+
+use super::feed::Fault;
+use super::sources::{RollSources, Source};
+use crate::context::Engine;
+use crate::transfer;
+
+/// A source that failed is tried again after this long, so many times.
+const RETRY: Duration = Duration::from_secs(2);
+
+pub const RETRIES: u32 = 3;
+
+/// Why a roll is not read now.
+#[derive(Debug)]
+pub struct Obstacle {
+    pub why: String,
+    /// Waiting may help.
+    pub hope: bool,
+}
+
+/// A source that failed.
+#[derive(Debug)]
+struct Trouble {
+    times: u32,
+    /// When it may be tried again; never, when nothing.
+    until: Option<Instant>,
+}
+
+/// What one restore learnt about sources.
+pub struct SourceFailures {
+    engine: Arc<Engine>,
+    without: Vec<Site>,
+    known: BTreeMap<(VolumeId, Hash), Trouble>,
+}
+
+impl SourceFailures {
+    pub(super) fn new(engine: Arc<Engine>, without: Vec<Site>) -> Self {
+        Self { engine, without, known: BTreeMap::new() }
+    }
+
+    /// Whether a source may be read, as far as this restore knows.
+    pub(super) fn may(&self, source: &Source) -> bool {
+        let trouble = self.known.get(&(source.volume, source.hash));
+        let well = trouble.is_none_or(|trouble| trouble.until.is_some_and(|until| until <= Instant::now()));
+        well && self.answers(source) && !self.without.contains(&source.site)
+    }
+
+    /// Whether the source's node is not silent. A silent one is asked again as soon as it is heard.
+    fn answers(&self, source: &Source) -> bool {
+        source.here || !self.engine.net.is_silent(&source.node)
+    }
+
+    /// Whether a source may be read some day.
+    fn may_later(&self, source: &Source) -> bool {
+        let trouble = self.known.get(&(source.volume, source.hash));
+        trouble.is_none_or(|trouble| trouble.until.is_some()) && !self.without.contains(&source.site)
+    }
+
+    /// Why a roll with these sources cannot be read now.
+    pub(super) fn obstacle(&self, known: &RollSources) -> Obstacle {
+        let mut known = known.clone();
+        for source in known.codings.iter_mut().flat_map(|coding| &mut coding.shards) {
+            source.within_reach &= self.answers(source);
+        }
+        let why = known.shortfall(|source| source.within_reach && self.may(source), &self.without);
+        Obstacle { why, hope: known.choose(|source| self.may_later(source)).is_some() }
+    }
+
+    /// Notes that a source failed. A damaged shard of ours is looked at as a whole and moved aside; says whether it was.
+    pub(super) async fn blame(&mut self, source: &Source, fault: &Fault) -> bool {
+        tracing::warn!(shard = %source.hash.short(), node = %source.node.short(), "a shard cannot be read: {fault}");
+        let bad = *fault == Fault::Damaged && source.here && self.set_aside(source).await;
+        let trouble =
+            self.known.entry((source.volume, source.hash)).or_insert(Trouble { times: 0, until: None });
+        trouble.times += 1;
+        let again = matches!(fault, Fault::Passing(_) | Fault::Refused(_) | Fault::Damaged);
+        trouble.until = (again && trouble.times <= RETRIES).then(|| Instant::now() + RETRY);
+        bad
+    }
+
+    /// Moves a shard aside that is really damaged, and tells the core. Where only its outboard was bad, that is made
+    /// again and the shard stays.
+    async fn set_aside(&self, source: &Source) -> bool {
+        let Some(volume) = self.engine.volumes.get(&source.volume) else { return false };
+        match volume.verify(source.hash).await {
+            Err(DriveError::Damaged(_)) => transfer::set_aside(&self.engine, &volume, source.hash).await,
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! The making of a home: volumes, identity and first records.
+
+use std::path::Path;
+
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_drive::arg::VolumeArg;
+use safelight_drive::folder::marker::Marker;
+use safelight_drive::{DriveError, FsVolume, Unavailable, VolumeSpec};
+use safelight_proto::id::{LibraryId, VolumeId};
+use safelight_proto::limit;
+use safelight_proto::record::Record;
+use safelight_proto::vocabulary::Site;
+use safelight_store::home::Home;
+use safelight_store::keys::place::Places;
+use safelight_store::{Identity, Store};
+use zeroize::Zeroize;
+
+use super::error::NewNodeError;
+
+/// Who and where a node is to be.
+#[derive(Debug, Clone)]
+pub struct NodePlan {
+    pub name: String,
+    pub site: Site,
+    pub volumes: Vec<VolumeArg>,
+    /// It stands where the inviting node stands until it is moved to its site.
+    pub seeding: bool,
+}
+
+impl NodePlan {
+    /// The plan that was typed.
+    pub fn parse(name: &str, site: &Site, volumes: &[String]) -> Result<Self, Failure> {
+        let name = name.trim();
+        if name.is_empty() || name.len() > limit::NAME_BYTES || name.chars().any(char::is_control) {
+            return Err(
+                NewNodeError::NotAName { name: name.to_owned(), most_bytes: limit::NAME_BYTES }.into()
+            );
+        }
+        let parse = |text: &String| {
+            text.parse::<VolumeArg>().map_err(|error| {
+                Failure::from(NewNodeError::NotADrive { typed: text.clone(), reason: error.to_string() })
+            })
+        };
+        let volumes = volumes.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+        Ok(Self { name: name.to_owned(), site: site.clone(), volumes, seeding: false })
+    }
+
+    /// How the limits of its drives were understood.
+    pub fn limits(&self) -> impl Iterator<Item = String> {
+        self.volumes.iter().filter_map(VolumeArg::limit)
+    }
+}
+
+/// What a node is by its keys.
+pub struct Keys {
+    /// Seed of its own key.
+    pub secret: [u8; 32],
+    /// The library it belongs to.
+    pub library: LibraryId,
+    /// The reading key, for a studio.
+    pub reading_key: Option<[u8; 32]>,
+}
+
+impl Drop for Keys {
+    fn drop(&mut self) {
+        self.secret.zeroize();
+        self.reading_key.zeroize();
+    }
+}
+
+/// Makes the home and its volumes; `hints` are addresses to find other members at. The home is complete when this
+/// returns, and not before.
+pub async fn make(
+    home: &Path,
+    plan: &NodePlan,
+    keys: Keys,
+    records: &[Record],
+    hints: Vec<String>,
+) -> Result<Home, Failure> {
+    let Keys { secret, library, reading_key } = keys;
+    let made = Home::create(home)?;
+    let mut volumes = Vec::new();
+    for volume in &plan.volumes {
+        let path = std::path::absolute(&volume.path)
+            .map_err(|error| Failure::from(NewNodeError::Drive { reason: error.to_string() }))?;
+        let id = make_volume(volume, library).await?;
+        if let Some(drive) = &volume.drive {
+            Marker::set_drive(&path, drive.as_ref())
+                .map_err(|error| NewNodeError::Drive { reason: error.to_string() })?;
+        }
+        volumes.push((id, path));
+    }
+    let (name, site) = (plan.name.clone(), plan.site.clone());
+    let identity = Identity { secret, library, reading_key, name, site, hints };
+    Store::create(&made.database(), &identity, records, &volumes)?;
+    if let Some(notice) = Places::of(home, None).notice(&identity.keys().node()) {
+        tracing::warn!("{notice}");
+    }
+    Ok(made)
+}
+
+/// Makes a volume; takes over one of this library, such as an old drive. What it brings along is read when the node runs.
+async fn make_volume(volume: &VolumeArg, library: LibraryId) -> Result<VolumeId, Failure> {
+    let VolumeArg { media, capacity, site, .. } = volume.clone();
+    let spec = VolumeSpec { library, media, capacity, site };
+    let failed = |error: DriveError| Failure::from(NewNodeError::Drive { reason: error.to_string() });
+    match FsVolume::create(&volume.path, spec).await {
+        Ok(made) => {
+            tracing::info!(volume = %made.id(), media = %made.marker().media, "volume made");
+            let id = made.id();
+            made.shutdown().await;
+            Ok(id)
+        }
+        Err(DriveError::Unavailable(Unavailable::Taken { found, path })) => {
+            // One that is in use on this machine does not open.
+            let (open, _) = FsVolume::open(&path, found, library, &[]).await.map_err(failed)?;
+            open.shutdown().await;
+            blocking(move || Marker::set_terms(&path, media, capacity)).await.map_err(failed)?;
+            Ok(found)
+        }
+        Err(error) => Err(failed(error)),
+    }
+}

@@ -1,0 +1,116 @@
+//! Scrub progress of each volume, and who else uses the drives meanwhile.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use safelight_common::clock::wall_millis;
+use safelight_proto::id::VolumeId;
+use safelight_store::db::scrubs::Round;
+use tokio::sync::{MutexGuard, watch};
+
+/// Shortest period, whatever is set.
+const PERIOD_LEAST: Duration = Duration::from_secs(1);
+
+/// How far each volume is, and who works with the drives meanwhile.
+#[derive(Debug)]
+pub struct Scrubs {
+    period: watch::Sender<Duration>,
+    busy: AtomicUsize,
+    turns: Mutex<BTreeMap<VolumeId, Arc<Turn>>>,
+}
+
+impl Default for Scrubs {
+    fn default() -> Self {
+        let period = watch::Sender::new(Duration::from_secs(30 * 24 * 3600));
+        Self { period, busy: AtomicUsize::new(0), turns: Mutex::default() }
+    }
+}
+
+impl Scrubs {
+    /// Every shard is to be verified once in `period`, from now on.
+    pub fn set_period(&self, period: Duration) {
+        self.period.send_replace(period.max(PERIOD_LEAST));
+    }
+
+    /// Somebody works with the drives, as long as the guard lives.
+    pub fn busy(&self) -> Busy<'_> {
+        self.busy.fetch_add(1, Ordering::Relaxed);
+        Busy(self)
+    }
+
+    /// Whether somebody works with the drives.
+    pub fn is_busy(&self) -> bool {
+        self.busy.load(Ordering::Relaxed) > 0
+    }
+
+    pub fn turn(&self, volume: VolumeId) -> Arc<Turn> {
+        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(turns.entry(volume).or_default())
+    }
+}
+
+#[derive(Debug)]
+pub struct Busy<'a>(&'a Scrubs);
+
+impl Drop for Busy<'_> {
+    fn drop(&mut self) {
+        self.0.busy.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// The right to read a volume through, which one has at a time.
+#[derive(Debug, Default)]
+pub struct Turn {
+    /// Commands that wait for the round's present shard to end.
+    waiting: AtomicUsize,
+    /// When somebody last asked for a proof, which wakes the drive, milliseconds since 1970.
+    asked: AtomicU64,
+    round: tokio::sync::Mutex<Progress>,
+}
+
+/// The round of a volume, as far as it is known.
+#[derive(Debug, Default)]
+pub struct Progress {
+    pub round: Option<Round>,
+    /// The store was asked.
+    pub loaded: bool,
+}
+
+impl Turn {
+    /// Takes the turn before the round does, which stops in the middle of a shard for it.
+    pub async fn take(&self) -> MutexGuard<'_, Progress> {
+        let _waiting = Waiting::new(&self.waiting);
+        self.round.lock().await
+    }
+
+    /// Somebody asks for a proof from the volume.
+    pub fn note_asked(&self) {
+        self.asked.store(wall_millis(), Ordering::Relaxed);
+    }
+
+    fn asked(&self) -> u64 {
+        self.asked.load(Ordering::Relaxed)
+    }
+
+    fn is_wanted(&self) -> bool {
+        self.waiting.load(Ordering::Relaxed) > 0
+    }
+}
+
+/// Counts whoever waits; who gives up waiting is counted no longer.
+struct Waiting<'a>(&'a AtomicUsize);
+
+impl<'a> Waiting<'a> {
+    fn new(waiting: &'a AtomicUsize) -> Self {
+        waiting.fetch_add(1, Ordering::Relaxed);
+        Self(waiting)
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}

@@ -1,0 +1,89 @@
+//! The settings of who reaches this node's pages from other devices, and how.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use safelight_net::Endpoint;
+use safelight_proto::id::NodeId;
+use safelight_store::{Store, StoreError};
+
+use super::list::{NONE, OFF, ON};
+
+pub const LISTEN: &str = "web.listen";
+pub const NAME: &str = "web.name";
+pub const CERTIFICATE: &str = "web.certificate";
+pub const KEY: &str = "web.key";
+pub const ACME: &str = "web.acme";
+pub const ACME_TRUST: &str = "web.acme.trust";
+pub const GATEWAY: &str = "web.gateway";
+pub const GATEWAY_LISTEN: &str = "gateway.listen";
+pub const GATEWAY_ADDRESS: &str = "gateway.address";
+/// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
+const SETUP_HOST: &str = "web.setup-host";
+
+/// All of them, as they are set. [`super::list`] says what each means.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct WebSettings {
+    pub listen: Option<SocketAddr>,
+    pub name: Option<Endpoint>,
+    /// The name or address under which a browser set this computer up.
+    pub setup_host: Option<String>,
+    pub certificate: Option<PathBuf>,
+    pub key: Option<PathBuf>,
+    /// The address of the authority's directory.
+    pub acme: Option<String>,
+    pub acme_trust: Option<PathBuf>,
+    pub gateway: Option<NodeId>,
+    pub gateway_listen: Option<SocketAddr>,
+    pub gateway_address: Option<Endpoint>,
+}
+
+impl WebSettings {
+    pub fn of(store: &Store) -> Self {
+        Self {
+            listen: parsed(store, LISTEN),
+            name: parsed(store, NAME),
+            setup_host: store.setting(SETUP_HOST),
+            certificate: parsed(store, CERTIFICATE),
+            key: parsed(store, KEY),
+            acme: store.setting(ACME).and_then(|value| directory(&value).ok()?),
+            acme_trust: parsed(store, ACME_TRUST),
+            gateway: parsed(store, GATEWAY),
+            gateway_listen: parsed(store, GATEWAY_LISTEN),
+            gateway_address: parsed(store, GATEWAY_ADDRESS),
+        }
+    }
+
+    /// The name as browsers send it, unless it is an IP address.
+    pub fn domain(&self) -> Option<String> {
+        self.name.as_ref().filter(|name| name.name().is_some()).map(Endpoint::host)
+    }
+}
+
+/// Makes the dashboard answer where the setup did, and under the same name. Blocks.
+pub fn keep_setup(store: &Store, listen: SocketAddr, host: Option<&str>) -> Result<(), StoreError> {
+    host.map_or(Ok(()), |host| store.set(SETUP_HOST, host))?;
+    store.set(LISTEN, &listen.to_string())
+}
+
+/// Whether a setting is one of these.
+pub(super) fn has(key: &str) -> bool {
+    key.starts_with("web.") || key.starts_with("gateway.")
+}
+
+fn parsed<T: FromStr>(store: &Store, key: &str) -> Option<T> {
+    store.setting(key).filter(|value| value != NONE)?.parse().ok()
+}
+
+/// Where certificates are ordered; nothing for nowhere.
+pub(super) fn directory(value: &str) -> Result<Option<String>, String> {
+    match value {
+        OFF => Ok(None),
+        ON => Ok(Some(instant_acme::LetsEncrypt::Production.url().to_owned())),
+        url if url.starts_with("https://") && url.parse::<axum::http::Uri>().is_ok() => {
+            Ok(Some(url.to_owned()))
+        }
+        _ => Err(format!("'{value}' is neither {ON}, {OFF} nor the https:// address of an ACME directory")),
+    }
+}

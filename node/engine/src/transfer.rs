@@ -1,0 +1,313 @@
+//! Shards between nodes: a stream for each, bao-verified on arrival, resumed by what is missing.
+//!
+//! On a shard stream the asker sends a [`ShardRequest`], the other answers a [`ShardReply`](message::ShardReply), both
+//! with their length before them (u32, little-endian), and then the bao bytes of the groups follow.
+
+use std::io;
+use std::sync::Arc;
+
+use safelight_common::flow::{Flow, Note};
+use safelight_core::event::{Event, PullError, Want};
+use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
+use safelight_net::pace::lines::Transfer;
+use safelight_net::{NetHandle, ShardStream};
+use safelight_proto::id::{Hash, NodeId};
+use safelight_proto::message::{self, ShardRequest};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::Instant;
+
+use crate::context::Engine;
+use crate::driver::Unsettled;
+
+/// Longest request or reply on a shard stream, in bytes.
+const HEAD: usize = 128 * 1024;
+/// Rounds of asking for what is missing before a pull is given up until later.
+const ROUNDS: usize = 64;
+/// Bytes between the two ends of a copy on this machine.
+const PIPE: usize = 1 << 20;
+
+/// Why a shard did not come.
+#[derive(Debug, thiserror::Error)]
+pub enum CarryError {
+    /// The peer could not be asked, or broke off.
+    #[error("{0}")]
+    Peer(String),
+    /// The peer does not give it.
+    #[error("the other node says: {0}")]
+    Refused(String),
+    /// Reading or writing the stream failed.
+    #[error("the stream broke off: {0}")]
+    Stream(#[from] io::Error),
+    /// The volume here failed.
+    #[error(transparent)]
+    Volume(#[from] DriveError),
+}
+
+impl CarryError {
+    fn blame(&self) -> PullError {
+        match self {
+            Self::Volume(DriveError::BadStream { .. } | DriveError::Cut { .. } | DriveError::Busy(_)) => {
+                PullError::Source
+            }
+            Self::Volume(error) if error.is_full() => PullError::Full,
+            Self::Volume(_) => PullError::Volume,
+            _ => PullError::Source,
+        }
+    }
+}
+
+/// Brings one wanted shard to its volume here, and tells the core how it went.
+pub async fn pull(engine: Arc<Engine>, want: Want, (hash, bytes): (Hash, u64), from: NodeId, urgent: bool) {
+    let _busy = engine.scrubs.busy();
+    let pulled = try_pull(&engine, want, (hash, bytes), from, urgent);
+    let pulled = match urgent || from == engine.me {
+        true => pulled.await,
+        false => within_hours(&engine, pulled).await,
+    };
+    let outcome = match pulled {
+        Ok(()) => Ok(()),
+        Err(error) => {
+            tracing::debug!(%hash, %from, "a shard did not come: {error}");
+            Err(error.blame())
+        }
+    };
+    engine.core.tell(Event::Pulled { want, outcome }).await;
+}
+
+/// Breaks off when the node's hours end; what has come until then stays, and the rest is asked for when they begin.
+async fn within_hours(
+    engine: &Engine,
+    work: impl Future<Output = Result<(), CarryError>>,
+) -> Result<(), CarryError> {
+    tokio::select! {
+        done = work => done,
+        () = engine.gate.closed() => Err(CarryError::Peer("it waits for this node's hours".into())),
+    }
+}
+
+async fn try_pull(
+    engine: &Engine,
+    want: Want,
+    (hash, bytes): (Hash, u64),
+    from: NodeId,
+    urgent: bool,
+) -> Result<(), CarryError> {
+    let volume = engine.volumes.get(&want.volume).ok_or(DriveError::Refused("the drive is not there"))?;
+    // It may lie here already, from before a crash that came between the disk and the ledger.
+    if volume.adopt(hash).await.is_ok() {
+        return Ok(());
+    }
+    // Nobody is asked for what there is no room for.
+    engine.home.take_shard(urgent)?;
+    volume.has_room(hash, bytes).await?;
+    for _ in 0..ROUNDS {
+        let missing = volume.missing(hash, bytes).await?;
+        if missing.is_empty() {
+            volume.verify(hash).await?;
+            return Ok(());
+        }
+        let received = if from == engine.me {
+            copy(engine, &volume, hash, bytes, &missing).await?
+        } else {
+            let stream = open_shard(&engine.net, from, (hash, bytes), &missing, urgent).await?;
+            let mut stream = Flow::new(stream, |bytes| {
+                engine.meter.taken(from, bytes);
+                engine.pace.down.pass(bytes)
+            });
+            volume.receive(hash, bytes, &missing, &mut stream).await?
+        };
+        if let Received::Complete(_) = received {
+            return Ok(());
+        }
+    }
+    Err(CarryError::Peer("the shard does not become complete".into()))
+}
+
+/// From one volume of this node to another.
+async fn copy(
+    engine: &Engine,
+    to: &FsVolume,
+    hash: Hash,
+    bytes: u64,
+    groups: &Groups,
+) -> Result<Received, CarryError> {
+    let source = holder(engine, &hash).ok_or_else(|| CarryError::Peer("no volume here has it".into()))?;
+    let (mut reader, mut writer) = tokio::io::duplex(PIPE);
+    let send = async move {
+        let sent = source.send(hash, groups, &mut writer).await;
+        drop(writer);
+        sent
+    };
+    let (sent, received) = tokio::join!(send, to.receive(hash, bytes, groups, &mut reader));
+    if let Err(error @ DriveError::Damaged(_)) = sent {
+        return Err(CarryError::Peer(error.to_string()));
+    }
+    Ok(received?)
+}
+
+/// Asks `node` for groups of a shard of so many bytes; what can be read from the result is their bao stream, unverified.
+/// What is `urgent` does not wait for the node's hours.
+pub async fn open_shard(
+    net: &NetHandle,
+    node: NodeId,
+    (hash, bytes): (Hash, u64),
+    groups: &Groups,
+    urgent: bool,
+) -> Result<impl AsyncRead + Send + Unpin + use<>, CarryError> {
+    let stream = net.open_stream(node).await.map_err(|error| CarryError::Peer(error.to_string()))?;
+    let mut stream = stream.with_progress_timeout();
+    let request = ShardRequest { hash, groups: groups.ranges().to_vec(), urgent };
+    write_frame(&mut stream, &request.encode()).await?;
+    stream.flush().await?;
+    let reply = read_frame(&mut stream).await?;
+    match message::decode_shard_reply(&reply).map_err(|error| CarryError::Peer(error.to_string()))? {
+        Ok(length) if length == bytes => Ok(stream),
+        Ok(length) => {
+            Err(CarryError::Peer(format!("the shard has {length} bytes there and {bytes} by its coding")))
+        }
+        Err(reason) => Err(CarryError::Refused(reason)),
+    }
+}
+
+/// Serves one shard stream that a member opened.
+pub async fn serve(engine: Arc<Engine>, from: NodeId, stream: ShardStream) {
+    let _busy = engine.scrubs.busy();
+    let mut stream = stream.with_progress_timeout();
+    if let Err(error) = try_serve(&engine, from, &mut stream).await {
+        tracing::debug!(%from, "a shard stream ended early: {error}");
+    }
+}
+
+async fn try_serve(
+    engine: &Arc<Engine>,
+    from: NodeId,
+    stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
+) -> Result<(), CarryError> {
+    let request = read_frame(stream).await?;
+    let request = ShardRequest::decode(&request).map_err(|error| {
+        engine.net.disconnect(from, error.to_string());
+        CarryError::Peer(error.to_string())
+    })?;
+    if let Some(hours) = engine.gate.awaited().filter(|_| !request.urgent) {
+        let reply = Err(format!("it waits for its hours ({hours})"));
+        write_frame(stream, &message::encode_shard_reply(&reply)).await?;
+        return Ok(stream.flush().await?);
+    }
+    match request.urgent {
+        true => send(engine, from, stream, request).await,
+        false => within_hours(engine, send(engine, from, stream, request)).await,
+    }
+}
+
+/// Answers a request with the groups that are here.
+async fn send(
+    engine: &Arc<Engine>,
+    from: NodeId,
+    stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
+    request: ShardRequest,
+) -> Result<(), CarryError> {
+    let hash = request.hash;
+    let Some((volume, bytes)) = held(engine, &hash).await else {
+        write_frame(stream, &message::encode_shard_reply(&Err("it is not here".into()))).await?;
+        return Ok(stream.flush().await?);
+    };
+    write_frame(stream, &message::encode_shard_reply(&Ok(bytes))).await?;
+    let groups = if request.groups.is_empty() {
+        Groups::all(bytes)
+    } else {
+        Groups::from_ranges(request.groups).within(bytes)
+    };
+    let line = engine.pace.lines.begin(&engine.net, from);
+    let mut paced = Flow::new(&mut *stream, Upload { engine, to: from, hash, line });
+    let sent = volume.send(hash, &groups, &mut paced).await;
+    if let Err(DriveError::Damaged(damage)) = &sent {
+        tracing::warn!("{damage}; it is moved aside");
+        set_aside(engine, &volume, hash).await;
+    }
+    sent?;
+    stream.flush().await?;
+    Ok(stream.shutdown().await?)
+}
+
+/// Watches the bytes of a shard that go to another node.
+struct Upload<'a> {
+    engine: &'a Engine,
+    to: NodeId,
+    hash: Hash,
+    line: Option<Transfer>,
+}
+
+impl Note for Upload<'_> {
+    fn passed(&mut self, bytes: u64) -> Option<Instant> {
+        self.engine.meter.sent(self.to, self.hash, bytes);
+        let limit = self.engine.pace.up.pass(bytes);
+        limit.max(self.line.as_ref().and_then(|line| line.pass(bytes)))
+    }
+
+    fn piece(&self) -> usize {
+        self.line.as_ref().map_or(usize::MAX, Transfer::piece)
+    }
+}
+
+/// Has a shard that is damaged or missing count no longer, and moves what there is of it aside. The first is written down in
+/// this node's home, so it does not need the drive to take a write. Whether it counts no longer. Of a drive that reads nothing
+/// at all no shard is bad by itself: whoever looks after the drives finds out whether it died or is only out.
+pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
+    let dir = volume.dir().to_owned();
+    if engine.volumes.ask(&volume.id(), move || DriveAnswer::of(&dir)).await != Some(DriveAnswer::Reads) {
+        return false;
+    }
+    volume.release(hash);
+    let bad = || Event::ShardBad { volume: volume.id(), hash };
+    if let Err(unsettled) = engine.core.settle(bad()).await {
+        if unsettled == Unsettled::NoRoom {
+            // It counts no longer as soon as that can be written down.
+            engine.core.tell(bad()).await;
+        }
+        return false;
+    }
+    if let Err(error) = volume.quarantine(hash).await {
+        tracing::warn!(%hash, "a damaged shard counts no longer, but could not be moved aside: {error}");
+    }
+    // A disk of a pool that went takes shards along, and may bring them back.
+    if let Some(intake) = engine.volumes.intake(&volume.id()) {
+        intake.look_soon();
+    }
+    true
+}
+
+/// The open volume that the ledger says holds `hash`, with the shard's length.
+async fn held(engine: &Engine, hash: &Hash) -> Option<(Arc<FsVolume>, u64)> {
+    let hash = *hash;
+    let (volume, bytes) = engine
+        .core
+        .ask(move |node| {
+            node.ledger()
+                .iter()
+                .find_map(|(volume, shards)| shards.get(&hash).map(|shard| (*volume, shard.bytes)))
+        })
+        .await
+        .ok()??;
+    Some((engine.volumes.get(&volume)?, bytes))
+}
+
+/// An open volume that has the file, whatever the ledger says.
+fn holder(engine: &Engine, hash: &Hash) -> Option<Arc<FsVolume>> {
+    engine.volumes.open().into_iter().find(|volume| volume.holds(hash))
+}
+
+async fn write_frame(stream: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::Result<()> {
+    let length = u32::try_from(bytes.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
+    stream.write_all(&length.to_le_bytes()).await?;
+    stream.write_all(bytes).await
+}
+
+async fn read_frame(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
+    let length = stream.read_u32_le().await? as usize;
+    if length > HEAD {
+        return Err(io::Error::new(io::ErrorKind::InvalidData, format!("a head of {length} bytes")));
+    }
+    let mut bytes = vec![0; length];
+    stream.read_exact(&mut bytes).await?;
+    Ok(bytes)
+}

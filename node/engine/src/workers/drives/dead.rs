@@ -1,0 +1,39 @@
+//! A drive that died: nothing on it counts any more, so that what it held is made anew elsewhere.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::runtime::blocking;
+use safelight_core::event::Event;
+use safelight_drive::{DriveError, Unavailable};
+use safelight_proto::id::VolumeId;
+
+use super::open;
+use crate::context::Engine;
+use crate::driver::Stopped;
+
+/// A dead drive is tried again this often. Should it read again, what is on it is read through and counts anew.
+const AGAIN: Duration = Duration::from_secs(60);
+
+/// Closes a volume on which nothing can be read, and withdraws all that it held. Only this node's home is written to.
+pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: String) -> Result<(), Stopped> {
+    let error = DriveError::from(Unavailable::Dead(why));
+    let store = Arc::clone(&engine.store);
+    let shards = blocking(move || store.shards(&id)).await.unwrap_or_else(|error| {
+        tracing::error!(volume = %id, "the ledger of a drive that has failed cannot be read: {error}");
+        Vec::new()
+    });
+    if !shards.is_empty() {
+        tracing::error!(volume = %id, shards = shards.len(), "a drive has failed, and nothing on it counts any more: {error}");
+    }
+    engine.core.tell(Event::VolumeDied { volume: id, shards }).await;
+    match engine.volumes.get(&id) {
+        Some(volume) => open::close(engine, volume, &error).await,
+        None => open::miss(engine, id, &error).await,
+    }
+    engine.volumes.set_dead(id, Instant::now() + AGAIN);
+    if let Some(word) = engine.core.ask(move |node| node.word_of_death(&id)).await? {
+        engine.core.mention(Event::Say(vec![word])).await?;
+    }
+    Ok(())
+}

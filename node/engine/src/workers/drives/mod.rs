@@ -1,0 +1,183 @@
+//! Looks after this node's drives by the clock: those that come are opened, those that went, died or do not answer are
+//! closed, and everybody hears of it.
+//!
+//! A drive may keep a question for ever, so each is looked after by itself. [`open`] takes drives up and lets go of them,
+//! [`tell`] says what is to be known of them, [`dead`] is about those on which nothing can be read any more.
+
+mod dead;
+mod open;
+mod tell;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use safelight_core::event::Event;
+use safelight_drive::volumes::timeout::DRIVE_TIMEOUT;
+use safelight_drive::volumes::{is_same_folder, mounts};
+use safelight_drive::{DriveAnswer, DriveError, FsVolume, Unavailable};
+use safelight_proto::id::VolumeId;
+use safelight_proto::record::{Body, Leaver, Retired};
+use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
+
+use self::open::open;
+use super::intake;
+use crate::context::Engine;
+use crate::driver::Stopped;
+
+pub use self::open::{Claim, eject, user_elsewhere};
+pub use self::tell::trust_declared;
+
+/// Volumes are looked at this often.
+const ROUND: Duration = Duration::from_secs(5);
+/// A node that starts waits so long for its drives to answer; those that do not are opened when they do.
+const ANSWERS: Duration = Duration::from_secs(3);
+/// It waits so long for those that answer, and have to be read through.
+const OPENS: Duration = Duration::from_secs(60);
+
+/// Opens the volumes of a node that starts.
+pub async fn start(engine: &Arc<Engine>, volumes: BTreeMap<VolumeId, PathBuf>, trust_declared: bool) {
+    for (id, path) in volumes {
+        engine.volumes.expect(id, path);
+    }
+    let looking = Arc::clone(engine);
+    let mut round = tokio::spawn(async move { check_drives(&looking, trust_declared).await });
+    if timeout(ANSWERS, &mut round).await.is_err() {
+        let opened = async {
+            while engine.volumes.is_opening() {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        };
+        // What is not open by then goes on opening.
+        let _ = timeout(OPENS, opened).await;
+    }
+}
+
+/// Looks after volumes until the node stops.
+pub async fn run(engine: Arc<Engine>, trust_declared: bool) {
+    let mut looks: BTreeMap<VolumeId, AbortOnDropHandle<Result<(), Stopped>>> = BTreeMap::new();
+    loop {
+        tokio::time::sleep(ROUND).await;
+        for id in engine.volumes.ids() {
+            if looks.get(&id).is_none_or(AbortOnDropHandle::is_finished) {
+                looks.insert(
+                    id,
+                    AbortOnDropHandle::new(tokio::spawn(look(Arc::clone(&engine), id, trust_declared))),
+                );
+            }
+        }
+    }
+}
+
+/// One look at every volume, side by side.
+pub async fn check_drives(engine: &Arc<Engine>, trust_declared: bool) -> Result<(), Stopped> {
+    let looks = engine.volumes.ids().into_iter().map(|id| look(Arc::clone(engine), id, trust_declared));
+    join_all(looks).await.into_iter().collect()
+}
+
+async fn look(engine: Arc<Engine>, id: VolumeId, trust_declared: bool) -> Result<(), Stopped> {
+    let Some(turn) = engine.volumes.turn(&id).await else { return Ok(()) };
+    match engine.volumes.get(&id) {
+        Some(volume) => match still_ours(&engine, &volume).await {
+            Ok(()) => {}
+            Err(DriveError::Unavailable(Unavailable::Dead(why))) => dead::give_up(&engine, id, why).await?,
+            Err(why) => {
+                tracing::warn!(volume = %id, "a volume went away, nothing on it is given up: {why}");
+                open::close(&engine, volume, &why).await;
+            }
+        },
+        None => seek(&engine, id).await?,
+    }
+    drop(turn);
+    let Some(volume) = engine.volumes.get(&id) else { return Ok(()) };
+    let given_up = engine.core.ask(move |node| node.is_given_up(&id)).await?;
+    tell::volume(&engine, &volume, trust_declared).await?;
+    if given_up {
+        // It is here after all, and stays.
+        let stays = Body::Retired(Retired { what: Leaver::Volume(id), retired: false });
+        engine.core.mention(Event::Say(vec![stays])).await?;
+    }
+    if engine.volumes.intake(&id).is_some_and(|intake| intake.is_due()) {
+        drop(tokio::spawn(intake::take_in(Arc::clone(&engine), id)));
+    }
+    Ok(())
+}
+
+/// Whether an open volume is still where it was and answers, and nobody else has the better right to its name.
+async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), DriveError> {
+    let id = volume.id();
+    let (open, home) = (Arc::clone(volume), engine.volumes.home(&id));
+    let checked = engine.volumes.ask(&id, move || {
+        open.check()?;
+        if open.is_at_work() | open.take_suspicion() {
+            match DriveAnswer::of(open.dir()) {
+                DriveAnswer::Reads => {}
+                DriveAnswer::Dead(why) => return Err(Unavailable::Dead(why).into()),
+                DriveAnswer::Away(why) => {
+                    return Err(Unavailable::Gone { path: open.dir().to_owned(), why }.into());
+                }
+            }
+        }
+        // It was found elsewhere, and now the drive is back in its own place: what was found is a copy of it.
+        let back = home.filter(|home| {
+            home != open.dir()
+                && FsVolume::identify(home, open.id()).is_ok()
+                && !is_same_folder(home, open.dir())
+        });
+        back.map_or(Ok(()), |original| {
+            Err(open::copy_of(open.dir(), format!("the drive at {}", original.display())))
+        })
+    });
+    checked.await.unwrap_or_else(|| Err(silent(volume.dir().to_owned())))?;
+    match user_elsewhere(engine, id, Claim::Outranked).await {
+        Some(user) => Err(open::copy_of(volume.dir(), user)),
+        None => Ok(()),
+    }
+}
+
+fn silent(path: PathBuf) -> DriveError {
+    Unavailable::Gone { path, why: format!("nothing came within {} seconds", DRIVE_TIMEOUT.as_secs()) }.into()
+}
+
+/// Takes a volume up that is not open, when it is in its own folder or on a drive in a usual place. One that was let go of
+/// is looked for again once it was unplugged.
+async fn seek(engine: &Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
+    let Some(home) = engine.volumes.home(&id).filter(|_| !engine.volumes.is_dead(&id)) else { return Ok(()) };
+    let (folder, failed) = (home.clone(), engine.volumes.has_failed(&id));
+    let look = move || match FsVolume::identify(&folder, id) {
+        Ok(_) if !failed => Ok(()),
+        found => match DriveAnswer::of(&folder) {
+            DriveAnswer::Dead(why) => Err(Unavailable::Dead(why).into()),
+            _ => found.map(drop).map_err(DriveError::from),
+        },
+    };
+    let there = engine.volumes.ask(&id, look).await;
+    let there = there.unwrap_or_else(|| Err(silent(home.clone())));
+    if engine.volumes.is_ejected(&id) {
+        if let Err(why) = there {
+            engine.volumes.set_ejected(id, false);
+            engine.volumes.set_unavailable(id, why.to_string());
+        }
+        return Ok(());
+    }
+    let elsewhere = {
+        let home = home.clone();
+        async move { engine.volumes.mounts.ask(move || mounts::find(id, &home)).await.flatten() }
+    };
+    match there {
+        Ok(()) => open::take_up(engine, id, home).await,
+        Err(DriveError::Unavailable(Unavailable::Dead(why))) => dead::give_up(engine, id, why).await?,
+        Err(why) => match elsewhere.await {
+            Some(path) => open::take_up(engine, id, path).await,
+            None => {
+                open::miss(engine, id, &why).await;
+                let left = engine.core.ask(move |node| node.drive_has_left(&id)).await?;
+                engine.volumes.set_left(id, left);
+            }
+        },
+    }
+    Ok(())
+}

@@ -1,0 +1,120 @@
+//! What everybody is told of this node's drives: room, place, device, and since when one is away.
+
+use std::sync::Arc;
+
+use safelight_common::clock::wall_millis;
+use safelight_core::event::Event;
+use safelight_core::node::Node;
+use safelight_drive::FsVolume;
+use safelight_drive::folder::marker::Marker;
+use safelight_proto::id::VolumeId;
+use safelight_proto::limit;
+use safelight_proto::record::{Body, VolumeInfo};
+
+use crate::context::Engine;
+use crate::driver::Stopped;
+use crate::settings::inbox;
+
+/// Room is told anew when it has changed by this part of the capacity.
+const ROOM_CHANGE: u64 = 100;
+
+/// Whether declarations of drives and machines are taken as they are, as the environment says.
+pub fn trust_declared() -> bool {
+    std::env::var_os("SAFELIGHT_TRUST_DECLARED").is_some_and(|value| value == "1")
+}
+
+/// Tells everyone that a volume of this node cannot be found, and since when. Nothing on it is given up by that.
+pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
+    let me = engine.me;
+    let said =
+        engine.core.ask(move |node| node.manifest().volume(&id).map(|(host, info)| (host, info.clone())));
+    if let Ok(Some((host, info))) = said.await
+        && host == me
+        && info.absent == 0
+    {
+        let site = info.site.clone().filter(|_| travels);
+        let absent = VolumeInfo { absent: wall_millis().max(2), site, ..info };
+        // A node that is stopping says it at its next start.
+        let _ = engine.core.settle(Event::Say(vec![Body::Volume(absent)])).await;
+    }
+}
+
+/// Tells everyone of a volume and its room, when that is news.
+pub(super) async fn volume(
+    engine: &Arc<Engine>,
+    volume: &Arc<FsVolume>,
+    trust_declared: bool,
+) -> Result<(), Stopped> {
+    let measured = Arc::clone(volume);
+    let measure = move || (measured.usage(), Marker::read(measured.dir()));
+    // Its own site and the name of its drive may have been given to it since it was opened.
+    let Some((Ok(usage), read)) = engine.volumes.ask(&volume.id(), measure).await else {
+        return Ok(());
+    };
+    let (site, drive) = read.ok().flatten().map_or((None, None), |marker| (marker.site, marker.drive));
+    let used = usage.shards + usage.bad + usage.reserved;
+    let marker = volume.marker();
+    let capacity = marker.capacity.unwrap_or(used + usage.room);
+    let id = marker.volume;
+    let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
+    let asked = engine
+        .core
+        .ask(move |node| (node.refuses(&id), node.waits_on(&id), told(node), node.opening_inbox()));
+    let (refuses, waits, told, opening) = asked.await?;
+    let info = VolumeInfo {
+        volume: marker.volume,
+        media: marker.media,
+        capacity,
+        free: usage.room.min(capacity),
+        site,
+        device: volume.device().identity(drive.as_ref()),
+        host: bounded(host()),
+        trust_declared,
+        since: marker.made,
+        absent: 0,
+        refuses,
+        inbox: opening.as_ref().map_or(0, |_| inbox::taken_by(&engine.store, capacity, told)),
+        waits,
+    };
+    let me = engine.me;
+    let body = Body::Volume(info.clone());
+    let key = body.key(me);
+    let said = engine.core.ask(move |node| node.manifest().get(&key).map(|entry| entry.body.clone())).await?;
+    let news = match said {
+        Some(Body::Volume(said)) => {
+            let moved = |before: u64, now: u64| {
+                before.abs_diff(now) > capacity / ROOM_CHANGE || (before == 0) != (now == 0)
+            };
+            let room_moved = moved(said.free, info.free) || moved(said.waits, info.waits);
+            let VolumeInfo { free, capacity, waits, .. } = said;
+            room_moved || VolumeInfo { free, capacity, waits, ..info } != said
+        }
+        _ => true,
+    };
+    let volume = marker.volume;
+    let mine = engine.core.ask(move |node| node.may_claim(&volume)).await?;
+    if !news && !mine {
+        return Ok(());
+    }
+    let said = opening.into_iter().flatten().chain([body]).collect();
+    engine.core.mention(Event::Say(said)).await
+}
+
+/// Identity of this machine: two sites with one identity burn together. Hashed, for it is nobody's business.
+fn host() -> String {
+    let id = std::fs::read("/etc/machine-id").unwrap_or_default();
+    let boot = std::fs::read("/proc/sys/kernel/random/boot_id").unwrap_or_default();
+    match (id.is_empty(), boot.is_empty()) {
+        (true, true) => String::new(),
+        // Containers share an empty or copied machine id, but not their kernel's boot.
+        _ => blake3::derive_key("safelight host identity v1", &[id, boot].concat())
+            .iter()
+            .take(8)
+            .map(|byte| format!("{byte:02x}"))
+            .collect(),
+    }
+}
+
+fn bounded(text: String) -> String {
+    text.chars().take(limit::DEVICE_BYTES / 4).collect()
+}

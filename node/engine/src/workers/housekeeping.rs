@@ -1,0 +1,48 @@
+//! What a node looks after by the clock, beside its drives: the core hears of time, and others of this node's addresses.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_core::event::Event;
+use safelight_proto::limit;
+use safelight_proto::record::{Body, NodeInfo};
+
+use crate::context::Engine;
+use crate::driver::Stopped;
+use crate::{phrase_quiz, settings};
+
+/// The core hears of time this often.
+const TICK: Duration = Duration::from_millis(250);
+
+/// Ticks the core until the node stops.
+pub async fn tick(engine: Arc<Engine>) {
+    let mut beat = tokio::time::interval(TICK);
+    beat.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
+    loop {
+        beat.tick().await;
+        if engine.gate.look() {
+            settings::apply(&engine).await;
+        }
+        engine.core.tell(Event::Tick).await;
+    }
+}
+
+/// Tells everyone this node's name and addresses, when that is news.
+pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
+    let addresses: Vec<String> = engine
+        .net
+        .addresses()
+        .iter()
+        .map(ToString::to_string)
+        .filter(|address| address.len() <= limit::ADDRESS_BYTES)
+        .take(limit::ADDRESSES)
+        .collect();
+    let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
+    let info = NodeInfo { name: engine.name.clone(), addresses, ways, phrase_checked, process: None };
+    let body = Body::Node(info.clone());
+    if !engine.core.ask(move |node| node.has_introduced(&info)).await? {
+        // Nobody waits for it: the network's news must not either, should the disk be full.
+        engine.core.tell(Event::Say(vec![body])).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,134 @@
+//! Shards that a drive brings along: those on a drive that comes from another node, or of a pool whose disk came late. Each
+//! is read and found to be what its name says before it counts. Nothing is asked of other nodes for that.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::reporter::{Progress, Reporter};
+use safelight_core::event::{Event, Shard};
+use safelight_core::node::Node;
+use safelight_core::place::evaluate_roll;
+use safelight_drive::{DriveError, FsVolume, Uncounted};
+use safelight_proto::id::VolumeId;
+
+use crate::context::Engine;
+use crate::driver::Stopped;
+
+/// Longest rest between two shards while others work with the drives.
+const REST_MOST: Duration = Duration::from_secs(60);
+/// Between two words to whoever waits.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// Looks for shards on an open volume that are not counted, and takes in those of rolls that stand.
+pub async fn take_in(engine: Arc<Engine>, id: VolumeId) {
+    let Some(intake) = engine.volumes.intake(&id) else { return };
+    let _turn = intake.turn.lock().await;
+    let shards = match find(&engine, id).await {
+        Ok(shards) => shards,
+        Err(error) => {
+            tracing::warn!(volume = %id, "what a volume brought along cannot be looked at: {error}");
+            return;
+        }
+    };
+    if shards.is_empty() {
+        return;
+    }
+    tracing::info!(volume = %id, shards = shards.len(), "a volume brought shards along; they are read and then count");
+    intake.begin(shards.len() as u64, shards.iter().map(|shard| shard.bytes).sum());
+    for shard in shards {
+        let since = Instant::now();
+        let Some(volume) = engine.volumes.get(&id) else { break };
+        if !verify(&engine, &volume, shard).await {
+            break;
+        }
+        drop(volume);
+        intake.pass(shard.bytes);
+        if engine.scrubs.is_busy() && !intake.is_awaited() {
+            tokio::time::sleep(since.elapsed().min(REST_MOST)).await;
+        }
+    }
+    intake.end();
+}
+
+/// Reads one shard, which counts from then on if it is whole. Whether the next one is worth a try.
+async fn verify(engine: &Engine, volume: &FsVolume, shard: Shard) -> bool {
+    // It may have been wanted and found here meanwhile.
+    if volume.holds(&shard.hash) || volume.is_released(&shard.hash) {
+        return true;
+    }
+    match volume.adopt(shard.hash).await {
+        Ok(durable) => {
+            let whole = Shard { bytes: durable.len(), ..shard };
+            // Nobody waits for it: should the disk of the home be full, it counts once there is room to write that down.
+            engine.core.tell(Event::Brought(vec![(volume.id(), whole)])).await;
+            true
+        }
+        Err(DriveError::Unavailable(_)) => false,
+        Err(error) => {
+            tracing::warn!(hash = %shard.hash, "a shard that a volume brought along does not count: {error}");
+            true
+        }
+    }
+}
+
+/// The shards that are on the volume, belong to rolls that stand, and are not counted: first those of rolls that cannot be
+/// read without them.
+async fn find(engine: &Engine, id: VolumeId) -> Result<Vec<Shard>, DriveError> {
+    let Some(volume) = engine.volumes.get(&id) else { return Ok(Vec::new()) };
+    let found = volume.uncounted().await?;
+    if found.is_empty() {
+        return Ok(Vec::new());
+    }
+    let chosen = engine.core.ask(move |node| choose(node, &found)).await;
+    Ok(chosen.unwrap_or_default())
+}
+
+fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {
+    let topology = node.topology();
+    let wanted = |file: &Uncounted| {
+        let Uncounted { hash, bytes, id } = file;
+        let (roll, _) = node.manifest().roll(&id.roll)?;
+        let coding = node.manifest().coding(&id.roll, &id.coding)?;
+        let is_it = coding.shards.get(usize::from(id.index)) == Some(hash) && !node.is_dead(&id.roll);
+        let readable = evaluate_roll(&topology, &node.rule_of(roll), &node.roll_view(roll)).readable;
+        let shard = Shard {
+            hash: *hash,
+            bytes: *bytes,
+            roll: id.roll,
+            coding: id.coding,
+            index: id.index,
+            staged: false,
+        };
+        is_it.then_some((readable, shard))
+    };
+    let mut chosen: Vec<(bool, Shard)> = found.iter().filter_map(wanted).collect();
+    chosen.sort_by_key(|(readable, shard)| (*readable, shard.roll, shard.index));
+    chosen.into_iter().map(|(_, shard)| shard).collect()
+}
+
+/// The same for somebody who waits for it, and is told how far it is. Who leaves does not end it.
+pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Reporter) -> Result<(), Stopped> {
+    let Some(intake) = engine.volumes.intake(&id) else { return Ok(()) };
+    let _awaited = intake.awaited();
+    let mut reading = tokio::spawn(take_in(Arc::clone(engine), id));
+    loop {
+        tokio::select! {
+            // Only a runtime that ends cancels it.
+            ended = &mut reading => return ended.map_err(|_| Stopped),
+            () = reporter.cancelled() => return Ok(()),
+            () = tokio::time::sleep(LOOK) => {}
+        }
+        if let Some(course) = intake.course() {
+            reporter.progress(Progress {
+                phase: "reading what the drive brings along".into(),
+                bytes_done: course.bytes_done,
+                bytes_total: Some(course.bytes),
+                note: Some(format!(
+                    "{} of {} pieces; it goes on when you leave",
+                    course.shards_done, course.shards
+                )),
+                ..Progress::default()
+            });
+        }
+    }
+}

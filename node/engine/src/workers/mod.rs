@@ -1,0 +1,9 @@
+//! Background work. Each worker does one thing that the core asks for or that is due by the clock, and reports back.
+
+pub mod drives;
+pub(crate) mod errands;
+pub(crate) mod home;
+pub mod housekeeping;
+pub mod intake;
+pub(crate) mod remake;
+pub mod scrub;

@@ -1,0 +1,214 @@
+//! Files that were handed to this computer and are not in the library. They count in its verdict.
+//!
+//! Each inlet reports its own gaps. They are kept in the store, so that a restart does not turn the verdict green.
+//! A vault writes down no name of a file or shoot, so there they last only as long as the process.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use safelight_common::runtime::blocking;
+use safelight_common::verdict::Verdict;
+use safelight_engine::names::normal_name;
+use safelight_store::db::backlog::{Gap, Inlet};
+use safelight_store::{Store, StoreError};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::restore::document::FailedFileDoc;
+
+/// Files and folders that `status` names; all of them are counted.
+const MAX_NAMED: usize = 1000;
+
+/// By path.
+pub type Gaps = BTreeMap<String, Gap>;
+
+pub struct Backlog {
+    /// None on a vault.
+    store: Option<Arc<Store>>,
+    state: Mutex<State>,
+    /// Keeps the writes in order.
+    saving: Mutex<()>,
+}
+
+#[derive(Default)]
+struct State {
+    inlets: BTreeMap<Inlet, Gaps>,
+    /// Rows that differ from the store's.
+    unsaved: BTreeSet<(Inlet, String)>,
+    version: u64,
+}
+
+/// What was handed to this computer and is not in the library.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BacklogDoc {
+    /// So many files; a folder that cannot be read counts as one.
+    pub files: u64,
+    /// Of these, so many are late and will come in by themselves.
+    pub under_way: u64,
+    /// The first thousand files and folders, those that need the owner first.
+    pub named: Vec<GapDoc>,
+    /// Further files, which the owner chose to leave out.
+    pub left_out: u64,
+}
+
+/// A file or folder that is not backed up.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct GapDoc {
+    /// Where it is; for an upload, its shoot and name.
+    pub path: String,
+    /// The files that this stands for.
+    pub files: u64,
+    /// Why, and what to do about it.
+    pub reason: String,
+}
+
+impl BacklogDoc {
+    pub fn verdict(&self) -> Verdict {
+        match self.files {
+            0 => Verdict::Safe,
+            files if files == self.under_way => Verdict::CatchingUp,
+            _ => Verdict::AtRisk,
+        }
+    }
+}
+
+impl Gap {
+    /// One file that needs the owner.
+    pub fn new(reason: impl Into<String>, shoot: Option<&str>) -> Self {
+        let (reason, shoot) = (reason.into(), shoot.map(normal_name));
+        Self { files: 1, reason, shoot, is_under_way: false, is_left_out: false }
+    }
+}
+
+/// The gaps that an ingest left.
+pub fn gaps_of(failed: &[FailedFileDoc], shoot: &str) -> Gaps {
+    failed.iter().map(|file| (file.path.clone(), Gap::new(&file.error, Some(shoot)))).collect()
+}
+
+impl Backlog {
+    pub async fn open(store: Option<Arc<Store>>) -> Result<Arc<Self>, StoreError> {
+        blocking(move || {
+            let mut state = State::default();
+            for (inlet, path, gap) in store.as_ref().map_or(Ok(Vec::new()), |store| store.gaps())? {
+                // What was under way has ended with the process.
+                state.inlets.entry(inlet).or_default().insert(path, Gap { is_under_way: false, ..gap });
+            }
+            Ok(Arc::new(Self { store, state: Mutex::new(state), saving: Mutex::default() }))
+        })
+        .await
+    }
+
+    /// Grows with every change.
+    pub fn version(&self) -> u64 {
+        self.state().version
+    }
+
+    pub fn gaps(&self, inlet: &Inlet) -> Gaps {
+        self.state().inlets.get(inlet).cloned().unwrap_or_default()
+    }
+
+    /// The inlets that have gaps, sorted.
+    pub fn inlets(&self) -> Vec<Inlet> {
+        self.state().inlets.keys().cloned().collect()
+    }
+
+    /// All of it, or what belongs to one shoot.
+    pub fn document(&self, shoot: Option<&str>) -> BacklogDoc {
+        let (state, shoot) = (self.state(), shoot.map(normal_name));
+        let gaps = state.inlets.values().flatten().filter(|(_, gap)| shoot.is_none() || gap.shoot == shoot);
+        let (left_out, mut open): (Vec<_>, Vec<_>) = gaps.partition(|(_, gap)| gap.is_left_out);
+        open.sort_by_key(|(_, gap)| gap.is_under_way);
+        let named = |&(path, gap): &(&String, &Gap)| GapDoc {
+            path: path.clone(),
+            files: gap.files,
+            reason: gap.reason.clone(),
+        };
+        BacklogDoc {
+            files: open.iter().map(|(_, gap)| gap.files).sum(),
+            under_way: open.iter().filter(|(_, gap)| gap.is_under_way).map(|(_, gap)| gap.files).sum(),
+            named: open.iter().take(MAX_NAMED).map(named).collect(),
+            left_out: left_out.iter().map(|(_, gap)| gap.files).sum(),
+        }
+    }
+
+    /// Replaces the gaps of these inlets. They count at once, also where a full disk keeps them from being written.
+    pub async fn report(self: &Arc<Self>, news: Vec<(Inlet, Gaps)>) {
+        {
+            let mut state = self.state();
+            news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps));
+        }
+        if let Err(error) = self.save().await {
+            tracing::debug!(%error, "the backlog is written with the next report");
+        }
+    }
+
+    /// Drops the gaps of the inlets that are `ended`.
+    pub async fn close(self: &Arc<Self>, ended: impl Fn(&Inlet) -> bool) {
+        let ended = self.inlets().into_iter().filter(ended).map(|inlet| (inlet, Gaps::new())).collect();
+        self.report(ended).await;
+    }
+
+    /// Stops counting the gaps whose paths are `chosen`, durably. Gives the number of their files.
+    pub async fn leave_out(self: &Arc<Self>, chosen: impl Fn(&Path) -> bool) -> Result<u64, StoreError> {
+        let mut files = 0;
+        {
+            let mut state = self.state();
+            for (inlet, mut gaps) in state.inlets.clone() {
+                for (_, gap) in
+                    gaps.iter_mut().filter(|(path, gap)| !gap.is_left_out && chosen(Path::new(path)))
+                {
+                    gap.is_left_out = true;
+                    files += gap.files;
+                }
+                state.replace(inlet, gaps);
+            }
+        }
+        self.save().await.map(|()| files)
+    }
+
+    async fn save(self: &Arc<Self>) -> Result<(), StoreError> {
+        let backlog = Arc::clone(self);
+        blocking(move || {
+            let _alone = backlog.saving.lock().unwrap_or_else(PoisonError::into_inner);
+            let rows = backlog.state().take_unsaved();
+            let Some(store) = backlog.store.as_ref().filter(|_| !rows.is_empty()) else { return Ok(()) };
+            store.change_gaps(&rows).inspect_err(|_| {
+                backlog.state().unsaved.extend(rows.into_iter().map(|(inlet, path, _)| (inlet, path)));
+            })
+        })
+        .await
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    fn replace(&mut self, inlet: Inlet, mut gaps: Gaps) {
+        let (mut before, mut changed) = (self.inlets.remove(&inlet).unwrap_or_default(), Vec::new());
+        for (path, gap) in &mut gaps {
+            let old = before.remove(path);
+            // The owner's choice holds for the trouble that they were shown, and for no other.
+            gap.is_left_out |= old
+                .as_ref()
+                .is_some_and(|old| old.is_left_out && old.reason == gap.reason && old.files >= gap.files);
+            changed.extend((old.as_ref() != Some(gap)).then(|| path.clone()));
+        }
+        changed.extend(before.into_keys());
+        self.version += changed.len() as u64;
+        self.unsaved.extend(changed.into_iter().map(|path| (inlet.clone(), path)));
+        if !gaps.is_empty() {
+            self.inlets.insert(inlet, gaps);
+        }
+    }
+
+    fn take_unsaved(&mut self) -> Vec<(Inlet, String, Option<Gap>)> {
+        let rows = std::mem::take(&mut self.unsaved).into_iter().map(|(inlet, path)| {
+            let gap = self.inlets.get(&inlet).and_then(|gaps| gaps.get(&path)).cloned();
+            (inlet, path, gap)
+        });
+        rows.collect()
+    }
+}

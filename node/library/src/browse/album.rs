@@ -1,0 +1,118 @@
+//! The files of a shoot in memory, for whoever asks for them one by one: pages, links, WebDAV.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_engine::Engine;
+use safelight_engine::resolve::NameError;
+use safelight_engine::rights::RightsError;
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::ShootId;
+
+use super::{index, thumbnails};
+use crate::cache::albums::{Album, AlbumFile};
+use crate::catalogs::ListsError;
+use crate::context::Library;
+use crate::listing::groups::groups;
+use crate::listing::{Listed, Listing, shown};
+use crate::restore::files::parts;
+use crate::shoots::{ShootView, shoot_called};
+
+/// How long a list of files that is on its way here is waited for, and how often it is looked for.
+const LIST_PATIENCE: Duration = Duration::from_secs(5);
+const LIST_PAUSE: Duration = Duration::from_millis(500);
+
+/// What the shoot with this whole id or exact name shows now.
+pub async fn open(library: &Arc<Library>, shoot: &str) -> Result<Arc<Album>, Failure> {
+    find(library, shoot).await?.ok_or_else(|| NameError::NoShoot { shoot: shoot.to_owned() }.into())
+}
+
+/// The same; nothing where there is no such shoot.
+pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Album>>, Failure> {
+    if library.reading_key.is_none() {
+        return Err(RightsError::VaultCannotRead.into());
+    }
+    let (albums, key, began) = (&library.cache.albums, shoot.to_owned(), Instant::now());
+    while began.elapsed() < LIST_PATIENCE {
+        let version = library.core.ask(|node| node.manifest().version()).await?;
+        let is_fresh = |album: &Arc<Album>| album.version.load(Ordering::Relaxed) == version;
+        if let Some(album) = albums.kept.get(&key).filter(is_fresh) {
+            return Ok(Some(album));
+        }
+        let Some(shoot) = view(library, &key).await? else { return Ok(None) };
+        let making = albums.making.lock().await;
+        if let Some(album) = albums.kept.get(&key).filter(|album| album.is_of(&shoot)) {
+            album.version.store(version, Ordering::Relaxed);
+            return Ok(Some(album));
+        }
+        if let Some(listing) = index::listing(library, &shoot).await? {
+            let album = blocking(move || Album::new(shoot, &listing, version)).await;
+            let weight = album.files.len();
+            return Ok(Some(albums.kept.put(key, album, weight)));
+        }
+        drop(making);
+        tokio::time::sleep(LIST_PAUSE).await;
+    }
+    Err(ListsError::Incomplete { reason: "a part of it is still on its way here".into() }.into())
+}
+
+async fn view(engine: &Arc<Engine>, text: &str) -> Result<Option<ShootView>, Failure> {
+    let Ok(id) = text.parse::<ShootId>() else { return shoot_called(engine, text).await };
+    let asked = Arc::clone(engine);
+    let name = engine.core.ask(move |node| {
+        let mut rolls = node.manifest().rolls_of(id);
+        rolls.find_map(|roll| asked.names.of(asked.library_id, roll, asked.reading_key.as_ref()))
+    });
+    let name = name.await?;
+    shoot_called(engine, name.as_deref().unwrap_or(text)).await
+}
+
+impl Album {
+    fn new(shoot: ShootView, listing: &Listing, version: u64) -> Self {
+        let mut listed: Vec<Listed<'_>> = listing.files(shown(&shoot)).collect();
+        listed.sort_by(|a, b| (&a.name, a.path).cmp(&(&b.name, b.path)));
+        let file = |file: &Listed<'_>| AlbumFile {
+            name: file.name.clone(),
+            entry: file.entry().clone(),
+            is_earlier: file.is_earlier,
+            ingested_ms: file.places[0].ingested_ms,
+            photo: 0,
+            places: file.places.iter().map(|place| parts(place.roll, place.entry)).collect(),
+            thumbnail: thumbnails::place_of(file).map(|(roll, at)| (roll, at.start)),
+        };
+        let mut files: Vec<AlbumFile> = listed.iter().map(file).collect();
+        for group in groups(&listed) {
+            group.iter().for_each(|at| files[*at].photo = group[0]);
+        }
+        for (at, file) in listed.iter().enumerate().filter(|(_, file)| file.is_earlier) {
+            let name = listing.latest_name(file);
+            if let Ok(latest) = files.binary_search_by(|file| file.name.cmp(&name)) {
+                files[at].photo = files[latest].photo;
+            }
+        }
+        Self { shoot, files, sheets: thumbnails::sheets(listed.into_iter()), version: version.into() }
+    }
+
+    fn is_of(&self, shoot: &ShootView) -> bool {
+        let own = &self.shoot;
+        (&own.rolls, &own.hidden, &own.deleted, own.hidden_bytes, own.rule)
+            == (&shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
+    }
+
+    pub fn file(&self, name: &str) -> Option<&AlbumFile> {
+        self.files.binary_search_by(|file| file.name.as_str().cmp(name)).ok().map(|at| &self.files[at])
+    }
+
+    /// The small JPEG of one of its files, if that has one.
+    pub async fn thumbnail(&self, engine: &Arc<Engine>, file: &AlbumFile) -> Result<Option<Bytes>, Failure> {
+        let Some((roll, offset)) = file.thumbnail else { return Ok(None) };
+        match self.sheets.iter().find(|sheet| sheet.holds(roll, offset)) {
+            Some(sheet) => sheet.one(engine, offset).await,
+            None => Ok(None),
+        }
+    }
+}

@@ -1,0 +1,219 @@
+//! The files of a shoot in a form that is searched as it is read: some 60 bytes each, in the cache rather than in memory.
+//!
+//! An index is named by the rolls and deletions that it was made from, so none is ever out of date.
+//!
+//! ```text
+//! length u32 | summary as JSON | a row for each file | the names, one after the other
+//! ```
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use clap::ValueEnum;
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_engine::Engine;
+use safelight_proto::catalog::Position;
+use serde::{Deserialize, Serialize};
+
+use crate::catalogs::local_catalogs;
+use crate::context::Library;
+use crate::listing::date::{Date, millis};
+use crate::listing::groups::groups;
+use crate::listing::kind::Kind;
+use crate::listing::{Listed, Listing, shown};
+use crate::shoots::ShootView;
+use crate::spelling::spellings;
+
+const ROW_BYTES: usize = 36;
+/// The latitude of a file that tells none.
+const NOWHERE: i32 = i32::MIN;
+
+/// What holds for all files of a shoot.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Summary {
+    files: usize,
+    /// When its first and last photo were taken. Guessed dates count only where there are no others.
+    pub taken_ms: Option<(i64, i64)>,
+    /// When the one in the middle was: a few photos with a wrong clock do not move that.
+    pub middle_ms: Option<i64>,
+    /// The path of a photo with a thumbnail, from the middle of the shoot.
+    pub cover: Option<String>,
+    pub cameras: Vec<String>,
+}
+
+pub struct Index<'a> {
+    pub summary: Summary,
+    rows: &'a [[u8; ROW_BYTES]],
+    /// Of each file its path and, where that is not ASCII, its [`spellings`]; each ends with a zero.
+    pub names: &'a [u8],
+}
+
+/// One file. A sidecar has the date, camera and position of its photo.
+pub struct Row {
+    /// Its part of the names.
+    pub names: Range<usize>,
+    pub bytes: u64,
+    pub taken_ms: i64,
+    pub position: Option<Position>,
+    /// Which of the summary's.
+    pub camera: u16,
+    pub kind: Kind,
+    pub is_guessed: bool,
+}
+
+impl<'a> Index<'a> {
+    pub fn read(bytes: &'a [u8]) -> Option<Self> {
+        let (length, rest) = bytes.split_first_chunk()?;
+        let (summary, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+        let summary: Summary = serde_json::from_slice(summary).ok()?;
+        let (rows, names) = rest.split_at_checked(summary.files * ROW_BYTES)?;
+        Some(Self { summary, rows: rows.as_chunks().0, names })
+    }
+
+    /// In the order in which they were taken in and taken.
+    pub fn rows(&self) -> impl Iterator<Item = Row> {
+        self.rows.iter().map(Row::read)
+    }
+
+    pub fn path(&self, row: &Row) -> String {
+        let path = self.names[row.names.clone()].split(|byte| *byte == 0).next();
+        String::from_utf8_lossy(path.unwrap_or_default()).into_owned()
+    }
+}
+
+impl Row {
+    fn write(&self, into: &mut Vec<u8>) {
+        let position = self.position.map_or([NOWHERE; 2], |at| [at.latitude, at.longitude]);
+        into.extend([self.names.start as u32, self.names.end as u32].map(u32::to_le_bytes).as_flattened());
+        into.extend(self.bytes.to_le_bytes());
+        into.extend(self.taken_ms.to_le_bytes());
+        into.extend(position.map(i32::to_le_bytes).as_flattened());
+        into.extend(self.camera.to_le_bytes());
+        into.extend([self.kind as u8, self.is_guessed.into()]);
+    }
+
+    #[inline]
+    fn read(row: &[u8; ROW_BYTES]) -> Self {
+        let (fours, eights) = (row.as_chunks::<4>().0, row.as_chunks::<8>().0);
+        let (latitude, longitude) = (i32::from_le_bytes(fours[6]), i32::from_le_bytes(fours[7]));
+        Self {
+            names: u32::from_le_bytes(fours[0]) as usize..u32::from_le_bytes(fours[1]) as usize,
+            bytes: u64::from_le_bytes(eights[1]),
+            taken_ms: i64::from_le_bytes(eights[2]),
+            position: (latitude != NOWHERE).then_some(Position { latitude, longitude }),
+            camera: u16::from_le_bytes([row[32], row[33]]),
+            kind: Kind::value_variants().get(usize::from(row[34])).copied().unwrap_or_default(),
+            is_guessed: row[35] != 0,
+        }
+    }
+}
+
+fn write(files: &[Listed<'_>]) -> Vec<u8> {
+    let mut summary = Summary { files: files.len(), ..Summary::default() };
+    let (mut rows, mut names, mut dates, mut covers) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for group in groups(files) {
+        let photo = files[group[0]].entry();
+        let (date, camera) = (Date::of(photo), &photo.details.camera);
+        let known = summary.cameras.iter().position(|known| known == camera).unwrap_or_else(|| {
+            summary.cameras.push(camera.clone());
+            summary.cameras.len() - 1
+        });
+        dates.push(date);
+        for file in group.iter().map(|at| &files[*at]) {
+            let start = names.len();
+            let others = if file.name.is_ascii() { Vec::new() } else { spellings(&file.name) };
+            names.extend([&file.name].into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
+            covers.extend(file.entry().details.thumbnail.map(|_| &file.name));
+            let row = Row {
+                names: start..names.len(),
+                bytes: file.entry().bytes,
+                taken_ms: millis(date.clock),
+                position: photo.details.position,
+                camera: known.try_into().unwrap_or(u16::MAX),
+                kind: Kind::of(file.path),
+                is_guessed: date.is_guessed,
+            };
+            row.write(&mut rows);
+        }
+    }
+    let all_guessed = dates.iter().all(|date| date.is_guessed);
+    let dates = dates.iter().filter(|date| all_guessed || !date.is_guessed).map(|date| millis(date.clock));
+    let mut dates: Vec<i64> = dates.collect();
+    dates.sort_unstable();
+    summary.taken_ms = dates.first().copied().zip(dates.last().copied());
+    summary.middle_ms = dates.get(dates.len() / 2).copied();
+    summary.cover = covers.get(covers.len() / 2).map(|name| (*name).clone());
+    let summary = serde_json::to_vec(&summary).expect("a summary is plain JSON");
+    [&(summary.len() as u32).to_le_bytes()[..], &summary, &rows, &names].concat()
+}
+
+/// What the index of a shoot is called in the cache. It changes with the files that the shoot shows.
+pub fn name(shoot: &ShootView) -> String {
+    let mut hasher = blake3::Hasher::new();
+    for roll in &shoot.rolls {
+        hasher.update(&roll.catalog_hash.0);
+        for place in shoot.hidden.get(&roll.roll).into_iter().flatten() {
+            hasher.update(&place.to_le_bytes());
+        }
+    }
+    format!("index2-{}", &hasher.finalize().to_hex()[..32])
+}
+
+/// The files of a shoot; nothing while one of its lists is still on its way here.
+pub async fn listing(engine: &Arc<Engine>, shoot: &ShootView) -> Result<Option<Listing>, Failure> {
+    let lists = local_catalogs(engine, &shoot.rolls).await?;
+    match lists.len() == shoot.rolls.len() {
+        true => Listing::of(engine, shoot, lists).await.map(Some),
+        false => Ok(None),
+    }
+}
+
+/// Makes the index of a shoot, and keeps it where there is room.
+pub async fn make(library: &Arc<Library>, shoot: &ShootView, listing: Listing) -> Vec<u8> {
+    let (library, name, shown) = (Arc::clone(library), name(shoot), shown(shoot));
+    blocking(move || {
+        let bytes = write(&listing.files(shown).collect::<Vec<_>>());
+        library.cache.put(&name, &bytes);
+        bytes
+    })
+    .await
+}
+
+/// Shows `look` the index of each shoot in turn, or that it cannot be made yet. Blocks, on a thread of the runtime.
+pub fn for_each_index(
+    library: &Arc<Library>,
+    shoots: &[ShootView],
+    mut look: impl FnMut(&ShootView, Option<Index<'_>>),
+) -> Result<(), Failure> {
+    let (runtime, mut buffer) = (tokio::runtime::Handle::current(), Vec::new());
+    for shoot in shoots {
+        if let Some(index) = library.cache.get(&name(shoot), &mut buffer).and_then(Index::read) {
+            look(shoot, Some(index));
+            continue;
+        }
+        let made = runtime
+            .block_on(listing(library, shoot))?
+            .map(|listing| runtime.block_on(make(library, shoot, listing)));
+        look(shoot, made.as_deref().and_then(Index::read));
+    }
+    Ok(())
+}
+
+/// The shoots with their summaries; none on a vault.
+pub async fn summaries(
+    library: &Arc<Library>,
+    shoots: Vec<ShootView>,
+) -> Result<Vec<(ShootView, Summary)>, Failure> {
+    let (library, mut all) = (Arc::clone(library), Vec::new());
+    if library.reading_key.is_none() {
+        return Ok(all);
+    }
+    blocking(move || {
+        for_each_index(&library, &shoots, |shoot, index| {
+            all.extend(index.map(|index| (shoot.clone(), index.summary)))
+        })?;
+        Ok(all)
+    })
+    .await
+}

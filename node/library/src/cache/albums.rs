@@ -1,0 +1,58 @@
+//! Shoots that were opened lately.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::RollId;
+
+use super::recent::Recent;
+use super::sheets::Sheet;
+use crate::restore::files::Part;
+use crate::shoots::ShootView;
+
+/// Files of all albums that are kept; each takes nearly a kilobyte.
+pub const KEPT_FILES: usize = 16_000;
+
+/// The albums that were opened last, by what they were asked for.
+#[derive(Default)]
+pub struct Albums {
+    kept: Recent<String, Album, KEPT_FILES>,
+    /// One is made at a time, and once for all who wait for it.
+    making: tokio::sync::Mutex<()>,
+}
+
+pub struct Album {
+    pub shoot: ShootView,
+    /// By name.
+    pub files: Vec<AlbumFile>,
+    sheets: Vec<Sheet>,
+    /// The version of the records that it was last found to agree with.
+    version: AtomicU64,
+}
+
+#[derive(Debug, Clone)]
+pub struct AlbumFile {
+    /// Its path, as `files` lists it.
+    pub name: String,
+    pub entry: Entry,
+    /// A later version has the name that it came in under.
+    pub is_earlier: bool,
+    pub ingested_ms: u64,
+    /// Which of the album's files is the photo that it belongs to; itself where it is that photo.
+    pub photo: usize,
+    /// Where its bytes lie, for each time that it was taken in.
+    pub(super) places: Arc<[Vec<Part>]>,
+    thumbnail: Option<(RollId, u64)>,
+}
+
+impl AlbumFile {
+    pub fn has_thumbnail(&self) -> bool {
+        self.thumbnail.is_some()
+    }
+
+    /// Its name without its folders.
+    pub fn short_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or_default()
+    }
+}

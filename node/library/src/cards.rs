@@ -1,0 +1,191 @@
+//! `cards`: the memory cards that are plugged into this computer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use chrono::{Local, TimeZone};
+use safelight_common::content::Content;
+use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::runtime::blocking;
+use safelight_common::typed::RawPath;
+use safelight_engine::Engine;
+use safelight_media::Want;
+use safelight_platform::device::removable;
+use safelight_platform::fs::times::{Times, nanoseconds};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::ingest::describe::examiner;
+use crate::ingest::listed::Listed;
+use crate::ingest::survey::{Found, sources};
+use crate::listing::date::clock;
+use crate::listing::kind::Kind as FileKind;
+use crate::lookup::locate::shoots_with;
+use crate::walk::{Kind, walk};
+
+/// Where cameras keep photos: every stills camera.
+const PHOTOS: &str = "DCIM";
+/// Where video cameras keep films: AVCHD, XAVC and XDCAM of Sony, XF of Canon, P2 of Panasonic.
+const FILMS: [&str; 7] =
+    ["PRIVATE/AVCHD", "PRIVATE/M4ROOT", "M4ROOT", "XDROOT", "BPAV", "CONTENTS/CLIPS001", "CONTENTS/VIDEO"];
+
+/// More signs of a card, too weak to take it in unasked: other folders of video cameras, the endings of what RED and Blackmagic
+/// write at its top, and how the labels begin that cameras give when they format.
+const OTHER_FOLDERS: [&str; 7] =
+    ["AVCHD", "MP_ROOT", "CRM", "XFVC", "PRIVATE/XDROOT", "PRIVATE/SONY", "PRIVATE/PANA_GRP"];
+const CLIP_ENDINGS: [&str; 2] = [".RDM", ".BRAW"];
+const LABELS: [&str; 4] = ["EOS_DIGITAL", "CANON_DC", "NIKON ", "LUMIX"];
+/// So many names at the top of a drive are searched for these signs.
+const MAX_TOP_NAMES: usize = 1000;
+
+/// So many photos of a card are asked for their camera.
+const MAX_SAMPLES: usize = 32;
+/// A longer film is not read just to see whether the card is known.
+const MAX_HASHED_BYTES: u64 = 256 << 20;
+
+/// One memory card.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CardDoc {
+    /// The folder that it is found in.
+    pub path: RawPath,
+    /// Its files.
+    pub files: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// The day of its newest photo or film, such as `2026-11-21`; null where there is none.
+    pub day: Option<String>,
+    /// The cameras that wrote to it.
+    pub cameras: BTreeSet<String>,
+    /// A shoot that seems to have all its photos. Only the newest was read.
+    pub looks_like: Option<String>,
+}
+
+/// Where cards are mounted, each with a mark that tells it from the next one there. Blocks.
+pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
+    removable().into_iter().filter(|(folder, _)| !of_cameras(folder).is_empty()).collect()
+}
+
+/// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
+pub fn may_be_card(folder: &Path) -> bool {
+    let upper = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().to_uppercase();
+    let top = folder.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten();
+    let is_sign = |name: String| name == PHOTOS || CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending));
+    !of_cameras(folder).is_empty()
+        || OTHER_FOLDERS.iter().any(|name| folder.join(name).is_dir())
+        || LABELS.iter().any(|label| upper(folder).starts_with(label))
+        || top.map(|entry| upper(&entry.path())).any(is_sign)
+}
+
+fn of_cameras(folder: &Path) -> Vec<PathBuf> {
+    FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(|path| path.is_dir()).collect()
+}
+
+/// What is in `folder`, if a camera has written there.
+pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
+    let (folder, reporter) = (folder.to_owned(), reporter.clone());
+    let (card, newest) = blocking(move || {
+        let (mut card, samples) = card(&folder, &reporter)?;
+        let mut examiner = examiner();
+        for sample in &samples[samples.len().saturating_sub(MAX_SAMPLES)..] {
+            examiner.begin(sample, Want::Facts);
+            let found = examiner.finish();
+            card.cameras.extend(found.camera);
+            let taken = found.taken.filter(|taken| !taken.is_utc && samples.last() == Some(sample));
+            card.day = taken.map(|taken| clock(taken.local_ms).date().to_string()).or(card.day);
+        }
+        let is_short = |path: &&PathBuf| path.metadata().is_ok_and(|meta| meta.len() <= MAX_HASHED_BYTES);
+        Some((card, samples.last().filter(is_short).and_then(|path| Content::read(path).ok())))
+    })
+    .await?;
+    if let Some(newest) = newest {
+        for (shoot, _) in shoots_with(engine, newest).await.unwrap_or_default().into_iter().rev() {
+            if has_all_frames(engine, &shoot, card.path.as_path().to_owned()).await {
+                return Some(CardDoc { looks_like: Some(shoot), ..card });
+            }
+        }
+    }
+    Some(card)
+}
+
+/// By names, sizes and dates. The newest alone proves nothing: it may be left over from a camera whose clock is ahead.
+async fn has_all_frames(engine: &Arc<Engine>, shoot: &str, card: PathBuf) -> bool {
+    let listed = Listed::of(engine, shoot).await.unwrap_or_default();
+    let is_listed = move |(_, found)| match found {
+        Found::File(file) if FileKind::of(file.name_bytes()).is_frame() => {
+            file.path.metadata().is_ok_and(|meta| listed.like(&file, Times::of(&meta)).is_some())
+        }
+        _ => true,
+    };
+    blocking(move || sources(&[card]).all(is_listed)).await
+}
+
+/// A card by its listing, and the newest photo or film of each of its folders; the newest of all last.
+fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
+    let of_cameras = Some(of_cameras(folder)).filter(|made| !made.is_empty())?;
+    reporter.progress(Progress { phase: format!("looking at {}", folder.display()), ..Progress::default() });
+    let (mut files, mut bytes, mut newest) = (0, 0, BTreeMap::<_, Option<(SystemTime, PathBuf)>>::new());
+    for entry in walk(&[folder.to_owned()]).take_while(|_| !reporter.is_cancelled()) {
+        let Kind::File { len } = entry.kind else { continue };
+        files += 1;
+        bytes += len;
+        // Computers write on cards, too, and with today's date.
+        let is_frame = len > 0 && FileKind::of(entry.name.as_os_str().as_encoded_bytes()).is_frame();
+        if is_frame && of_cameras.iter().any(|made| entry.path.starts_with(made)) {
+            let slot = newest.entry(entry.path.parent().map(Path::to_owned)).or_default();
+            let time = entry.path.metadata().and_then(|meta| meta.modified());
+            *slot = slot.take().max(time.ok().map(|time| (time, entry.path)));
+        }
+    }
+    let newest: BTreeSet<_> = newest.into_values().flatten().collect();
+    let day =
+        newest.last().map(|(time, _)| Local.timestamp_nanos(nanoseconds(*time)).date_naive().to_string());
+    let card = CardDoc {
+        path: folder.to_owned().into(),
+        files,
+        bytes,
+        day,
+        cameras: BTreeSet::new(),
+        looks_like: None,
+    };
+    Some((card, newest.into_iter().map(|(_, path)| path).collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::time::{Duration, UNIX_EPOCH};
+
+    use super::*;
+
+    #[test]
+    fn a_card_is_known_by_what_cameras_make() {
+        let dir = tempfile::tempdir().unwrap();
+        let put = |name: &str, day: u64| {
+            let path = dir.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(&path, "photo").unwrap();
+            let time = UNIX_EPOCH + Duration::from_secs(day * 86_400);
+            fs::File::options().write(true).open(&path).unwrap().set_modified(time).unwrap();
+        };
+        let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
+        put("holiday/IMG_0001.JPG", 5);
+        assert_eq!(card(dir.path(), &reporter), None, "any folder of photos is no card");
+        put("DCIM/101CANON/IMG_0002.CR3", 20_000);
+        put("DCIM/100CANON/IMG_0001.CR3", 10_000);
+        put(".Spotlight-V100/store.db", 21_000);
+        let (found, samples) = card(dir.path(), &reporter).expect("a card");
+        assert_eq!((found.files, found.bytes), (3, 15));
+        assert!(found.day.is_some_and(|day| day.starts_with("2024-10-0")));
+        assert!(samples.len() == 2 && samples[1].ends_with("IMG_0002.CR3"));
+    }
+
+    #[test]
+    fn films_make_a_card_too() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir_all(dir.path().join("PRIVATE/M4ROOT/CLIP")).unwrap();
+        let (reporter, _reports) = Reporter::new(Duration::from_secs(1));
+        assert_eq!(card(dir.path(), &reporter).map(|(card, _)| (card.files, card.day)), Some((0, None)));
+    }
+}

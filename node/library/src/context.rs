@@ -1,0 +1,68 @@
+//! The handle that ingest, browsing and the library's workers share.
+
+use std::collections::BTreeSet;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use safelight_common::places::Places;
+use safelight_engine::Engine;
+use safelight_proto::id::ShootId;
+use safelight_store::StoreError;
+use safelight_store::home::Home;
+use tokio::sync::Mutex;
+
+use crate::backlog::Backlog;
+use crate::cache::Cache;
+use crate::landing::Landing;
+use crate::watches::Watches;
+
+/// The engine, and the state that only work with photos needs. Dereferences to the engine.
+pub struct Library {
+    pub engine: Arc<Engine>,
+    /// Search indexes and thumbnails.
+    pub cache: Cache,
+    /// The state of each watched folder.
+    pub watches: Watches,
+    /// Files that were handed over and are not in the library.
+    pub backlog: Arc<Backlog>,
+    /// Files from phones and browsers that wait for their ingest.
+    pub landing: Arc<Landing>,
+    /// Locked while the working folder or its records change. Counts how often the folder was filled.
+    pub working: Mutex<u64>,
+    pub(crate) on_card_stored: Box<dyn Fn(StoredCard) + Send + Sync>,
+}
+
+/// A card that an ingest stored whole.
+pub struct StoredCard {
+    pub shoot: BTreeSet<ShootId>,
+    pub places: Places,
+    pub files: u64,
+}
+
+impl Library {
+    /// Opens the library's state in `home`. `on_card_stored` is called on a thread that may block.
+    pub async fn open(
+        engine: &Arc<Engine>,
+        home: &Home,
+        on_card_stored: impl Fn(StoredCard) + Send + Sync + 'static,
+    ) -> Result<Arc<Self>, StoreError> {
+        let (store, key) = (&engine.store, engine.reading_key.as_ref());
+        Ok(Arc::new(Self {
+            engine: Arc::clone(engine),
+            cache: Cache::new(home.cache(), key),
+            watches: Watches::default(),
+            backlog: Backlog::open(key.map(|_| Arc::clone(store))).await?,
+            landing: Landing::open(home.landing(), Arc::clone(store)).await?,
+            working: Mutex::default(),
+            on_card_stored: Box::new(on_card_stored),
+        }))
+    }
+}
+
+impl Deref for Library {
+    type Target = Engine;
+
+    fn deref(&self) -> &Engine {
+        &self.engine
+    }
+}

@@ -1,0 +1,24 @@
+//! Why a drill is not held.
+
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why a drill is not held.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum DrillError {
+    #[error("there are no photos yet, so there is nothing to rehearse")]
+    NoPhotos,
+    #[error("the drill was interrupted; nothing was changed")]
+    Interrupted,
+}
+
+impl Explain for DrillError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoPhotos => "safelight ingest CARD --shoot NAME".into(),
+            Self::Interrupted => "run it again: it begins anew".into(),
+        })
+    }
+}

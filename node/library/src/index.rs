@@ -1,0 +1,107 @@
+//! Fills the index of known files from catalogs as they come in, on a node that can read them. People are told from it how
+//! large a shoot is: records say that rounded up.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::runtime::blocking;
+use safelight_engine::Engine;
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::{Hash, RollId};
+use safelight_proto::record::Roll;
+use safelight_store::db::files::KnownFile;
+
+/// New catalogs are looked for this often.
+const ROUND: Duration = Duration::from_secs(3);
+
+/// Keeps the index until the node stops. A vault has none.
+pub async fn run(engine: Arc<Engine>) {
+    if engine.reading_key.is_none() {
+        return;
+    }
+    let store = Arc::clone(&engine.store);
+    let Ok(Ok(mut done)) = tokio::task::spawn_blocking(move || store.indexed_catalogs()).await else {
+        return tracing::error!("the index of known files cannot be read; files are taken in again");
+    };
+    loop {
+        let (known, worker) = (done.clone(), Arc::clone(&engine));
+        let fresh = engine
+            .core
+            .ask(move |node| {
+                let manifest = node.manifest();
+                let rolls = manifest.rolls().map(|(roll, _)| roll);
+                // What is taken back from the trash is met again in a later round.
+                let is_known =
+                    |roll: &Roll| known.contains(&roll.catalog_hash) && worker.names.is_exact(roll);
+                let fresh = |roll: &&Roll| !is_known(roll) && !manifest.is_trashed(roll);
+                let fresh: Vec<Roll> = rolls.filter(fresh).cloned().collect();
+                let gone = manifest.rolls().map(|(roll, _)| (roll.roll, roll.catalog_hash));
+                let gone =
+                    gone.filter(|(roll, catalog)| node.time_left(roll) == Some(0) && known.contains(catalog));
+                (fresh, gone.collect::<BTreeMap<RollId, Hash>>())
+            })
+            .await;
+        let Ok((fresh, gone)) = fresh else { return };
+        if !gone.is_empty() && !engine.home.is_full() {
+            for catalog in gone.values() {
+                done.remove(catalog);
+            }
+            let store = Arc::clone(&engine.store);
+            if let Err(error) =
+                blocking(move || store.forget_files(&gone).and_then(|()| store.shrink())).await
+            {
+                tracing::warn!("erased files stay in the index of known files until the next start: {error}");
+            }
+        }
+        // It can wait until there is room for it.
+        for roll in fresh.into_iter().filter(|_| !engine.home.is_full()) {
+            let worker = Arc::clone(&engine);
+            let hash = roll.catalog_hash;
+            // A catalog that is not here yet is met again in the next round.
+            if let Ok(true) = tokio::task::spawn_blocking(move || index(&worker, &roll)).await {
+                done.insert(hash);
+            }
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+/// Puts the files of one catalog into the index; whether that is done for good.
+fn index(engine: &Engine, roll: &Roll) -> bool {
+    let Some(key) = &engine.reading_key else { return false };
+    // Mostly this node's own ingest wrote it, and has put its files in already.
+    if engine.names.is_exact(roll) && matches!(engine.store.is_indexed(&roll.catalog_hash), Ok(true)) {
+        return true;
+    }
+    let Ok(catalog) = engine.catalogs.catalog(engine.library_id, roll, key) else { return false };
+    engine.names.measured(roll.catalog_hash, catalog.entries.iter().map(|entry| entry.bytes).sum());
+    enter(engine, roll.roll, roll.catalog_hash, &catalog.entries)
+}
+
+/// Puts the files of a roll into the index, by the hash of its catalog; whether that is done for good. From now on an ingest
+/// finds them there. A vault has no index.
+pub fn enter(engine: &Engine, roll: RollId, catalog: Hash, entries: &[Entry]) -> bool {
+    if engine.reading_key.is_none() {
+        return false;
+    }
+    match engine.store.index_files(catalog, &known_files(roll, entries)) {
+        Ok(()) => true,
+        Err(error) => {
+            tracing::error!("the index of known files cannot be written: {error}");
+            false
+        }
+    }
+}
+
+/// The files of a catalog, as the index has them.
+fn known_files(roll: RollId, entries: &[Entry]) -> Vec<KnownFile> {
+    let known = |(place, entry): (u32, &Entry)| KnownFile {
+        bytes: entry.bytes,
+        head: entry.head,
+        hash: entry.hash,
+        roll,
+        place,
+    };
+    (0..).zip(entries).map(known).collect()
+}

@@ -1,0 +1,94 @@
+//! Date, camera and thumbnail of a file. A child process finds them while the file is read here, out of the same cached pages;
+//! whatever a damaged file does to that process, the file is stored.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use safelight_media::{Examined, Examiner, Want};
+use safelight_proto::catalog::{Details, Position, Taken};
+
+use super::options::Options;
+use super::survey::Source;
+use crate::naming::of_camera;
+use crate::spelling;
+
+/// The word that makes this program that child.
+pub const CHILD: &str = "--examine-photos";
+
+pub fn examiner() -> Examiner {
+    // Still this very program after an update has replaced its file.
+    Examiner::new("/proc/self/exe".into(), vec![CHILD.into()])
+}
+
+/// Blocks.
+pub struct Describer {
+    examiner: Examiner,
+    options: Options,
+    /// What each named path is called.
+    cards: Vec<String>,
+    /// Name and serial number of each camera met.
+    cameras: BTreeSet<(String, String)>,
+    is_examining: bool,
+}
+
+impl Describer {
+    pub fn new(options: &Options, paths: &[PathBuf]) -> Self {
+        let cards =
+            paths.iter().map(|path| path.file_name().unwrap_or_default().to_string_lossy().into_owned());
+        Self {
+            examiner: examiner(),
+            options: options.clone(),
+            cards: cards.collect(),
+            cameras: BTreeSet::new(),
+            is_examining: false,
+        }
+    }
+
+    /// Begins with the file whose `first` bytes these are; whether it is a photo or a film.
+    pub fn begin(&mut self, path: &Path, first: &[u8], want: Want) -> bool {
+        self.is_examining = safelight_media::is_media(first);
+        if self.is_examining {
+            self.examiner.begin(path, want);
+        }
+        self.is_examining
+    }
+
+    /// What is known of that file, and its thumbnail.
+    pub fn finish(&mut self, source: &Source) -> (Details, Option<Vec<u8>>) {
+        let found =
+            if std::mem::take(&mut self.is_examining) { self.examiner.finish() } else { Examined::default() };
+        let mut details = Details {
+            camera: found.camera.unwrap_or_default(),
+            serial: found.serial.unwrap_or_default(),
+            lens: found.lens.unwrap_or_default(),
+            pixels: found.pixels,
+            orientation: found.orientation,
+            position: found.position.and_then(|(north, east)| Position::from_degrees(north, east)),
+            embedded: found.embedded,
+            client: self.options.client.clone().unwrap_or_default(),
+            photographer: self.options.photographer.clone().or(found.artist).unwrap_or_default(),
+            card: self.cards.get(source.root).cloned().unwrap_or_default(),
+            is_edit: self.options.are_edits,
+            ..Details::default()
+        };
+        details.taken = found.taken.map(|taken| Taken {
+            clock_ms: taken.local_ms,
+            offset_minutes: taken.offset_minutes,
+            is_utc: taken.is_utc,
+            shift_seconds: of_camera(&self.options.clocks, &details).copied().unwrap_or(0),
+        });
+        self.cameras.insert((details.camera.clone(), details.serial.clone()));
+        (details, found.thumbnail)
+    }
+
+    /// A sentence for each clock that was to be corrected, and that no new photo came from.
+    pub fn unused_clocks(&self) -> impl Iterator<Item = String> {
+        let is_met = |body: &str| {
+            self.cameras.iter().any(|(name, serial)| serial == body || spelling::contains_loosely(name, body))
+        };
+        let unused = self.options.clocks.keys().filter(move |body| !is_met(body));
+        unused.map(|body| {
+            format!("No new photo comes from a camera '{body}', so --clock changed no date for it.")
+        })
+    }
+}

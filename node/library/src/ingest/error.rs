@@ -1,0 +1,54 @@
+//! Why photos are not taken in.
+
+use safelight_common::failure::Explain;
+use safelight_common::outcome::Exit;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why photos are not taken in.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum IngestError {
+    #[error("No photos found, so nothing was stored. Is the card mounted? {paths}")]
+    NoPhotos { paths: String },
+    #[error("a shoot needs a name")]
+    NoShootName,
+    #[error("the shoot's name is longer than {most_bytes} bytes")]
+    LongShootName { most_bytes: usize },
+    #[error("this computer does not know the library well enough yet to take photos in")]
+    NotReady,
+    #[error("interrupted. What was stored before stays stored; keep the card")]
+    Interrupted,
+    #[error("everything is stored, and is still being copied to other places")]
+    WaitInterrupted,
+    #[error(
+        "every drive of this computer failed; what was stored before stays stored. The last one: {reason}"
+    )]
+    NoDriveLeft { reason: String },
+    #[error("this computer does not belong to the library any more, so these photos are not in it")]
+    NotAMember,
+}
+
+impl Explain for IngestError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoPhotos { .. } => {
+                "look whether the photos show up there, then try again; keep the cards".into()
+            }
+            Self::NoShootName => "--shoot \"2026-11-21 Smith wedding\"".into(),
+            Self::NotReady => "start one of the other computers, and try again in a minute".into(),
+            Self::Interrupted => "run it again: nothing is stored twice".into(),
+            Self::WaitInterrupted => "safelight status".into(),
+            Self::NoDriveLeft { .. } => "safelight volumes".into(),
+            Self::NotAMember => "keep the card, and take it in on another computer".into(),
+            _ => return None,
+        })
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::NoShootName | Self::LongShootName { .. } => Exit::Usage,
+            _ => Exit::Failed,
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! One file: recognised and referred to, or read into the roll being written.
+
+use safelight_media::Want;
+use safelight_proto::catalog::{Details, Entry, Extent};
+use safelight_proto::id::Hash;
+use safelight_proto::limit::THUMBNAIL_BYTES;
+
+use super::batch::TakenFile;
+use super::document::TakenDoc;
+use super::known::Listed;
+use super::reading::{Hashers, Head, ReadError, Reading};
+use super::rolls::StopReason;
+use super::survey::Source;
+use super::worker::Worker;
+use crate::listing::kind::Kind;
+
+/// A file up to this length stays in the page cache until its thumbnail is made.
+const CACHED_BYTES: u64 = 256 << 20;
+
+/// A file that changes while it is read is read this often.
+const TRIES: u32 = 3;
+
+/// Why a file was not taken in.
+enum Trouble {
+    /// It cannot be read.
+    File(String),
+    /// It changed while it was read.
+    Changed,
+    /// The reason is not the file's.
+    StopReason(StopReason),
+}
+
+impl From<ReadError> for Trouble {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Changed => Self::Changed,
+            other => Self::File(other.to_string()),
+        }
+    }
+}
+
+impl<E: Into<StopReason>> From<E> for Trouble {
+    fn from(halt: E) -> Self {
+        Self::StopReason(halt.into())
+    }
+}
+
+impl Worker {
+    /// One file, with what is to be said of it if it cannot be had.
+    pub(super) fn take(&mut self, source: &Source) -> Result<(), StopReason> {
+        let mut tries = 0;
+        let outcome = loop {
+            tries += 1;
+            match self.read(source) {
+                Err(Trouble::Changed) if tries < TRIES => self.drop_pieces(),
+                other => break other,
+            }
+        };
+        let failed = match outcome {
+            Ok(()) => None,
+            Err(Trouble::File(error)) => Some(error),
+            Err(Trouble::Changed) => Some(format!("it changed while it was read, {TRIES} times")),
+            Err(Trouble::StopReason(StopReason::Room(no_room))) => Some(no_room.to_string()),
+            Err(Trouble::StopReason(halt)) => return Err(halt),
+        };
+        if let Some(error) = failed {
+            self.drop_pieces();
+            self.batch.tally.fail_in(source.root, source.path.display().to_string(), error);
+        }
+        self.done.files += 1;
+        self.done.bytes += source.len;
+        self.batch.source_bytes += source.len;
+        self.batch.sources.push(source.clone());
+        if self.batch.is_empty() {
+            self.close_tally();
+        }
+        self.report(0);
+        Ok(())
+    }
+
+    fn read(&mut self, source: &Source) -> Result<(), Trouble> {
+        if !self.batch.takes(source, self.settings.roll_files) {
+            self.commit()?;
+        }
+        let opened = Reading::open(&source.path, || self.reporter.is_cancelled());
+        self.check_cancelled()?;
+        let mut reading = opened?;
+        #[cfg(test)]
+        {
+            reading.between = self.settings.between.clone();
+        }
+        let mut first = std::mem::take(&mut self.first);
+        let outcome = self.read_open(source, &mut reading, &mut first);
+        self.first = first;
+        outcome
+    }
+
+    fn read_open(
+        &mut self,
+        source: &Source,
+        reading: &mut Reading,
+        first: &mut Vec<u8>,
+    ) -> Result<(), Trouble> {
+        let head = reading.first(first)?;
+        if self.batch.has_like(reading.len(), head.id) || self.known.has_like(reading.len(), head.id) {
+            let hash = reading.hash_ahead(&head, || self.reporter.is_cancelled());
+            self.check_cancelled()?;
+            if self.refer(source, reading.entry(source, head.id, hash?, Details::default()), first)? {
+                return Ok(());
+            }
+        }
+        self.store(source, reading, head, first)
+    }
+
+    /// Counts a file that is known, with an entry that refers to its bytes where it needs one.
+    fn refer(&mut self, source: &Source, file: Entry, first: &[u8]) -> Result<bool, Trouble> {
+        let hash = file.hash;
+        let known = match self.batch.find(hash, source) {
+            Some(here) => Some(here),
+            None => self.known.find(file.bytes, file.head, hash, source)?,
+        };
+        // Of empty files there is nothing to refer to: they are new unless they are there already.
+        let Some(known) = known.filter(|known| known.listed > Listed::Elsewhere || file.bytes > 0) else {
+            return Ok(false);
+        };
+        let listed = if self.beside.is_anothers(source) { Listed::Elsewhere } else { known.listed };
+        match listed {
+            Listed::Here => self.tell_of(source, hash),
+            Listed::Edited => {}
+            Listed::Earlier => {
+                self.tell_beside(source);
+                self.tell_of(source, hash);
+            }
+            Listed::Elsewhere if self.batch.may_refer(&known.extents) => {
+                self.describer.begin(&source.path, first, Want::Facts);
+                let details = Details {
+                    sums: file.details.sums,
+                    thumbnail: known.thumbnail,
+                    ..self.describer.finish(source).0
+                };
+                self.copier.copy(&source.path, hash);
+                self.add(Entry { extents: known.extents, details, ..file.clone() }, source);
+            }
+            Listed::Elsewhere => {
+                self.commit()?;
+                // What was in the batch is in a recorded roll now.
+                return self.refer(source, file, first);
+            }
+        }
+        self.batch.tally.known += 1;
+        self.count(source, &file);
+        Ok(true)
+    }
+
+    /// Puts a file's bytes into the stream, and its entry into the catalog.
+    fn store(
+        &mut self,
+        source: &Source,
+        reading: &mut Reading,
+        head: Head,
+        first: &[u8],
+    ) -> Result<(), Trouble> {
+        let len = reading.len();
+        let Head { id, mut hasher } = head;
+        let is_photo = self.describer.begin(&source.path, first, Want::FactsAndThumbnail);
+        self.has_met_photos |= is_photo;
+        if len > 0 {
+            self.make_room(if is_photo { len + THUMBNAIL_BYTES } else { len })?;
+        }
+        self.copier.begin();
+        let extents = self.write(reading, &mut hasher, first)?;
+        let (details, thumbnail) = self.describer.finish(source);
+        reading.let_go();
+        reading.unchanged()?;
+        let file = Entry { extents, ..reading.entry(source, id, hasher.finish(), details) };
+        if self.options.verify_source {
+            let checked = reading.check_again(file.hash, || self.reporter.is_cancelled());
+            self.check_cancelled()?;
+            checked?;
+        }
+        self.copier.end(file.hash);
+        if let (Some(jpeg), Some(stream)) = (thumbnail, &mut self.batch.stream) {
+            self.batch.thumbnails.add(file.hash, jpeg, stream)?;
+        }
+        self.count(source, &file);
+        self.add(file, source);
+        self.batch.tally.new += 1;
+        self.batch.tally.bytes += len;
+        if !self.batch.full.is_empty() {
+            // A file of several rolls is recorded as soon as it is whole.
+            self.commit()?;
+        }
+        Ok(())
+    }
+
+    /// Writes the `first` bytes of a file, which are hashed already, and reads and writes the rest. Gives where they lie.
+    fn write(
+        &mut self,
+        reading: &mut Reading,
+        hasher: &mut Hashers,
+        first: &[u8],
+    ) -> Result<Vec<Extent>, Trouble> {
+        let mut extents: Vec<Extent> = Vec::new();
+        let (len, mut done, mut waiting) = (reading.len(), 0, first);
+        while done < len {
+            self.check_cancelled()?;
+            if self.batch.stream.as_ref().is_none_or(|stream| stream.room() == 0) {
+                self.next_roll(&mut extents, len - done)?;
+            }
+            let Some(stream) = &mut self.batch.stream else { continue };
+            let offset = stream.position();
+            let buffer = stream.buffer();
+            let filled = if waiting.is_empty() {
+                let filled = reading.read(buffer)?;
+                hasher.update(&buffer[..filled]);
+                if len > CACHED_BYTES {
+                    reading.let_go();
+                }
+                filled
+            } else {
+                let filled = waiting.len().min(buffer.len());
+                buffer[..filled].copy_from_slice(&waiting[..filled]);
+                waiting = &waiting[filled..];
+                filled
+            };
+            self.copier.write(&buffer[..filled]);
+            stream.advance(filled)?;
+            done += filled as u64;
+            match extents.last_mut() {
+                Some(last) if last.roll.is_none() => last.len += filled as u64,
+                _ => extents.push(Extent { roll: None, offset, len: filled as u64 }),
+            }
+            self.report(done);
+        }
+        Ok(extents)
+    }
+
+    /// Notes that the library has a file, once the batch is recorded.
+    fn count(&mut self, source: &Source, file: &Entry) {
+        self.batch.tally.took(source.root);
+        self.batch.tally.files.push(TakenFile {
+            root: source.root,
+            hash: file.hash,
+            is_frame: Kind::of(source.name_bytes()).is_frame(),
+            line: self.options.list_files.then(|| Box::new(TakenDoc::of(file))),
+        });
+    }
+
+    /// Adds a file to the list.
+    fn add(&mut self, entry: Entry, source: &Source) {
+        self.tell_beside(source);
+        self.batch.push(entry, source);
+    }
+
+    /// Tells of the known files that a new one belongs to.
+    fn tell_beside(&mut self, new: &Source) {
+        self.beside.fresh(new).into_iter().for_each(|known| self.batch.tell_of(known));
+    }
+
+    /// Tells of a file that the shoot has, if others depend on it.
+    fn tell_of(&mut self, source: &Source, hash: Hash) {
+        self.beside.known(source, hash).into_iter().for_each(|known| self.batch.tell_of(known));
+    }
+}

@@ -1,0 +1,354 @@
+//! Taking files in: read once, sealed, coded, written, fsynced and read back; only then "stored".
+//!
+//! ```text
+//! survey ─▶ worker ─▶ file ────▶ known? ─▶ stream (seal, code) ─▶ drafts on this node's volumes ─▶ settle
+//!              │                    └─▶ an entry that refers to another roll's bytes
+//!              └─ place: which code, which volume for each shard, where it is staged
+//! ```
+//!
+//! What is stored together is a *batch*: mostly one roll; for a file larger than a roll, all rolls that carry it. The
+//! entry of such a file is in the catalog of its last roll, which refers to the others; a batch is recorded when all of
+//! it is durable, so no recorded roll ever waits for a piece of a file. A batch that meets a failing volume is dropped
+//! whole and its files are read again, without that volume: new rolls, new keys, nothing half-stored.
+//!
+//! Where room is short, rolls are cut smaller first, then made with fewer parity shards, and a notice says so; never
+//! with less than one whole copy. Files that still find no room are listed as failed; files that are known already
+//! need none, and go on.
+//!
+//! What is left out: symbolic links inside a folder are listed as failed, because somebody may take what they point to
+//! for saved; system litter, pipes, sockets and Safelight's own data (volumes, and what nodes keep in their homes) hold no photographs
+//! and are only told of. Over a card or drive with such data on it "safe to format" is never said.
+//!
+//! A named path that gives nothing, such as a card that is not mounted, counts as failed. When none gives anything, so
+//! does the ingest.
+//!
+//! A file that the library has is referred to only while its bytes can be read; else it is stored once more.
+
+mod ahead;
+mod batch;
+mod beside;
+pub mod card;
+pub mod describe;
+pub mod document;
+pub mod error;
+mod file;
+pub mod gaps;
+mod known;
+pub mod listed;
+mod named;
+pub mod options;
+pub(crate) mod place;
+pub mod preview;
+mod protect;
+mod reading;
+mod rolls;
+mod shuffle;
+pub(crate) mod stream;
+pub mod survey;
+#[cfg(test)]
+mod tests;
+mod thumbnails;
+mod worker;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rand_chacha::ChaCha20Rng;
+use rand_chacha::rand_core::SeedableRng;
+use safelight_common::failure::{Failure, NodeError};
+use safelight_common::outcome::Outcome;
+use safelight_common::random;
+use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::typed::RawPath;
+use safelight_core::seal::{ReadingPublic, seal_text};
+use safelight_engine::Engine;
+use safelight_engine::names::{SHOOT_NAME, normal_name};
+use safelight_engine::settings::working_folder;
+use safelight_platform::memory;
+use safelight_proto::id::ShootId;
+use safelight_proto::limit::{ROLL_BYTES, ROLL_FILES, SHOOT_NAME_MAX};
+use safelight_proto::vocabulary::Rule;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::batch::Tally;
+use self::document::IngestDoc;
+use self::error::IngestError;
+use self::listed::Listed;
+use self::options::Options;
+use self::protect::{Protection, expect_card, protect};
+use self::survey::Source;
+use self::worker::Worker;
+use crate::context::Library;
+use crate::lookup::twins::twins;
+use crate::naming::Rules;
+use crate::shoots::{ids_named, strictest};
+use crate::working::WorkingError;
+use crate::working::fill::{CopiedDoc, WorkingCopy};
+use crate::working::plan::WorkingCopyOptions;
+
+/// Takes files in.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Ingest {
+    /// Files and folders on the node's machine, absolute.
+    pub paths: Vec<RawPath>,
+    /// The shoot, new or known.
+    pub shoot: String,
+    /// When to end.
+    pub wait: Wait,
+    /// Files that the shoot has by name, size and date are passed over unread. Then no card may be formatted for it.
+    #[serde(default)]
+    pub by_listing: bool,
+    /// What else is wished.
+    #[serde(flatten)]
+    pub options: Options,
+}
+
+impl Ingest {
+    fn paths(&self) -> Vec<PathBuf> {
+        self.paths.iter().map(|path| path.as_path().to_owned()).collect()
+    }
+}
+
+/// The notice that turns the first light on, and the phase that leads to the second.
+pub const COPIED: &str =
+    "Copied and verified here. Keep the cards until the photos are at other places, too.";
+pub const PROTECTING: &str = "protecting";
+
+/// When an ingest ends.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Wait {
+    /// Every file is stored here, fsynced and read back.
+    #[default]
+    Stored,
+    /// The files meet their rule.
+    Safe,
+}
+
+/// Which files are taken in, and where rolls are cut; tests lower that.
+#[derive(Clone)]
+pub struct Settings {
+    /// These alone, rather than all that is found.
+    files: Option<Vec<Source>>,
+    /// Folders that are not entered.
+    except: BTreeSet<PathBuf>,
+    /// Files that look like these are passed over.
+    listed: Option<Arc<Listed>>,
+    /// Most bytes of files in a roll.
+    roll_bytes: u64,
+    /// Most files in a roll.
+    roll_files: usize,
+    /// Rolls are not cut smaller than this for want of room.
+    least_bytes: u64,
+    #[cfg(test)]
+    between: Option<reading::BetweenReads>,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            files: None,
+            except: BTreeSet::new(),
+            listed: None,
+            roll_bytes: ROLL_BYTES,
+            roll_files: ROLL_FILES,
+            least_bytes: 64 * 1024 * 1024,
+            #[cfg(test)]
+            between: None,
+        }
+    }
+}
+
+/// The shoot that the files go to.
+#[derive(Clone)]
+pub struct Shoot {
+    pub id: ShootId,
+    /// As it was typed, outer spaces gone, in Unicode's composed form.
+    pub name: String,
+    /// Sealed to the library.
+    pub sealed_name: Vec<u8>,
+    pub rule: Rule,
+    pub reader: ReadingPublic,
+}
+
+/// Takes files in. Ends when they are stored, or when the shoot is safe, as was asked.
+pub async fn ingest(
+    library: &Arc<Library>,
+    request: Ingest,
+    reporter: &Reporter,
+) -> Result<Outcome<IngestDoc>, Failure> {
+    ingest_except(library, request, BTreeSet::new(), reporter).await
+}
+
+/// The same without some folders.
+pub async fn ingest_except(
+    library: &Arc<Library>,
+    request: Ingest,
+    except: BTreeSet<PathBuf>,
+    reporter: &Reporter,
+) -> Result<Outcome<IngestDoc>, Failure> {
+    if request.options.name_template.is_some() && working_folder(&library.store).is_none() {
+        return Err(WorkingError::NoWorkingFolder.into());
+    }
+    let listed = match request.by_listing {
+        true => Some(Arc::new(Listed::of(library, &request.shoot).await?)),
+        false => None,
+    };
+    ingest_with(library, request, reporter, Settings { except, listed, ..Settings::default() }).await
+}
+
+/// Takes in some files of a folder, for the node's own sake: nobody is shown how far it is.
+pub async fn ingest_files(
+    library: &Arc<Library>,
+    folder: &Path,
+    shoot: &str,
+    files: Vec<Source>,
+    options: Options,
+) -> Result<IngestDoc, Failure> {
+    // Dropped with this future when the node stops, which ends the reading.
+    let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+    let (paths, shoot) = (vec![folder.to_owned().into()], shoot.to_owned());
+    let request = Ingest { paths, shoot, wait: Wait::Stored, by_listing: true, options };
+    Ok(ingest_with(library, request, &reporter, Settings { files: Some(files), ..Settings::default() })
+        .await?
+        .document)
+}
+
+async fn ingest_with(
+    library: &Arc<Library>,
+    request: Ingest,
+    reporter: &Reporter,
+    settings: Settings,
+) -> Result<Outcome<IngestDoc>, Failure> {
+    let _busy = library.scrubs.busy();
+    library.home.take_photos()?;
+    let mut random = new_rng()?;
+    let shoot = find_or_name(library, &request.shoot, &mut random).await?;
+    let mut worker =
+        Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
+    let paths = request.paths();
+    let copy = if request.options.no_working_copy { None } else { WorkingCopy::begin(library, &paths).await };
+    let (staging, writing) =
+        (copy.as_ref().and_then(WorkingCopy::staging), library.volumes.begin("an ingest"));
+    let run =
+        move || worker.run(&paths, staging).map(|taken| (taken, std::mem::take(&mut worker.known.taken)));
+    let (mut taken, mut files) = tokio::task::spawn_blocking(run)
+        .await
+        .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
+    drop(writing);
+    let passed_over = twins(library, std::mem::take(&mut taken.passed_over), |_, _| true).await?;
+    passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
+    let stored = taken.new + taken.known > 0;
+    let ids = ids_of(library, &shoot).await?;
+    if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
+        expect_card(library, &ids, &files, taken.new + taken.known, reporter).await;
+    }
+    let working_copy = match copy {
+        Some(copy) => {
+            let rules = Rules::of(&library.store, request.options.name_template.as_ref());
+            let only = Some(taken.files.iter().map(|file| file.hash).collect());
+            Some(
+                copy.finish(library, &shoot.name, WorkingCopyOptions { rules, only, again: false }, reporter)
+                    .await,
+            )
+        }
+        None => None,
+    };
+    tokio::task::spawn_blocking(memory::release_free_memory);
+    if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
+        reporter.notice(COPIED);
+    }
+    let protection = protect(library, ids, files, &request, reporter).await?;
+    Ok(outcome(&shoot, taken, working_copy, protection))
+}
+
+fn outcome(
+    shoot: &Shoot,
+    mut taken: Tally,
+    working_copy: Option<CopiedDoc>,
+    Protection { verdict, reached, may_format }: Protection,
+) -> Outcome<IngestDoc> {
+    let whole = taken.failed.is_empty();
+    let found = taken.new + taken.known > 0;
+    for source in &mut taken.sources {
+        source.safe_to_format = source.problem.is_none() && may_format;
+    }
+    let is_copied = working_copy.as_ref().is_none_or(|copy| copy.problem.is_none());
+    let document = IngestDoc {
+        tally: taken.of_files(),
+        left_out: taken.left_out.into_iter().map(str::to_owned).collect(),
+        working_copy,
+        shoot: shoot.name.clone(),
+        files_new: taken.new,
+        files_known: taken.known,
+        bytes: taken.bytes,
+        rolls: taken.rolls,
+        stored: found,
+        verdict,
+        sources: taken.sources,
+        safe_to_format: whole && found && !taken.over_a_volume && may_format,
+        files_failed: taken.failed,
+    };
+    Outcome::judged(whole && reached && is_copied, document)
+}
+
+/// A shoot's name as it is kept, if a shoot may be called so.
+pub fn shoot_name(name: &str) -> Result<String, Failure> {
+    let name = normal_name(name);
+    if name.is_empty() {
+        return Err(IngestError::NoShootName.into());
+    }
+    if name.len() > SHOOT_NAME_MAX {
+        return Err(IngestError::LongShootName { most_bytes: SHOOT_NAME_MAX }.into());
+    }
+    Ok(name)
+}
+
+/// The shoot of that name, under an id of its own: vaults need not know which ingests belong together. Only where the shoot is
+/// cared for as a whole it keeps the id that it has, as far as this node can read names.
+pub async fn find_or_name(
+    engine: &Arc<Engine>,
+    name: &str,
+    random: &mut ChaCha20Rng,
+) -> Result<Shoot, Failure> {
+    let name = shoot_name(name)?;
+    let (asked, wanted) = (Arc::clone(engine), name.clone());
+    let (whole, rule, reader) = engine
+        .core
+        .ask(move |node| {
+            let (manifest, ids) = (node.manifest(), ids_named(node, &asked, &wanted));
+            let rule = strictest(node, &ids);
+            let is_one = rule.full || ids.iter().any(|id| manifest.has_rule(*id));
+            let whole = ids.first().filter(|_| is_one).map(|id| (*id, rule));
+            (whole, manifest.rule(None), manifest.members().reading_public().copied())
+        })
+        .await
+        .map_err(Failure::from)?;
+    let reader = ReadingPublic(reader.ok_or_else(|| Failure::from(IngestError::NotReady))?);
+    let sealed_name = seal_text(&reader, engine.library_id, SHOOT_NAME, &name, random)
+        .map_err(|error| Failure::from(NodeError::broke_off("sealing the shoot's name", error)))?;
+    let (id, rule) = whole.unwrap_or_else(|| (ShootId(random_array(random)), rule));
+    Ok(Shoot { id, name, sealed_name, rule, reader })
+}
+
+/// The ids under which the shoot is known now: several, where nodes met its name apart.
+async fn ids_of(engine: &Arc<Engine>, shoot: &Shoot) -> Result<BTreeSet<ShootId>, Failure> {
+    let (asked, name) = (Arc::clone(engine), shoot.name.clone());
+    let mut ids = engine.core.ask(move |node| ids_named(node, &asked, &name)).await.map_err(Failure::from)?;
+    ids.insert(shoot.id);
+    Ok(ids)
+}
+
+/// A random number generator for ids and keys.
+pub fn new_rng() -> Result<ChaCha20Rng, Failure> {
+    Ok(ChaCha20Rng::from_seed(random::random()?))
+}
+
+pub fn random_array<const N: usize>(random: &mut ChaCha20Rng) -> [u8; N] {
+    use rand_chacha::rand_core::Rng;
+    let mut bytes = [0; N];
+    random.fill_bytes(&mut bytes);
+    bytes
+}

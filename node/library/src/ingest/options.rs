@@ -1,0 +1,46 @@
+//! What people may add to an ingest.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use safelight_common::reporter::Reporter;
+use safelight_common::units::understood::span_in_words;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::naming::template::Template;
+
+/// What people may add to an ingest.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Options {
+    /// Every new file is read twice, and has to come the same each time.
+    pub verify_source: bool,
+    /// Seconds to add to the dates of a camera, by a part of its name or by its serial number.
+    pub clocks: BTreeMap<String, i64>,
+    /// For whom the photos were taken.
+    pub client: Option<String>,
+    /// Who took them, if not who the camera says.
+    pub photographer: Option<String>,
+    /// Names the working copy, in place of this computer's rules.
+    pub name_template: Option<Template>,
+    /// Nothing is put into the working folder.
+    pub no_working_copy: bool,
+    /// The answer lists every file with its checksums.
+    pub list_files: bool,
+    /// The files come from the working folder, under the names that they have in the shoot.
+    #[serde(skip)]
+    pub are_edits: bool,
+}
+
+impl Options {
+    /// Says how template and clocks were understood.
+    pub fn explain(&self, reporter: &Reporter) {
+        self.name_template.iter().for_each(|template| reporter.notice(template.explained()));
+        for (camera, seconds) in &self.clocks {
+            let span = span_in_words(Duration::from_secs(seconds.unsigned_abs()));
+            let way = if *seconds < 0 { "earlier" } else { "later" };
+            reporter.notice(format!("Photos of {camera} are dated {span} {way}."));
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! From "stored" to "safe": waiting for the files of an ingest.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::places::Places;
+use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::runtime::blocking;
+use safelight_common::units::{bytes, counted};
+use safelight_common::verdict::Verdict;
+use safelight_core::node::Node;
+use safelight_engine::Engine;
+use safelight_proto::id::{NodeId, RollId, ShootId};
+
+use super::card::{CardVerdict, files_of, judge};
+use super::error::IngestError;
+use super::{Ingest, Wait};
+use crate::context::{Library, StoredCard};
+use crate::ingest;
+use crate::pending::pending_bytes;
+
+/// The verdict is asked for this often.
+const ROUND: Duration = Duration::from_millis(500);
+
+/// A shoot that nothing can make safe is looked at for this long: a computer that just joined or came back may not have said
+/// yet which drives it has.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// The same for files that seem deleted: another studio may have moved them, and its list is not indexed here yet.
+const PATIENCE_WITH_MISSING: Duration = Duration::from_secs(8);
+
+/// What the files still wait for.
+struct Standing {
+    /// Bytes still to be brought to where they are wanted.
+    pending: u64,
+    /// The nodes that wait for them, by name.
+    waiting: Vec<String>,
+    /// The same, of those that do not answer now.
+    absent: Vec<String>,
+    /// Bytes that a vault took in and others take only once a studio has accepted them.
+    unaccepted: u64,
+}
+
+/// People are told when the card may be formatted, should they not look here any more.
+pub async fn expect_card(
+    library: &Arc<Library>,
+    shoot: &BTreeSet<ShootId>,
+    places: &Places,
+    files: u64,
+    reporter: &Reporter,
+) {
+    reporter.card.get_or_init(|| places.clone());
+    let (told, card) =
+        (Arc::clone(library), StoredCard { shoot: shoot.clone(), places: places.clone(), files });
+    blocking(move || (told.on_card_stored)(card)).await;
+}
+
+/// How an ingest ends.
+pub struct Protection {
+    /// The shoot's verdict, or that of the files if it is worse.
+    pub verdict: Verdict,
+    /// What was waited for has come.
+    pub reached: bool,
+    pub may_format: bool,
+}
+
+/// Judges the `files` that went to a shoot; with `--wait safe` once they are safe, or as soon as nothing can make them so.
+pub async fn protect(
+    engine: &Arc<Engine>,
+    shoot: BTreeSet<ShootId>,
+    files: Places,
+    request: &Ingest,
+    reporter: &Reporter,
+) -> Result<Protection, Failure> {
+    let CardVerdict { verdict, may_format, .. } = wait_for(engine, files, request.wait, reporter).await?;
+    let reached = request.wait == Wait::Stored || verdict == Verdict::Safe;
+    if request.by_listing {
+        return Ok(Protection { verdict, reached, may_format: false });
+    }
+    let shoot = judge(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
+    Ok(Protection { verdict: verdict.max(shoot.verdict), reached, may_format })
+}
+
+async fn wait_for(
+    engine: &Arc<Engine>,
+    mut files: Places,
+    wait: Wait,
+    reporter: &Reporter,
+) -> Result<CardVerdict, Failure> {
+    let (mut most, mut hopeless_since) = (0, None);
+    loop {
+        let judged = judge(engine, &mut files).await?;
+        let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
+        let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
+        hopeless_since = (verdict == Verdict::AtRisk).then(|| hopeless_since.unwrap_or_else(Instant::now));
+        let patience = if judged.missing > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
+        let may_change =
+            verdict == Verdict::CatchingUp || hopeless_since.is_some_and(|since| since.elapsed() < patience);
+        if wait == Wait::Stored || !may_change {
+            if judged.missing > 0 {
+                let files = counted(judged.missing, "of these files was", "of these files were");
+                let how = if engine.reading_key.is_some() { "deleted" } else { "moved or deleted" };
+                reporter.notice(format!("{files} {how} meanwhile: keep the card."));
+            }
+            if let Some(absent) = waits_for(&now.absent).filter(|_| verdict != Verdict::Safe) {
+                reporter.notice(format!("The shoot is not safe yet: it {absent}."));
+            }
+            if now.unaccepted > 0 && verdict != Verdict::Safe {
+                reporter.notice(waits_for_a_studio(now.unaccepted, engine.reading_key.is_some()));
+            }
+            return Ok(judged);
+        }
+        most = now.pending.max(most);
+        reporter.progress(progress(&now, most, engine.gate.opens_at()));
+        tokio::select! {
+            () = tokio::time::sleep(ROUND) => {}
+            () = reporter.cancelled() => {
+                return Err(IngestError::WaitInterrupted.into());
+            }
+        }
+    }
+}
+
+fn standing(node: &Node, engine: &Engine, rolls: BTreeSet<RollId>) -> Standing {
+    let unaccepted = rolls.iter().filter(|roll| node.waits_in_inbox(roll));
+    let unaccepted =
+        unaccepted.filter_map(|roll| node.manifest().roll(roll)).map(|(roll, _)| node.real_bytes(roll));
+    let unaccepted = unaccepted.sum();
+    let left = pending_bytes(node, &engine.meter.read(), rolls);
+    let name = |id: &NodeId| node.manifest().node(id).map_or_else(|| id.short(), |info| info.name.clone());
+    let waiting = left.iter().filter(|(_, bytes)| **bytes > 0).map(|(id, _)| id);
+    let (near, absent): (Vec<&NodeId>, Vec<&NodeId>) = waiting.partition(|id| node.is_near(id));
+    Standing {
+        pending: left.values().sum(),
+        waiting: near.into_iter().map(name).collect(),
+        absent: absent.into_iter().map(name).collect(),
+        unaccepted,
+    }
+}
+
+fn progress(now: &Standing, most: u64, opens_at: Option<String>) -> Progress {
+    let hours = opens_at.map(|time| format!(" after {time}")).unwrap_or_default();
+    let on_the_way =
+        (!now.waiting.is_empty()).then(|| format!("on the way to {}{hours}", now.waiting.join(", ")));
+    let notes: Vec<String> = on_the_way.into_iter().chain(waits_for(&now.absent)).collect();
+    Progress {
+        phase: ingest::PROTECTING.into(),
+        bytes_done: most - now.pending,
+        // Nobody knows when somebody comes back: without a total no time is worked out.
+        bytes_total: now.absent.is_empty().then_some(most),
+        note: Some(if notes.is_empty() { "being checked".to_owned() } else { notes.join("; ") }),
+        ..Progress::default()
+    }
+}
+
+/// For whom the shoot waits who does not answer; nothing when all do.
+fn waits_for(absent: &[String]) -> Option<String> {
+    let (last, rest) = absent.split_last()?;
+    Some(match rest {
+        [] => format!("waits for {last}, who is not there now"),
+        _ => format!("waits for {} and {last}, who are not there now", rest.join(", ")),
+    })
+}
+
+/// What is to be done about so many bytes that a vault took in and others do not take yet.
+fn waits_for_a_studio(unaccepted: u64, is_studio: bool) -> String {
+    let size = bytes(unaccepted);
+    match is_studio {
+        true => format!(
+            "{size} of this shoot came in on a vault and are not protected before you accept them: safelight inbox. Keep \
+             the cards."
+        ),
+        false => format!(
+            "{size} of this shoot are not protected yet: this computer took in more than others keep before a studio \
+             accepts it. Keep the card, and ask for `safelight inbox accept` on a studio."
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn standing(waiting: &[&str], absent: &[&str]) -> Standing {
+        let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+        Standing { pending: 60, waiting: names(waiting), absent: names(absent), unaccepted: 0 }
+    }
+
+    #[test]
+    fn who_is_away_is_named_and_no_time_is_worked_out() {
+        let shown = progress(&standing(&["vm"], &["friend"]), 100, None);
+        assert_eq!(shown.note.as_deref(), Some("on the way to vm; waits for friend, who is not there now"));
+        assert_eq!((shown.bytes_done, shown.bytes_total), (40, None));
+        let two = progress(&standing(&[], &["friend", "nas"]), 100, None);
+        assert_eq!(two.note.as_deref(), Some("waits for friend and nas, who are not there now"));
+        let all_there = progress(&standing(&["vm"], &[]), 100, None);
+        assert_eq!((all_there.note.as_deref(), all_there.bytes_total), (Some("on the way to vm"), Some(100)));
+        assert_eq!(progress(&standing(&[], &[]), 100, None).note.as_deref(), Some("being checked"));
+    }
+}

@@ -1,0 +1,226 @@
+//! Where rolls begin and end: room found, batches recorded, and given up when a volume fails.
+
+use rand_chacha::rand_core::Rng;
+use safelight_common::failure::Failure;
+use safelight_engine::writer::VolumeFault;
+use safelight_proto::catalog::{Catalog, Extent};
+use safelight_proto::id::VolumeId;
+use safelight_proto::limit::{EXTENTS_MAX, THUMBNAIL_BYTES};
+
+use super::batch::Batch;
+use super::document::RollDoc;
+use super::error::IngestError;
+use super::place::{NoRoom, Placement, PlacementContext, Size};
+use super::shuffle::shuffle;
+use super::stream::{Fault, Stream, Written};
+use super::survey::Source;
+use super::worker::Worker;
+use crate::index;
+
+/// Why no file can be taken in as things are.
+#[derive(Debug)]
+pub enum StopReason {
+    /// A volume failed: the batch starts again without it.
+    Volume(VolumeFault),
+    Room(NoRoom),
+    /// The ingest is over.
+    Stop(Failure),
+}
+
+impl From<Fault> for StopReason {
+    fn from(fault: Fault) -> Self {
+        match fault {
+            Fault::Volume(fault) => Self::Volume(fault),
+            Fault::Stop(failure) => Self::Stop(failure),
+        }
+    }
+}
+
+impl From<Failure> for StopReason {
+    fn from(failure: Failure) -> Self {
+        Self::Stop(failure)
+    }
+}
+
+impl Worker {
+    /// A stream that takes a file of `len` bytes whole if any roll does; else one that begins with it.
+    pub(super) fn make_room(&mut self, len: u64) -> Result<(), StopReason> {
+        if self
+            .batch
+            .stream
+            .as_ref()
+            .is_some_and(|stream| stream.room() >= len + self.batch.thumbnails.waiting_bytes)
+        {
+            return Ok(());
+        }
+        let spans = len > self.settings.roll_bytes && !self.batch.entries.is_empty();
+        if self.batch.stream.is_some() || spans {
+            self.commit()?;
+        }
+        self.check_room(len)?;
+        self.start(len)?;
+        let short = self.batch.stream.as_ref().is_some_and(|stream| stream.room() < len);
+        if short && !self.batch.entries.is_empty() {
+            // The file spans rolls after all, for want of room: what goes before it is recorded first.
+            self.batch.stream = None;
+            self.commit()?;
+            self.start(len)?;
+        }
+        Ok(())
+    }
+
+    /// A file takes its own length at least. Where there is less, that is said before hours are spent on filling the drives.
+    fn check_room(&self, len: u64) -> Result<(), StopReason> {
+        let rooms = self.runtime.block_on(self.library.volumes.rooms());
+        let is_used = |volume: &VolumeId| !self.broken.contains(volume) && !self.crowded.contains(volume);
+        let room = rooms.iter().filter(|(volume, _)| is_used(volume)).map(|(_, (_, room))| room).sum();
+        match len > room {
+            true => Err(StopReason::Room(NoRoom { needed: len, room })),
+            false => Ok(()),
+        }
+    }
+
+    /// Ends a roll in the middle of a file and begins another.
+    pub(super) fn next_roll(&mut self, extents: &mut [Extent], rest: u64) -> Result<(), StopReason> {
+        if extents.len() >= EXTENTS_MAX {
+            return Err(StopReason::Room(NoRoom { needed: rest, room: 0 }));
+        }
+        if let Some(stream) = self.batch.stream.take() {
+            let roll = stream.roll();
+            let catalog = self.catalog();
+            let written = stream.finish(&self.shoot, &catalog, &self.runtime)?;
+            self.batch.full.push(written);
+            extents.iter_mut().filter(|extent| extent.roll.is_none()).for_each(|e| e.roll = Some(roll));
+        }
+        self.start(rest)
+    }
+
+    fn start(&mut self, len: u64) -> Result<(), StopReason> {
+        let left = self.expected.bytes.saturating_sub(self.done.bytes);
+        let files = self.expected.files.saturating_sub(self.done.files);
+        let thumbnails = self.expected.thumbnail_bytes.min(files * THUMBNAIL_BYTES) + THUMBNAIL_BYTES;
+        let left = if self.has_met_photos { left + thumbnails } else { left };
+        let size = Size {
+            data: left.max(len).min(self.settings.roll_bytes),
+            catalog: self.batch.catalog_bytes(files, self.settings.roll_files),
+        };
+        let placement = self.place(size)?;
+        self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
+        Ok(())
+    }
+
+    fn place(&mut self, size: Size) -> Result<Placement, StopReason> {
+        let avoid = self.broken.union(&self.crowded).copied().collect();
+        let ground = async {
+            PlacementContext::now(&self.library, self.shoot.rule, &avoid)
+                .await?
+                .beside(&self.library, self.shoot.id)
+                .await
+        };
+        let ground = self.runtime.block_on(ground).map_err(Failure::from)?;
+        if ground.is_empty() && !self.broken.is_empty() {
+            let reason = self.last_fault.clone();
+            return Err(StopReason::Stop(IngestError::NoDriveLeft { reason }.into()));
+        }
+        let placement = ground.place(size, self.settings.least_bytes).map_err(StopReason::Room)?;
+        if let Some(shortfall) = &placement.shortfall {
+            self.reporter.notice(shortfall.clone());
+        }
+        Ok(placement)
+    }
+
+    /// Makes the batch durable and has it recorded: only now do its files count as stored.
+    pub(super) fn commit(&mut self) -> Result<(), StopReason> {
+        if self.batch.tells_nothing() {
+            // Dead bytes at most.
+            self.drop_pieces();
+            self.batch.stream = None;
+            self.close_tally();
+            return Ok(());
+        }
+        self.check_cancelled()?;
+        if self.batch.stream.is_none() {
+            // Its placement is that of a catalog alone.
+            let size = Size { data: 0, catalog: self.batch.catalog_bytes(0, self.settings.roll_files) };
+            let placement = self.place(size)?;
+            self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
+        }
+        let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
+        self.batch.thumbnails.write(&mut stream)?;
+        let catalog = self.catalog();
+        let last = stream.finish(&self.shoot, &catalog, &self.runtime)?;
+        let (roll, hash) = (last.roll.roll, last.roll.catalog_hash);
+        for written in std::mem::take(&mut self.batch.full).into_iter().chain([last]) {
+            self.record(&written)?;
+        }
+        index::enter(&self.library, roll, hash, &catalog.entries);
+        self.known.note(roll, &catalog.entries);
+        self.crowded.clear();
+        self.known.look_again();
+        self.close_tally();
+        Ok(())
+    }
+
+    /// The list of the files in the batch, each at a place that tells nothing.
+    fn catalog(&mut self) -> Catalog {
+        let mut catalog = self.batch.catalog(&self.shoot, self.ingested_ms);
+        shuffle(&mut catalog, self.several, &mut |end| self.random.next_u64() % end);
+        catalog
+    }
+
+    fn record(&mut self, written: &Written) -> Result<(), Failure> {
+        self.runtime.block_on(written.record(&self.library))?;
+        let (k, n) = written.code();
+        let id = written.roll.roll.to_string();
+        self.batch.tally.rolls.push(RollDoc { id, k: k.into(), n: n as u32 });
+        Ok(())
+    }
+
+    /// What the batch came to counts from now on; the next one is empty.
+    pub(super) fn close_tally(&mut self) {
+        let batch = self.begin_batch();
+        self.total.add(batch.tally);
+    }
+
+    /// Begins an empty batch, and gives the one before it.
+    fn begin_batch(&mut self) -> Batch {
+        std::mem::replace(&mut self.batch, Batch::new(self.beside.clone()))
+    }
+
+    /// Rolls that carry pieces of a file that will not be whole are removed, with the one being written.
+    pub(super) fn drop_pieces(&mut self) {
+        if !self.batch.full.is_empty() {
+            self.batch.stream = None;
+        }
+        for written in std::mem::take(&mut self.batch.full) {
+            written.undo(&self.runtime);
+        }
+    }
+
+    /// Drops the batch because a volume failed. Its files are to be read again.
+    pub(super) fn give_up(&mut self, fault: VolumeFault) -> Result<Vec<Source>, Failure> {
+        let VolumeFault { volume, error } = fault;
+        self.reporter
+            .notice(format!("A drive failed, so its photos are read and stored again without it: {error}"));
+        self.last_fault = error.to_string();
+        match error.is_full() {
+            true => self.crowded.insert(volume),
+            false => self.broken.insert(volume),
+        };
+        self.drop_pieces();
+        self.beside = self.batch.before.clone();
+        let batch = self.begin_batch();
+        self.done.files -= batch.sources.len() as u64;
+        self.done.bytes -= batch.source_bytes;
+        Ok(batch.sources)
+    }
+
+    /// A batch that found no room for its catalog: its files are not taken in.
+    pub(super) fn out_of_room(&mut self, no_room: &NoRoom) {
+        self.drop_pieces();
+        let batch = self.begin_batch();
+        for source in batch.sources {
+            self.total.fail(source.path.display().to_string(), no_room.to_string());
+        }
+    }
+}

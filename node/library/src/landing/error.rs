@@ -1,0 +1,69 @@
+//! Why a file is not received.
+
+use std::io;
+
+use safelight_common::failure::{Explain, Failure};
+use safelight_platform::fs::reserve::is_full;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why a file is not received.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum ReceiveError {
+    #[error("the file was not received: it is larger than {most}")]
+    FileTooLarge { most: String },
+    #[error("a file was not received: there is too little room on the disk with Safelight's data folder")]
+    NoRoomToReceive,
+    #[error("the file was not received: too many others are being sent or wait to be stored")]
+    TooManyArrivals,
+    #[error("the file was not received: the landing folders list {most} files already")]
+    TooManyListed { most: u64 },
+    #[error("the file was cut off on its way, and is not in the library")]
+    CutOff,
+    #[error("the file was not received: it is longer than its sender said")]
+    LongerThanSaid,
+    #[error("this name is empty, too long, or leads out of its folder, so nothing was changed")]
+    UnusableName,
+    #[error("there is no such upload, or it has expired")]
+    NoUpload,
+    #[error("this upload goes on at byte {offset}")]
+    WrongOffset { offset: u64 },
+    #[error("there is no such file or folder")]
+    NotListed,
+    #[error("the folder above it does not exist, so nothing was changed")]
+    NoFolderAbove,
+    #[error("something else has this name already, so nothing was changed")]
+    NameInUse,
+    #[error("what has this name is not what the request expects, so nothing was changed")]
+    NotAsExpected,
+    #[error("nothing was changed: files are added, moved and removed only within one landing folder")]
+    ReadOnly,
+    #[error("the file was not received, because it cannot be written: {reason}")]
+    CannotReceive { reason: String },
+}
+
+impl Explain for ReceiveError {
+    fn next(&self) -> Option<String> {
+        let next = match self {
+            Self::FileTooLarge { .. } => "keep it, and take it in from a drive: safelight ingest",
+            Self::NoRoomToReceive => "keep it, and send it again when twice its size is free there",
+            Self::TooManyArrivals => "keep it, and send it again in a minute",
+            Self::TooManyListed { .. } => "delete old folders there; the library keeps their files",
+            Self::CutOff | Self::LongerThanSaid | Self::NoUpload => "send the file again",
+            Self::UnusableName | Self::NameInUse => "choose another name",
+            Self::ReadOnly => "`safelight landing` lists those folders",
+            Self::NoFolderAbove => "make that folder first",
+            Self::CannotReceive { .. } => "keep it, and check the drive that Safelight's data folder is on",
+            Self::WrongOffset { .. } | Self::NotListed | Self::NotAsExpected => return None,
+        };
+        Some(next.to_owned())
+    }
+}
+
+pub(super) fn unwritten(error: io::Error) -> Failure {
+    match is_full(&error) {
+        true => ReceiveError::NoRoomToReceive.into(),
+        false => ReceiveError::CannotReceive { reason: error.to_string() }.into(),
+    }
+}

@@ -1,0 +1,195 @@
+//! Files that phones and browsers send, from their first byte until the library has them.
+//!
+//! ```text
+//! draft (written, fsynced) ─▶ arrival (a row in the store) ─▶ the sender is answered ─▶ worker: ingest ─▶ row and file go
+//! ```
+//!
+//! Each lies in one folder of the home under a random id: no name of a sender's reaches the file system, and no file replaces
+//! another. A file without a row was never acknowledged, or is in the library, and is removed at the next start.
+
+pub mod draft;
+pub mod error;
+pub mod folders;
+pub mod room;
+pub mod uploads;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_common::units::counted;
+use safelight_proto::id::RollId;
+use safelight_store::db::landing::{Arrival, Change, Route, Stage};
+use safelight_store::{Store, StoreError};
+use tokio::sync::{Notify, Semaphore};
+
+use self::room::{Claim, Room};
+
+/// Files that are written at a time, each with a buffer.
+const MAX_RECEIVING: usize = 32;
+/// Trouble that is not tried again from here is told of for so long: phones send at night.
+const TOLD_FOR: Duration = Duration::from_secs(24 * 3600);
+
+/// See the module's documentation.
+pub struct Landing {
+    dir: PathBuf,
+    store: Arc<Store>,
+    room: Arc<Room>,
+    receiving: Arc<Semaphore>,
+    state: Mutex<State>,
+    /// Held from looking at rows until they are changed.
+    changing: Arc<tokio::sync::Mutex<()>>,
+    /// Rung when the worker may have something to do.
+    bell: Notify,
+    swept: tokio::sync::Mutex<Swept>,
+}
+
+#[derive(Default)]
+struct State {
+    /// As in the store.
+    arrivals: BTreeMap<u128, Staged>,
+    /// The last uploads that became whole, for senders who missed the answer.
+    finished: VecDeque<(u128, Arrival)>,
+    /// When anybody last sent anything.
+    last_heard: Option<Instant>,
+    /// What went wrong for good, and when.
+    mishap: Option<(Instant, String)>,
+}
+
+struct Staged {
+    arrival: Arrival,
+    /// Why it was not taken in, and when it is tried again.
+    failed: Option<(String, Instant)>,
+    turn: Arc<uploads::Turn>,
+    _claim: Claim,
+}
+
+impl Staged {
+    fn new(arrival: Arrival, room: &Arc<Room>) -> Self {
+        Self { _claim: room.occupy(arrival.bytes), arrival, failed: None, turn: Arc::default() }
+    }
+}
+
+impl Landing {
+    /// What was received before.
+    pub async fn open(dir: PathBuf, store: Arc<Store>) -> Result<Arc<Self>, StoreError> {
+        blocking(|| Self::load(std::path::absolute(&dir).unwrap_or(dir), store)).await
+    }
+
+    fn load(dir: PathBuf, store: Arc<Store>) -> Result<Arc<Self>, StoreError> {
+        let room = Arc::new(Room::new(Arc::clone(store.reserve())));
+        let arrivals = store.arrivals()?.into_iter().map(|(id, arrival)| (id, Staged::new(arrival, &room)));
+        let landing = Self {
+            state: Mutex::new(State { arrivals: arrivals.collect(), ..State::default() }),
+            dir,
+            store,
+            room,
+            receiving: Arc::new(Semaphore::new(MAX_RECEIVING)),
+            changing: Arc::default(),
+            bell: Notify::new(),
+            swept: Default::default(),
+        };
+        let files = std::fs::read_dir(&landing.dir).into_iter().flatten().flatten();
+        let ids = files.filter_map(|file| u128::from_str_radix(file.file_name().to_str()?, 16).ok());
+        ids.filter(|id| landing.arrival(*id).is_none()).for_each(|id| landing.unlink(id));
+        Ok(Arc::new(landing))
+    }
+
+    /// Where a file lies until it is taken in.
+    pub fn path(&self, id: u128) -> PathBuf {
+        self.dir.join(format!("{id:032x}"))
+    }
+
+    /// Files of the `wanted` routes that are received and not in the library yet.
+    pub fn waiting(&self, wanted: impl Fn(&Route) -> bool) -> u64 {
+        let waits = |Staged { arrival, .. }: &&Staged| {
+            matches!(arrival.stage, Stage::Whole | Stage::Unnamed) && wanted(&arrival.route)
+        };
+        self.state().arrivals.values().filter(waits).count() as u64
+    }
+
+    /// What keeps files from the library, or kept some lately. It may name files.
+    pub fn trouble(&self) -> Option<String> {
+        let state = self.state();
+        let failed = state.arrivals.values().find_map(|staged| staged.failed.as_ref());
+        let failed = failed.map(|(why, _)| format!("received files cannot be stored, and wait: {why}"));
+        let mishap = state.mishap.clone().filter(|(at, _)| at.elapsed() < TOLD_FOR).map(|(_, what)| what);
+        [mishap, failed, self.room.trouble()]
+            .into_iter()
+            .flatten()
+            .reduce(|all, next| format!("{all}; {next}"))
+    }
+
+    /// For `status`, whose verdict counts the files that wait here only once they are late.
+    pub fn warnings(&self) -> Vec<String> {
+        let waiting = Some(self.waiting(|_| true)).filter(|files| *files > 0).map(|files| {
+            let files =
+                counted(files, "file from a phone or browser is", "files from phones or browsers are");
+            format!("{files} received, but not in the library yet. Keep the originals")
+        });
+        waiting.into_iter().chain(self.trouble()).collect()
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn arrival(&self, id: u128) -> Option<Arrival> {
+        self.state().arrivals.get(&id).map(|staged| staged.arrival.clone())
+    }
+
+    /// Does `work` while nobody else changes anything, and to its end even if the sender goes away.
+    async fn alone<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T, Failure> {
+        let (landing, alone) = (Arc::clone(self), Arc::clone(&self.changing).lock_owned().await);
+        blocking(move || {
+            let _alone = alone;
+            work(&landing)
+        })
+        .await
+    }
+
+    /// Makes changes durable, and only then removes the files that they forget. For work that is done [`Self::alone`].
+    fn apply(&self, changes: Vec<Change>) -> Result<(), Failure> {
+        if changes.is_empty() {
+            return Ok(());
+        }
+        self.store.change_landing(&changes)?;
+        for change in changes {
+            match change {
+                Change::Keep(id, arrival) => {
+                    let arrivals = &mut self.state().arrivals;
+                    match arrivals.get_mut(&id) {
+                        Some(staged) => staged.arrival = *arrival,
+                        None => drop(arrivals.insert(id, Staged::new(*arrival, &self.room))),
+                    }
+                }
+                Change::Forget(id) => {
+                    self.unlink(id);
+                    self.state().arrivals.remove(&id);
+                }
+                Change::List(..) | Change::Unlist(_) => {}
+            }
+        }
+        self.bell.notify_one();
+        Ok(())
+    }
+
+    fn unlink(&self, id: u128) {
+        if let Err(error) = std::fs::remove_file(self.path(id)) {
+            tracing::debug!(%error, "a received file was not removed; the next start tries again");
+        }
+    }
+}
+
+/// The library as it was when lost files were last taken off the lists.
+#[derive(Default)]
+pub struct Swept {
+    version: Option<u64>,
+    lost: BTreeSet<RollId>,
+}

@@ -1,0 +1,133 @@
+//! The date of a file as people see it.
+
+use std::ops::Range;
+use std::str::FromStr;
+
+use chrono::{DateTime, FixedOffset, Local, Months, NaiveDate, NaiveDateTime, TimeDelta};
+use safelight_proto::catalog::Entry;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Date {
+    /// What a clock showed where the photo was taken. Where the file does not tell that, a clock here.
+    pub clock: NaiveDateTime,
+    /// Only where the file tells it.
+    pub zone: Option<FixedOffset>,
+    /// The file tells no date, so this is when it was last changed.
+    pub is_guessed: bool,
+}
+
+impl Date {
+    pub fn of(file: &Entry) -> Self {
+        let here = |utc_ms| clock(utc_ms).and_utc().with_timezone(&Local).naive_local();
+        let Some(taken) = file.details.taken else {
+            return Self {
+                clock: here(file.modified_ns.unwrap_or(0) / 1_000_000),
+                zone: None,
+                is_guessed: true,
+            };
+        };
+        let ms = taken.clock_ms.saturating_add(taken.shift_seconds.saturating_mul(1000));
+        let zone = taken.offset_minutes.and_then(|minutes| FixedOffset::east_opt(i32::from(minutes) * 60));
+        match taken.is_utc {
+            true => Self { clock: here(ms), zone: None, is_guessed: false },
+            false => Self { clock: clock(ms), zone, is_guessed: false },
+        }
+    }
+}
+
+/// What a clock shows so long after 1970.
+pub fn clock(ms: i64) -> NaiveDateTime {
+    DateTime::from_timestamp_millis(ms).unwrap_or_default().naive_utc()
+}
+
+/// The other way round.
+pub fn millis(clock: NaiveDateTime) -> i64 {
+    clock.and_utc().timestamp_millis()
+}
+
+/// As documents have it, without a zone: `2026-11-21T14:30:05`.
+pub fn format_clock(clock: NaiveDateTime) -> String {
+    clock.format("%Y-%m-%dT%H:%M:%S").to_string()
+}
+
+/// A year, month, day, hour or minute, or all from one to another: `2026-11`, `2026-11-21 14:00..2026-11-22`, `..2019`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(into = "String", try_from = "String")]
+#[schemars(with = "String")]
+pub struct Period {
+    text: String,
+    /// By the clocks of the cameras.
+    pub millis: Range<i64>,
+}
+
+impl FromStr for Period {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (from, to) = text.split_once("..").unwrap_or((text, text));
+        let millis = span(from).zip(span(to)).map(|(from, to)| from.start..to.end);
+        let period = millis
+            .filter(|all| !all.is_empty() && !text.trim().is_empty())
+            .map(|millis| Self { text: text.to_owned(), millis });
+        period.ok_or_else(|| {
+            format!("'{text}' is no date; write 2026, 2026-11, 2026-11-21 or 2026-06..2026-08")
+        })
+    }
+}
+
+/// All the time that a date stands for; an empty one for all there is.
+fn span(date: &str) -> Option<Range<i64>> {
+    if date.trim().is_empty() {
+        return Some(i64::MIN..i64::MAX);
+    }
+    let parts: Vec<u32> =
+        date.trim().split(['-', ' ', 'T', ':']).map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    let part = |at: usize, otherwise| parts.get(at).copied().unwrap_or(otherwise);
+    let year = Some(part(0, 0)).filter(|year| (1000..=9999).contains(year))?;
+    let start = NaiveDate::from_ymd_opt(year as i32, part(1, 1), part(2, 1))?.and_hms_opt(
+        part(3, 0),
+        part(4, 0),
+        part(5, 0),
+    )?;
+    let end = match parts.len() {
+        1 => start + Months::new(12),
+        2 => start + Months::new(1),
+        finer => start + TimeDelta::seconds(*[86_400, 3600, 60, 1].get(finer - 3)?),
+    };
+    Some(millis(start)..millis(end))
+}
+
+impl From<Period> for String {
+    fn from(period: Period) -> Self {
+        period.text
+    }
+}
+
+impl TryFrom<String> for Period {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_includes_all_of_its_last_date() {
+        let has = |period: &str, moment: &str| {
+            period.parse::<Period>().unwrap().millis.contains(&span(moment).unwrap().start)
+        };
+        for period in ["2024", "2024-12", "2024-12-31", "2024-02..2024-12", "..2024", "2024-12-31 23:59"] {
+            assert!(has(period, "2024-12-31T23:59:59") && !has(period, "2025"), "{period}");
+        }
+        assert!(has("2024..", "2999") && !has("2024..", "2023-12-31"));
+        for text in ["", "24", "2024-13", "2025..2024", "today", "21.11.2026", "2024-1-1-1-1-1-1"] {
+            assert!(text.parse::<Period>().is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Names for files in plain folders: the working folder, and restores that ask for them. The library keeps the card's names.
+
+mod example;
+pub mod template;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use safelight_core::restore::names::{split, with_mark};
+use safelight_proto::catalog::Details;
+use safelight_store::{Store, StoreError};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::template::Template;
+use crate::listing::Listed;
+use crate::listing::groups::groups;
+use crate::spelling::contains_loosely;
+
+/// Under which the rules stand in the store.
+const KEY: &str = "naming";
+
+/// Which template names which photos.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Rules {
+    /// For all photos whose camera has none of its own.
+    pub template: Template,
+    /// By a part of a camera's name, or its serial number.
+    pub cameras: BTreeMap<String, Template>,
+}
+
+/// Files that are named together.
+#[derive(Debug)]
+pub struct NamedGroup {
+    /// Folders and the beginning of their names. Another group may have the same.
+    pub stem: Vec<u8>,
+    /// Each by its number among the files, with its ending; the photo first.
+    pub files: Vec<(usize, Vec<u8>)>,
+}
+
+impl Rules {
+    /// One template for everything.
+    pub fn only(template: Template) -> Self {
+        Self { template, cameras: BTreeMap::new() }
+    }
+
+    /// The rules of this computer, unless a template was `asked` for.
+    pub fn of(store: &Store, asked: Option<&Template>) -> Self {
+        asked.cloned().map_or_else(|| store.document(KEY), Self::only)
+    }
+
+    /// Makes them the rules of this computer, durably. Blocks.
+    pub fn keep(&self, store: &Store) -> Result<(), StoreError> {
+        store.keep_document(KEY, self)
+    }
+
+    /// All files of a shoot in groups, each with the name that its template gives.
+    pub fn groups(&self, shoot: &str, files: &[Listed<'_>]) -> Vec<NamedGroup> {
+        let named = (1..).zip(groups(files)).map(|(number, group)| {
+            let photo = files[group[0]].entry();
+            let template = of_camera(&self.cameras, &photo.details).unwrap_or(&self.template);
+            // "IMG_1 (2)" tells two cameras apart in the library. Here they may not meet.
+            let path = if files[group[0]].is_earlier { files[group[0]].path } else { photo.path_bytes() };
+            let ending = |at: usize| (at, template.ending(split(files[at].path).1));
+            NamedGroup {
+                stem: template.stem(shoot, number, path, photo),
+                files: group.into_iter().map(ending).collect(),
+            }
+        });
+        named.collect()
+    }
+
+    /// The path of each file in an empty folder; no two alike.
+    pub fn paths(&self, shoot: &str, files: &[Listed<'_>]) -> Vec<Vec<u8>> {
+        let (mut paths, mut stems) = (vec![Vec::new(); files.len()], Stems::default());
+        for group in self.groups(shoot, files) {
+            let stem = stems.claim(&group.stem, |_| true);
+            group.files.into_iter().for_each(|(at, ending)| paths[at] = [stem.as_slice(), &ending].concat());
+        }
+        paths
+    }
+}
+
+/// What is set for the camera of a photo: by its serial number, else by the longest part of its name.
+pub fn of_camera<'a, T>(by_camera: &'a BTreeMap<String, T>, photo: &Details) -> Option<&'a T> {
+    let named = by_camera.iter().filter(|(camera, _)| contains_loosely(&photo.camera, camera));
+    by_camera.get(&photo.serial).or_else(|| named.max_by_key(|(camera, _)| camera.len()).map(|(_, set)| set))
+}
+
+/// Stems that were given out. Upper and lower case do not tell two apart: on a Mac they would be one.
+#[derive(Default)]
+pub struct Stems {
+    given: HashSet<String>,
+    /// How many were tried for each that was wanted.
+    tried: HashMap<String, u64>,
+}
+
+impl Stems {
+    /// The stem that is `wanted`, or the first with a number behind it that is free.
+    pub fn claim(&mut self, wanted: &[u8], mut is_free: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
+        let tried = self.tried.entry(caseless(wanted)).or_default();
+        loop {
+            *tried += 1;
+            let stem = if *tried == 1 { wanted.to_vec() } else { with_mark(wanted, &format!(" ({tried})")) };
+            if is_free(&stem) && self.given.insert(caseless(&stem)) {
+                return stem;
+            }
+        }
+    }
+}
+
+/// The same for names that differ in case alone.
+pub fn caseless(name: &[u8]) -> String {
+    String::from_utf8_lossy(name).to_lowercase()
+}

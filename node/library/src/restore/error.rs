@@ -1,0 +1,37 @@
+//! Why photos are not brought back.
+
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why photos are not brought back.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum RestoringError {
+    #[error("there is no file {files} in {whole}; nothing was restored")]
+    NoSuchFile { files: String, whole: String },
+    #[error("interrupted. The files that came back so far are whole")]
+    Interrupted,
+    #[error("{reason}")]
+    Target { reason: String },
+    #[error("the folder cannot be written to its end: {reason}")]
+    NotDurable { reason: String },
+    #[error("this file cannot be read now: {reason}")]
+    NotReadableNow { reason: String },
+}
+
+impl Explain for RestoringError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NoSuchFile { .. } => "`safelight files SHOOT` lists the names".into(),
+            Self::Interrupted => "run it again: what is there already is kept".into(),
+            Self::NotReadableNow { .. } => {
+                "`safelight status` says who does not answer, and what is safe".into()
+            }
+            Self::Target { .. } => "name another folder with --to".into(),
+            Self::NotDurable { .. } => {
+                "check its drive, and run it again: what is there already is kept".into()
+            }
+        })
+    }
+}

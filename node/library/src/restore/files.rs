@@ -1,0 +1,186 @@
+//! Files to write, and where their bytes lie. Pure.
+
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::time::{Duration, SystemTime};
+
+use safelight_common::check::Wanted;
+use safelight_engine::names::normal_name;
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::RollId;
+
+use super::filter::Filter;
+use crate::listing::Listed;
+use crate::naming::Rules;
+use crate::naming::template::Template;
+use crate::target::names::tame_name;
+
+/// A run of a file's bytes in the data part of a roll.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Part {
+    pub roll: RollId,
+    /// Offset in its plaintext.
+    pub offset: u64,
+    /// Length, not 0.
+    pub len: u64,
+}
+
+/// A file to bring back.
+#[derive(Debug, Clone)]
+pub struct WantedFile {
+    /// Its path, for people.
+    pub shown: String,
+    /// Its path below the target: any bytes with `/` between names.
+    pub path: Vec<u8>,
+    /// Length, hash, time and rights.
+    pub wanted: Wanted,
+    /// Where its bytes lie, in order.
+    pub parts: Vec<Part>,
+    /// Where the same bytes lie too: another ingest took them in without knowing of the first.
+    pub elsewhere: Vec<Vec<Part>>,
+    /// Which of the names beside its own it gets in the target: see [`together`].
+    pub beside: u32,
+}
+
+/// The files of a shoot that are to come back, in the order in which they lie in their rolls. `folder` stands before every
+/// name.
+pub fn wanted_files<'a>(
+    files: impl Iterator<Item = Listed<'a>>,
+    folder: Option<&str>,
+    filter: &mut Filter,
+) -> Vec<WantedFile> {
+    let mut wanted = Vec::new();
+    for file in files.filter(|file| filter.wants(&file.name)) {
+        let Some((first, others)) = file.places.split_first() else { continue };
+        let elsewhere = others.iter().map(|place| parts(place.roll, place.entry)).collect();
+        let new = wanted_file(first.roll, first.entry, (&file.name, file.path), folder);
+        wanted.push(WantedFile { elsewhere, ..new });
+    }
+    // Not as they are listed: that order is by chance.
+    wanted.sort_by_key(|file| file.parts.first().map(|part| (part.roll, part.offset)));
+    wanted
+}
+
+/// The same for all `files` of a shoot, named by a template where one was asked for. The filter goes by the library's names.
+pub fn named_files<'a>(
+    files: impl Iterator<Item = Listed<'a>>,
+    (shoot, template): (&str, Option<&Template>),
+    folder: Option<&str>,
+    filter: &mut Filter,
+) -> Vec<WantedFile> {
+    let Some(template) = template else { return wanted_files(files, folder, filter) };
+    let files: Vec<Listed<'a>> = files.collect();
+    let paths = Rules::only(template.clone()).paths(shoot, &files);
+    wanted_files(files.into_iter().zip(&paths).map(|(file, path)| Listed { path, ..file }), None, filter)
+}
+
+/// A file that is rebuilt for its own sake: from where its catalog says, and from nowhere else.
+pub fn whole_file(roll: RollId, entry: &Entry, folder: &str) -> WantedFile {
+    wanted_file(roll, entry, (&entry.path, entry.path_bytes()), Some(folder))
+}
+
+fn wanted_file(roll: RollId, entry: &Entry, (name, path): (&str, &[u8]), folder: Option<&str>) -> WantedFile {
+    let (shown, path) = match folder {
+        Some(folder) => (format!("{folder}/{name}"), [folder.as_bytes(), b"/", path].concat()),
+        None => (name.to_owned(), path.to_vec()),
+    };
+    let wanted = Wanted {
+        len: entry.bytes,
+        hash: entry.hash,
+        modified: entry.modified_ns.and_then(system_time),
+        rights: entry.rights,
+    };
+    WantedFile { shown, path, wanted, parts: parts(roll, entry), elsewhere: Vec::new(), beside: 0 }
+}
+
+/// Where the bytes of a file in the list of `roll` lie.
+pub fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
+    let part = |extent: &safelight_proto::catalog::Extent| Part {
+        roll: extent.roll.unwrap_or(roll),
+        offset: extent.offset,
+        len: extent.len,
+    };
+    entry.extents.iter().map(part).collect()
+}
+
+pub fn system_time(nanos: i64) -> Option<SystemTime> {
+    let distance = Duration::from_nanos(nanos.unsigned_abs());
+    match nanos < 0 {
+        true => SystemTime::UNIX_EPOCH.checked_sub(distance),
+        false => SystemTime::UNIX_EPOCH.checked_add(distance),
+    }
+}
+
+/// Folders for shoots, each named after its shoot, made safe for any file system, no two alike.
+#[derive(Debug, Default)]
+pub struct Folders(BTreeSet<String>);
+
+impl Folders {
+    /// The folder for the next shoot.
+    pub fn name(&mut self, shoot: &str) -> String {
+        let plain = normal_name(shoot).replace('/', "_");
+        let safe = match tame_name(OsStr::new(&plain)).to_string_lossy().into_owned() {
+            empty if empty.is_empty() => "unnamed".to_owned(),
+            safe => safe,
+        };
+        let mut numbered = (2..).map(|number| format!("{safe} ({number})"));
+        let mut name = safe.clone();
+        while !self.0.insert(name.to_lowercase()) {
+            name = numbered.next().unwrap_or_default();
+        }
+        name
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::catalog::{Catalog, Extent};
+    use safelight_proto::id::{Hash, ShootId};
+
+    use super::*;
+    use crate::listing::Listing;
+
+    fn catalog(roll: u8, ingested_ms: u64, files: &[(&str, u8)]) -> (RollId, Catalog) {
+        let entry = |(number, (path, content)): (usize, &(&str, u8))| Entry {
+            path: (*path).into(),
+            raw_path: None,
+            bytes: 10,
+            hash: Hash([*content; 32]),
+            modified_ns: Some(-1),
+            rights: None,
+            head: [0; 16],
+            details: Default::default(),
+            extents: vec![Extent { roll: None, offset: number as u64 * 10, len: 10 }],
+        };
+        let entries = files.iter().enumerate().map(entry).collect();
+        let catalog = Catalog {
+            shoot: ShootId([1; 16]),
+            shoot_name: "Smith".into(),
+            ingested_ms,
+            entries,
+            repeats: vec![],
+        };
+        (RollId([roll; 32]), catalog)
+    }
+
+    #[test]
+    fn files_are_read_as_they_lie_and_are_known_to_lie_elsewhere_too() {
+        let listing = Listing::bare(vec![
+            catalog(9, 5, &[("a.xmp", 1), ("b", 2)]),
+            catalog(3, 6, &[("b", 2), ("a.xmp", 7)]),
+        ]);
+        let filter = &mut Filter::default();
+        let files = wanted_files(listing.files(|_, _| true), Some("Smith"), filter);
+        let told: Vec<_> = files.iter().map(|f| (f.shown.as_str(), f.parts[0].roll.0[0])).collect();
+        assert_eq!(told, [("Smith/b", 3), ("Smith/a.xmp", 3), ("Smith/a (earlier 1).xmp", 9)]);
+        assert_eq!(files[0].elsewhere, [vec![Part { roll: RollId([9; 32]), offset: 10, len: 10 }]]);
+        assert_eq!(files[2].path, b"Smith/a (earlier 1).xmp");
+    }
+
+    #[test]
+    fn folders_are_safe_and_differ() {
+        let mut folders = Folders::default();
+        let names = ["Smith", "smith", "a/b", "..", "", "Smith (2)", "CON"].map(|name| folders.name(name));
+        assert_eq!(names, ["Smith", "smith (2)", "a_b", "._", "unnamed", "Smith (2) (2)", "_CON"]);
+    }
+}

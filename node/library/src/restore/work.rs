@@ -1,0 +1,286 @@
+//! Reads rolls, pass by pass, until every file is back or cannot come back.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use safelight_common::failure::{Failure, NodeError};
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_engine::Engine;
+use safelight_engine::fetch::{Obstacle, RollSources, Source, SourceFailures, roll_sources};
+use safelight_proto::id::{CodingId, RollId};
+use safelight_proto::vocabulary::Site;
+
+use super::document::{RestoreDoc, SourceDoc};
+use super::error::RestoringError;
+use super::files::{WantedFile, named_files};
+use super::filter::Filter;
+use super::passes::{Job, next_roll, ready, runs};
+use super::rehearsal::Rehearsal;
+use super::spread::Spread;
+use super::tally::Tally;
+use super::target::Target;
+use super::together::find_places;
+use super::writer::{Results, Writer};
+use crate::listing::{Listing, shown};
+use crate::naming::template::Template;
+use crate::shoots::{self, ShootView};
+
+/// How often what is waited for is looked for.
+const GLANCE: Duration = Duration::from_millis(250);
+
+/// What came of an attempt to read a roll.
+pub enum Attempt {
+    /// All that was asked for was read.
+    Read,
+    /// It broke off, and why is known now: ask again.
+    Moved,
+    Not(Obstacle),
+}
+
+/// One restore: its target, what it learnt about sources, and what came of it.
+pub struct Work<'a> {
+    pub(super) engine: &'a Arc<Engine>,
+    pub(super) reporter: &'a Reporter,
+    target: Arc<Target>,
+    pub(super) troubles: SourceFailures,
+    pub tally: Arc<Tally>,
+    pub doc: RestoreDoc,
+    pub(super) taken: BTreeMap<String, u64>,
+    pub(super) wrong_codings: BTreeSet<CodingId>,
+    /// It waits while others work with the drives, and keeps to the limit of what comes in.
+    pub polite: bool,
+    /// It does not wait for other nodes' hours.
+    pub urgent: bool,
+    /// What a rehearsal takes note of; nothing when this is no rehearsal.
+    pub rehearsal: Option<Rehearsal>,
+    /// How long the caller was kept waiting so far, in all.
+    waited: Duration,
+}
+
+impl<'a> Work<'a> {
+    /// Nothing is back yet. `phase` is what it is called meanwhile.
+    pub fn new(
+        engine: &'a Arc<Engine>,
+        target: Target,
+        without: Vec<Site>,
+        reporter: &'a Reporter,
+        phase: &str,
+    ) -> Self {
+        Self {
+            engine,
+            reporter,
+            target: Arc::new(target),
+            troubles: SourceFailures::new(Arc::clone(engine), without),
+            tally: Arc::new(Tally::new(reporter.clone(), phase)),
+            doc: RestoreDoc::default(),
+            taken: BTreeMap::new(),
+            wrong_codings: BTreeSet::new(),
+            polite: false,
+            urgent: true,
+            rehearsal: None,
+            waited: Duration::ZERO,
+        }
+    }
+
+    /// Makes the names durable and gives the document.
+    pub async fn finish(mut self, began: Instant) -> Result<RestoreDoc, Failure> {
+        let target = Arc::clone(&self.target);
+        blocking(move || target.finish())
+            .await
+            .map_err(|error| Failure::from(RestoringError::NotDurable { reason: error.to_string() }))?;
+        self.doc.files_failed.sort_by(|a, b| a.path.cmp(&b.path));
+        self.doc.renamed.sort_by(|a, b| a.path.cmp(&b.path));
+        let source = |(site, bytes)| SourceDoc { site, bytes };
+        self.doc.sources = self.taken.into_iter().map(source).collect();
+        self.doc.seconds = began.elapsed().as_secs_f64();
+        Ok(self.doc)
+    }
+
+    /// Shows the names of a shoot's files to a filter, as far as its lists are here.
+    pub(super) async fn look(&self, shoot: &ShootView, filter: &mut Filter) -> Result<(), Failure> {
+        let (lists, _) = self.catalogs_here(shoot.rolls.clone()).await?;
+        let listing = Listing::of(self.engine, shoot, lists).await?;
+        listing.files(shown(shoot)).for_each(|file| filter.look(&file.name));
+        Ok(())
+    }
+
+    /// Brings the files of one shoot back, those that are wanted.
+    pub(super) async fn shoot(
+        &mut self,
+        shoot: &ShootView,
+        folder: Option<&str>,
+        template: Option<&Template>,
+        filter: &mut Filter,
+    ) -> Result<(), Failure> {
+        let lists = self.lists(shoot, folder).await?;
+        let listing = Listing::of(self.engine, shoot, lists).await?;
+        let files =
+            named_files(listing.files(shown(shoot)), (&shoots::title(shoot), template), folder, filter);
+        drop(listing);
+        self.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
+        if filter.is_empty() {
+            self.tally.withdraw(shoot.files(), shoot.bytes());
+        }
+        self.files(files).await.map(drop)
+    }
+
+    /// Brings these files back; gives those that came.
+    pub async fn files(&mut self, mut files: Vec<WantedFile>) -> Result<Vec<WantedFile>, Failure> {
+        let (target, reporter, tally) =
+            (Arc::clone(&self.target), self.reporter.clone(), Arc::clone(&self.tally));
+        let (mut jobs, there) = blocking(move || {
+            let mut there = Results::new();
+            find_places(
+                &mut files,
+                |set| target.places(set),
+                |number, file, kept| {
+                    tally.written(file.wanted.len);
+                    tally.file();
+                    there.insert(number, Ok(Some(kept)));
+                    !reporter.is_cancelled()
+                },
+            );
+            (files.into_iter().map(Job::new).collect::<Vec<Job>>(), there)
+        })
+        .await;
+        self.settle(&mut jobs, there);
+        let writer =
+            Writer::start(Arc::clone(&self.target), jobs.iter().map(|j| &j.file), Arc::clone(&self.tally));
+        self.bring(&mut jobs, &writer).await?;
+        Ok(jobs.into_iter().filter(|job| job.came).map(|job| job.file).collect())
+    }
+
+    async fn bring(&mut self, jobs: &mut [Job], writer: &Writer) -> Result<(), Failure> {
+        let empty: Vec<usize> = jobs
+            .iter()
+            .enumerate()
+            .filter(|(_, job)| !job.over && job.next().is_none())
+            .map(|(n, _)| n)
+            .collect();
+        let hand = writer.clone();
+        blocking(move || empty.into_iter().all(|number| hand.bytes(number, Bytes::new()))).await;
+        self.take_results(jobs, writer).await?;
+        let mut later: BTreeMap<RollId, Obstacle> = BTreeMap::new();
+        loop {
+            self.check_cancelled()?;
+            self.give_way().await?;
+            match next_roll(jobs, |roll| later.contains_key(roll)) {
+                Some(roll) => match self.pass(roll, jobs, writer).await? {
+                    Attempt::Read | Attempt::Moved => {}
+                    Attempt::Not(obstacle) => drop(later.insert(roll, obstacle)),
+                },
+                None if later.is_empty() => return Ok(()),
+                None => {
+                    self.give_up(&mut later, jobs, writer, |obstacle| !obstacle.hope);
+                    if !later.is_empty() && !self.wait(&mut later).await? {
+                        self.give_up(&mut later, jobs, writer, |_| true);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Reads the pieces of `roll` whose turn it is.
+    async fn pass(&mut self, roll: RollId, jobs: &mut [Job], writer: &Writer) -> Result<Attempt, Failure> {
+        let pieces = ready(jobs, roll);
+        if pieces.is_empty() {
+            return Ok(Attempt::Not(Obstacle { why: "other files come first".into(), hope: true }));
+        }
+        let hand = writer.clone();
+        let mut spread = None;
+        let attempt = self
+            .read(roll, |reader| {
+                let (runs, pieces) = runs(reader, pieces);
+                let spread = spread.insert(Arc::new(Mutex::new(Spread::new(pieces))));
+                let spread = Arc::clone(spread);
+                let sink: Sink = Box::new(move |offset, bytes| {
+                    let mut spread = spread.lock().unwrap_or_else(PoisonError::into_inner);
+                    spread.give(offset, bytes, |job, cut| hand.bytes(job, Bytes::copy_from_slice(cut)))
+                });
+                (runs, sink)
+            })
+            .await?;
+        let mut beyond = BTreeSet::new();
+        if let Some(spread) = spread {
+            let spread = spread.lock().unwrap_or_else(PoisonError::into_inner);
+            for (piece, given) in spread.pieces.iter().zip(&spread.given) {
+                jobs[piece.job].advance(*given);
+                if matches!(attempt, Attempt::Read) && *given < piece.plain.end - piece.plain.start {
+                    beyond.insert(piece.job);
+                }
+            }
+        }
+        self.take_results(jobs, writer).await?;
+        for number in beyond {
+            let why = format!("the list of files does not fit what is stored ({})", roll.short());
+            self.lose(&mut jobs[number], number, writer, &why);
+        }
+        Ok(attempt)
+    }
+
+    /// Takes in what the writer finished.
+    async fn take_results(&mut self, jobs: &mut [Job], writer: &Writer) -> Result<(), Failure> {
+        let results = writer.results().await.ok_or_else(broken_off)?;
+        self.settle(jobs, results);
+        if writer.is_full() {
+            for job in jobs.iter_mut().filter(|job| !job.over) {
+                job.over = true;
+                self.fail(&job.file.shown, "the disk of the target folder is full");
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until one of the rolls can be read; `false` when the caller's patience is at its end.
+    async fn wait(&mut self, later: &mut BTreeMap<RollId, Obstacle>) -> Result<bool, Failure> {
+        let told = later.values().next().map(|obstacle| format!("waiting: {}", obstacle.why));
+        self.tally.note(told);
+        while self.pause().await? {
+            let rolls: Vec<RollId> = later.keys().copied().collect();
+            let known = move |node: &safelight_core::node::Node| -> Vec<_> {
+                rolls.iter().map(|roll| (*roll, roll_sources(node, roll))).collect()
+            };
+            let known = self.engine.core.ask(known).await?;
+            let may = |source: &Source| source.within_reach && self.troubles.may(source);
+            let readable = |known: &RollSources| known.choose(may).is_some();
+            let found = known.into_iter().filter(|(_, known)| known.as_ref().is_some_and(readable));
+            let found: Vec<RollId> = found.map(|(roll, _)| roll).collect();
+            if !found.is_empty() {
+                later.retain(|roll, _| !found.contains(roll));
+                self.tally.note(None);
+                return Ok(true);
+            }
+        }
+        self.tally.note(None);
+        Ok(false)
+    }
+
+    /// Waits a moment; `false` when the caller's patience is at its end.
+    pub async fn pause(&mut self) -> Result<bool, Failure> {
+        if self.waited >= self.reporter.patience() {
+            return Ok(false);
+        }
+        tokio::select! {
+            () = tokio::time::sleep(GLANCE) => self.waited += GLANCE,
+            () = self.reporter.cancelled() => self.check_cancelled()?,
+        }
+        Ok(true)
+    }
+
+    pub(super) fn check_cancelled(&self) -> Result<(), Failure> {
+        match self.reporter.is_cancelled() {
+            true => Err(RestoringError::Interrupted.into()),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Takes plaintext with its offset; says whether to go on.
+pub type Sink = Box<dyn FnMut(u64, &[u8]) -> bool + Send>;
+
+fn broken_off() -> Failure {
+    Failure::from(NodeError::broke_off("bringing photos back", "a worker ended"))
+}

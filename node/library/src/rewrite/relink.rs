@@ -1,0 +1,120 @@
+//! Writes a list of files anew when it is lost itself, or points to bytes that are gone while the library has them elsewhere.
+//!
+//! The new list replaces the old one as a packed roll does, so names, versions and deletions carry over. No photo is copied.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use safelight_common::content::Content;
+use safelight_common::failure::Failure;
+use safelight_core::event::Event;
+use safelight_core::node::Node;
+use safelight_engine::Engine;
+use safelight_proto::catalog::{Catalog, Entry};
+use safelight_proto::id::{Hash, RollId};
+use safelight_proto::limit::PACKED_FILES;
+use safelight_proto::record::{Body, Replaced, Roll};
+
+use super::{shoot_for_replacement, store_list};
+use crate::catalogs::local_catalogs_by_id;
+use crate::deletions::{CHANGE_LOCK, trash_whole_roll};
+use crate::lookup::twins::twins;
+
+/// Mends the list of `old` as far as possible. `lost` are the rolls that it needs and that are beyond repair.
+pub async fn relink(engine: &Arc<Engine>, old: &Roll, lost: &BTreeSet<RollId>) -> Result<(), Failure> {
+    let id = old.roll;
+    if old.files == 0 && old.data_bytes == 0 && lost.contains(&id) {
+        // It only noted that known files came in again.
+        return Ok(engine.core.settle(Event::Say(vec![trash_whole_roll(id)])).await?);
+    }
+    if old.files > PACKED_FILES as u64 {
+        return Ok(());
+    }
+    let Some(mut list) = local_catalogs_by_id(engine, [id].into()).await?.remove(&id) else { return Ok(()) };
+    list.entries.iter_mut().for_each(|entry| *entry = entry.referred_to(id));
+    let is_broken = |entry: &Entry| needs_any(entry, lost);
+    let broken: Vec<_> = (0..).zip(&list.entries).filter(|(_, entry)| is_broken(entry)).collect();
+    let origins = broken
+        .iter()
+        .map(|(place, entry)| (*place, entry.details.moved_from.unwrap_or((id, *place))))
+        .collect();
+    let hidden = drop_erased(engine, old.clone(), origins).await?;
+    let wanted: Vec<&Entry> =
+        broken.iter().filter(|(place, _)| !hidden.contains(place)).map(|(_, entry)| *entry).collect();
+    let left_out: BTreeSet<u32> =
+        broken.iter().map(|(place, _)| *place).filter(|place| hidden.contains(place)).collect();
+    let found = substitutes(engine, &wanted, lost).await?;
+    let is_mended = |entry: &&Entry| found.contains_key(&entry.hash);
+    let helps = wanted.is_empty() || wanted.iter().any(is_mended);
+    if !helps || hidden.len() == list.entries.len() {
+        return Ok(());
+    }
+    for entry in list.entries.iter_mut().filter(|entry| is_broken(entry)) {
+        if let Some(other) = found.get(&entry.hash) {
+            (entry.extents, entry.details.thumbnail) = (other.extents.clone(), other.details.thumbnail);
+        }
+    }
+    let (shoot, list) = (shoot_for_replacement(engine, old, &list).await?, list.without(&left_out));
+    let new = store_list(engine, &shoot, list, Some(Replaced { roll: id, left_out })).await?;
+    tracing::info!(roll = %id, %new, "a list of files was written anew, because it needed pieces that are gone");
+    Ok(())
+}
+
+fn needs_any(entry: &Entry, rolls: &BTreeSet<RollId>) -> bool {
+    entry.extents.iter().filter_map(|extent| extent.roll).any(|roll| rolls.contains(&roll))
+}
+
+/// Files that somebody deleted for good show up again when a studio that was away moves them. Deletes those among `origins`
+/// (a place in `list`, and where its file came from) once more. Returns all places that `list` hides.
+async fn drop_erased(
+    engine: &Engine,
+    list: Roll,
+    origins: Vec<(u32, (RollId, u32))>,
+) -> Result<BTreeSet<u32>, Failure> {
+    let _one = CHANGE_LOCK.lock().await;
+    let asked = engine.core.ask(move |node| {
+        let manifest = node.manifest();
+        let (mut hidden, mut erased, mut again) =
+            (manifest.hidden(&list), BTreeMap::new(), BTreeMap::<_, BTreeSet<u32>>::new());
+        for (place, (roll, at)) in origins {
+            let erased = erased.entry(roll).or_insert_with(|| manifest.erased_behind(&list.roll, &roll));
+            if erased.contains(&at) && hidden.insert(place) {
+                again.entry(list.roll).or_default().insert(place);
+            }
+        }
+        (hidden, manifest.deleting(&again))
+    });
+    let (hidden, records) = asked.await?;
+    engine.core.settle(Event::Say(records.into_iter().map(Body::Trash).collect())).await?;
+    Ok(hidden)
+}
+
+/// Entries with intact bytes, by content: from rolls that were packed from the `lost` ones, even if those are in the trash, and
+/// from wherever else the library has the `wanted` files.
+async fn substitutes(
+    engine: &Arc<Engine>,
+    wanted: &[&Entry],
+    lost: &BTreeSet<RollId>,
+) -> Result<BTreeMap<Hash, Entry>, Failure> {
+    let (twins, lost) =
+        (twins(engine, wanted.iter().copied().map(Content::of).collect(), is_intact).await?, lost.clone());
+    let rolls = engine.core.ask(move |node| {
+        let packed = lost.iter().flat_map(|roll| node.manifest().descendants(roll)).copied();
+        packed.chain(twins.into_values().map(|(roll, _)| roll)).collect()
+    });
+    let lists = local_catalogs_by_id(engine, rolls.await?).await?;
+    let needed: BTreeSet<RollId> =
+        lists.values().flat_map(Catalog::references).chain(lists.keys().copied()).collect();
+    let unreadable = engine
+        .core
+        .ask(move |node| needed.into_iter().filter(|roll| !node.is_readable_now(roll)).collect())
+        .await?;
+    let entries =
+        lists.iter().flat_map(|(roll, list)| list.entries.iter().map(|entry| entry.referred_to(*roll)));
+    Ok(entries.filter(|entry| !needs_any(entry, &unreadable)).map(|entry| (entry.hash, entry)).collect())
+}
+
+fn is_intact(node: &Node, roll: &RollId) -> bool {
+    let known = node.manifest().roll(roll);
+    known.is_some_and(|(list, _)| list.references.iter().chain([roll]).all(|roll| node.is_readable_now(roll)))
+}

@@ -1,0 +1,415 @@
+//! Files from bare shard files: the folders they lie in, and the phrase, are all there is.
+//!
+//! Every file below the folders is looked at; what is a shard is known by its header or footer, whatever its name.
+//! Damage is expected: see [`safelight_core::restore::salvage`]. One roll is read at a time, through few open files.
+
+mod files;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+
+use safelight_common::failure::{Explain, Failure};
+use safelight_common::outcome::Outcome;
+use safelight_common::reporter::Reporter;
+use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
+use safelight_core::seal::RecoveryPhrase;
+use safelight_engine::names::normal_name;
+use safelight_proto::catalog::{Catalog, Entry, Extent};
+use safelight_proto::id::{CodingId, Hash, LibraryId, RollId};
+use schemars::JsonSchema;
+use serde::Serialize;
+use walkdir::WalkDir;
+
+use self::files::{Reads, ShardFile};
+use crate::listing::{Listing, Place};
+use crate::naming::template::Template;
+use crate::restore::document::{FailedFileDoc, RestoreDoc};
+use crate::restore::files::{Folders, WantedFile, named_files};
+use crate::restore::filter::Filter;
+use crate::restore::outcome::count;
+use crate::restore::tally::Tally;
+use crate::restore::together::find_places;
+use crate::target::{RestoreError, RestoreTarget, Restored};
+
+/// Rebuilds every file that the shard files below `dirs` and the phrase can give, each shoot in a folder of its own
+/// below `to`. Blocks.
+pub fn salvage(
+    dirs: &[PathBuf],
+    phrase: &RecoveryPhrase,
+    to: &Path,
+    template: Option<&Template>,
+    reporter: &Reporter,
+) -> Result<Outcome<RestoreDoc>, Failure> {
+    let began = Instant::now();
+    let mut found = find(dirs, phrase, reporter)?;
+    let target =
+        RestoreTarget::new(to).map_err(|error| SalvagingError::Target { reason: error.to_string() })?;
+    let mut doc = RestoreDoc::default();
+    let tally = Tally::new(reporter.clone(), "restoring");
+    let mut folders = Folders::default();
+    // Finding is over: what is read from now on is for files.
+    found.reads.forget();
+    for (name, rolls) in found.shoots(&mut doc, reporter)? {
+        let folder = folders.name(&name);
+        let mut catalogs = Vec::new();
+        for roll in rolls {
+            match found.salvage.catalog(roll) {
+                Ok(catalog) => catalogs.push((roll, catalog)),
+                Err(error) => found.lose_roll(roll, &error, &mut doc),
+            }
+        }
+        let listing = Listing::bare(catalogs);
+        let moved: BTreeSet<(RollId, u32)> = listing
+            .lines()
+            .filter(|line| found.was_moved(line))
+            .map(|line| (line.roll, line.number))
+            .collect();
+        let files = listing.files(|roll, place| !moved.contains(&(*roll, place)));
+        let mut files = named_files(files, (&name, template), Some(&folder), &mut Filter::default());
+        drop(listing);
+        tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
+        let mut there = BTreeSet::new();
+        find_places(
+            &mut files,
+            |set| target.places(set),
+            |number, file, kept| {
+                tally.written(file.wanted.len);
+                came(file, kept, &tally, &mut doc);
+                there.insert(number);
+                !reporter.is_cancelled()
+            },
+        );
+        for (_, file) in files.iter().enumerate().filter(|(number, _)| !there.contains(number)) {
+            cancelled(reporter)?;
+            found.bring(file, &target, &tally, &mut doc)?;
+        }
+    }
+    target.finish().map_err(|error| Failure::from(SalvagingError::Target { reason: error.to_string() }))?;
+    doc.sources = found.reads.take();
+    doc.files_failed.sort_by(|a, b| a.path.cmp(&b.path));
+    doc.seconds = began.elapsed().as_secs_f64();
+    Ok(match doc.files_failed.is_empty() {
+        true => Outcome::done(doc),
+        false => Outcome::attention(doc),
+    })
+}
+
+fn cancelled(reporter: &Reporter) -> Result<(), Failure> {
+    match reporter.is_cancelled() {
+        true => Err(SalvagingError::Interrupted.into()),
+        false => Ok(()),
+    }
+}
+
+/// What was found, and how many shards there are of each coding.
+struct Found {
+    salvage: Salvage<ShardFile>,
+    /// By roll and coding: shards needed, and the indexes that are there.
+    counts: BTreeMap<RollId, BTreeMap<CodingId, (u8, BTreeSet<u8>)>>,
+    reads: Arc<Reads>,
+    /// Entries that those of another shoot stand in for, with what these say of the file.
+    moved: BTreeMap<(RollId, u32), (Hash, Vec<Extent>)>,
+}
+
+/// Looks at every file below the folders.
+fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Result<Found, Failure> {
+    let library = phrase.library();
+    let reads = Arc::new(Reads::new(dirs));
+    let salvage = Salvage::new(library, phrase.reading_key());
+    let mut found = Found { salvage, counts: BTreeMap::new(), reads, moved: BTreeMap::new() };
+    let mut foreign: BTreeMap<LibraryId, usize> = BTreeMap::new();
+    let (mut shards, mut unreadable) = (0_usize, 0_usize);
+    for (dir, path) in dirs.iter().enumerate() {
+        if !path.is_dir() {
+            return Err(SalvagingError::NotAFolder { path: path.display().to_string() }.into());
+        }
+        for entry in WalkDir::new(path) {
+            cancelled(reporter)?;
+            let Ok(entry) = entry else {
+                unreadable += 1;
+                continue;
+            };
+            let Ok(meta) = entry.metadata() else { continue };
+            if !meta.is_file() {
+                continue;
+            }
+            let path = entry.into_path();
+            let file = ShardFile { path, len: meta.len(), dir, reads: Arc::clone(&found.reads) };
+            let Ok(shard) = examine(&file) else { continue };
+            match found.salvage.add(file) {
+                Ok(roll) => {
+                    shards += 1;
+                    let codings = found.counts.entry(roll).or_default();
+                    let (_, there) = codings.entry(shard.id.coding).or_insert((shard.id.k, BTreeSet::new()));
+                    there.insert(shard.id.index);
+                }
+                Err(NotOurs::OtherLibrary(other)) => *foreign.entry(other).or_default() += 1,
+                Err(NotOurs::NotAShard(_)) => {}
+            }
+        }
+    }
+    if unreadable > 0 {
+        reporter.notice(format!("{unreadable} files or folders could not be read"));
+    }
+    let others: Vec<String> =
+        foreign.iter().map(|(library, count)| format!("{count} of library {}", library.short())).collect();
+    match (shards, foreign.is_empty()) {
+        (0, true) => Err(SalvagingError::NothingFound.into()),
+        (0, false) => {
+            Err(SalvagingError::OtherLibrary { library: library.short(), others: others.join(", ") }.into())
+        }
+        (_, all_ours) => {
+            reporter.notice(format!("{shards} pieces found, of {} batches of photos", found.counts.len()));
+            if !all_ours {
+                reporter
+                    .notice(format!("what belongs to other libraries was left alone: {}", others.join(", ")));
+            }
+            Ok(found)
+        }
+    }
+}
+
+impl Found {
+    /// The rolls by the names of their shoots, as their catalogs have them. Rolls without a readable catalog are listed as
+    /// failed.
+    fn shoots(
+        &mut self,
+        doc: &mut RestoreDoc,
+        reporter: &Reporter,
+    ) -> Result<BTreeMap<String, Vec<RollId>>, Failure> {
+        let mut shoots: BTreeMap<String, Vec<RollId>> = BTreeMap::new();
+        let rolls: Vec<RollId> = self.salvage.rolls().map(|(roll, _)| roll).collect();
+        for roll in rolls {
+            cancelled(reporter)?;
+            match self.salvage.catalog(roll) {
+                Ok(catalog) => {
+                    shoots.entry(name_of(&catalog)).or_default().push(roll);
+                    let moved = |entry: Entry| Some((entry.details.moved_from?, (entry.hash, entry.extents)));
+                    self.moved.extend(catalog.entries.into_iter().filter_map(moved));
+                }
+                Err(error) => self.lose_roll(roll, &error, doc),
+            }
+        }
+        Ok(shoots)
+    }
+
+    /// Whether the very same bytes come back with another shoot, to which the file was moved.
+    fn was_moved(&self, line: &Place<'_>) -> bool {
+        let moved =
+            self.moved.get(&(line.roll, line.number)).filter(|_| line.entry.details.moved_from.is_none());
+        moved.is_some_and(|moved| *moved == (line.entry.hash, line.entry.referred_to(line.roll).extents))
+    }
+
+    fn lose_roll(&self, roll: RollId, error: &SalvageError, doc: &mut RestoreDoc) {
+        let path = format!("some files ({})", roll.short());
+        let error = format!("its list of files cannot be rebuilt: {}", self.explain(roll, error));
+        doc.files_failed.push(FailedFileDoc { path, error });
+    }
+
+    /// Writes one file; what cannot be rebuilt is listed. Only a full disk ends the salvage.
+    fn bring(
+        &mut self,
+        file: &WantedFile,
+        target: &RestoreTarget,
+        tally: &Tally,
+        doc: &mut RestoreDoc,
+    ) -> Result<(), Failure> {
+        match self.rebuild(file, target, tally) {
+            Ok(restored) => came(file, restored, tally, doc),
+            Err(Lost::Target(RestoreError::Full(_))) => {
+                return Err(SalvagingError::TargetFull.into());
+            }
+            Err(lost) => {
+                let error = lost.to_string();
+                doc.files_failed.push(FailedFileDoc { path: file.shown.clone(), error });
+            }
+        }
+        Ok(())
+    }
+
+    /// From where the file lies, or from where else it lies.
+    fn rebuild(
+        &mut self,
+        file: &WantedFile,
+        target: &RestoreTarget,
+        tally: &Tally,
+    ) -> Result<Restored, Lost> {
+        let mut first = None;
+        for parts in std::iter::once(&file.parts).chain(&file.elsewhere) {
+            let extents =
+                parts.iter().map(|part| Extent { roll: Some(part.roll), offset: part.offset, len: part.len });
+            let entry = Entry {
+                path: String::new(),
+                raw_path: None,
+                bytes: file.wanted.len,
+                hash: file.wanted.hash,
+                modified_ns: None,
+                rights: None,
+                head: [0; 16],
+                details: Default::default(),
+                extents: extents.collect(),
+            };
+            let mut out = target.create(&file.path, file.beside, file.wanted).map_err(Lost::Target)?;
+            let mut written = 0;
+            // Every extent names its roll.
+            let roll = parts.first().map_or(RollId([0; 32]), |part| part.roll);
+            let read = self.salvage.file(roll, &entry, |bytes| {
+                written += bytes.len() as u64;
+                tally.written(bytes.len() as u64);
+                out.write(bytes)
+            });
+            let lost = match read {
+                Ok(()) => return out.finish().map_err(Lost::Target),
+                Err(FileError::Sink(error)) => return Err(Lost::Target(error)),
+                Err(FileError::Salvage(error)) => Lost::Bytes(self.explain(roll_of(&error, roll), &error)),
+                Err(FileError::Hash) => Lost::Bytes("its bytes are not those that were ingested".into()),
+            };
+            tally.unwritten(written);
+            first.get_or_insert(lost);
+        }
+        Err(first.unwrap_or_else(|| Lost::Bytes("nothing is known of its bytes".into())))
+    }
+
+    /// An error, and what would help.
+    fn explain(&self, roll: RollId, error: &SalvageError) -> String {
+        let Some(codings) = self.counts.get(&roll) else { return error.to_string() };
+        let missing = |(k, there): &(u8, BTreeSet<u8>)| usize::from(*k).saturating_sub(there.len());
+        match codings.values().map(missing).min() {
+            Some(missing) if missing > 0 => {
+                let shards = if missing == 1 { "1 more piece" } else { &format!("{missing} more pieces") };
+                format!("{shards} must be found ({})", roll.short())
+            }
+            _ => format!("{error}; another drive would help ({})", roll.short()),
+        }
+    }
+}
+
+/// Counts a file that is back.
+fn came(file: &WantedFile, restored: Restored, tally: &Tally, doc: &mut RestoreDoc) {
+    tally.file();
+    count(doc, file, Some(restored));
+}
+
+/// Why a file did not come back.
+#[derive(Debug, thiserror::Error)]
+pub enum Lost {
+    #[error("{0}")]
+    Bytes(String),
+    #[error(transparent)]
+    Target(RestoreError),
+}
+
+fn roll_of(error: &SalvageError, first: RollId) -> RollId {
+    match error {
+        SalvageError::Missing { roll }
+        | SalvageError::Key { roll }
+        | SalvageError::NoFooter { roll }
+        | SalvageError::Extent { roll } => *roll,
+        SalvageError::Segment(bad) => bad.roll,
+        SalvageError::Catalog(_) => first,
+    }
+}
+
+fn name_of(catalog: &Catalog) -> String {
+    match normal_name(&catalog.shoot_name) {
+        empty if empty.is_empty() => format!("shoot {}", catalog.shoot.short()),
+        name => name,
+    }
+}
+
+/// Why photos are not brought back from bare drives.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+enum SalvagingError {
+    #[error("{path} is not a folder, or cannot be read")]
+    NotAFolder { path: String },
+    #[error("there are no Safelight photos in these folders")]
+    NothingFound,
+    #[error("this phrase belongs to library {library}, and all that was found to others: {others}")]
+    OtherLibrary { library: String, others: String },
+    #[error("the disk of the target folder is full. What came back so far is whole")]
+    TargetFull,
+    #[error("{reason}")]
+    Target { reason: String },
+    #[error("interrupted. The files that came back so far are whole")]
+    Interrupted,
+}
+
+impl Explain for SalvagingError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
+            Self::NothingFound => "name the drives that kept photos, or copies of them".into(),
+            Self::OtherLibrary { .. } => "use the recovery phrase of that library".into(),
+            Self::TargetFull => "make room and run it again: what is there already is kept".into(),
+            Self::Target { .. } => "name another folder with --to".into(),
+            Self::Interrupted => "run it again: what is there already is kept".into(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::time::Duration;
+
+    use safelight_proto::record::Coding;
+
+    use super::*;
+    use crate::restore::tests::Studio;
+    use crate::restore::tests::photo;
+    use crate::restore::tests::phrase;
+    use safelight_common::outcome::Exit;
+
+    fn run(dirs: &[PathBuf], phrase: &RecoveryPhrase, to: &Path) -> Result<(Exit, RestoreDoc), Failure> {
+        let (reporter, _reports) = Reporter::new(Duration::ZERO);
+        let outcome = salvage(dirs, phrase, to, None, &reporter)?;
+        Ok((outcome.exit, outcome.document))
+    }
+
+    /// Copies shards of a coding under names that say nothing, with a bit flipped here and there.
+    fn copy(studio: &Studio, coding: &Coding, indexes: &[usize], to: &Path, flips: &[usize]) {
+        fs::create_dir_all(to).unwrap();
+        for index in indexes {
+            let mut bytes = fs::read(studio.shard(coding, *index)).unwrap();
+            flips.iter().for_each(|at| bytes[*at] ^= 4);
+            fs::write(to.join(format!("{}-{index}.bin", coding.roll.short())), bytes).unwrap();
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn bare_shards_and_the_phrase_are_enough() {
+        let studio = Studio::new().await;
+        let photos = [photo(1, 1_500_000), photo(2, 10), photo(3, 300_000)];
+        let whole = studio.files(1, "Smith", 2, &photos).await;
+        let short = studio.files(2, "Jones", 3, &photos[..2]).await;
+        let (a, b) = (studio.dir.path().join("drive a"), studio.dir.path().join("drive b/deep"));
+        // One shard with a flipped bit in its header and in a unit, one that only fills the gap.
+        copy(&studio, &whole, &[1], &a, &[3, 500_000]);
+        copy(&studio, &whole, &[2, 3], &b, &[]);
+        copy(&studio, &short, &[0, 4], &b, &[]);
+        fs::write(b.join("notes.txt"), "no shard").unwrap();
+        studio.running.stop(|| ()).await;
+
+        let (dirs, to) = ([a.clone(), b.parent().unwrap().to_owned()], studio.dir.path().join("out"));
+        let (exit, doc) = run(&dirs, &phrase(), &to).unwrap();
+        assert_eq!((exit, doc.files), (Exit::Attention, 3));
+        for (number, photo) in photos.iter().enumerate() {
+            assert!(fs::read(to.join(format!("Smith/card/{number}.NEF"))).unwrap() == *photo);
+        }
+        assert_eq!(doc.files_failed.len(), 1);
+        assert!(doc.files_failed[0].error.contains("1 more piece"), "{:?}", doc.files_failed);
+        assert_eq!(doc.sources.len(), 2);
+
+        let other = RecoveryPhrase::from_entropy([8; 32]);
+        let error = run(&dirs, &other, &to).unwrap_err();
+        assert!(error.message.contains(&phrase().library().short()), "{error}");
+        let empty = studio.dir.path().join("empty");
+        fs::create_dir(&empty).unwrap();
+        assert!(run(&[empty], &phrase(), &to).unwrap_err().code == "nothing-found");
+        let (_, again) = run(&dirs, &phrase(), &to).unwrap();
+        assert_eq!((again.files, again.files_kept), (3, 3));
+    }
+}

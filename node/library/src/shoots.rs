@@ -1,0 +1,352 @@
+//! `shoots`: each with its rolls and its verdict.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use safelight_common::failure::Failure;
+use safelight_common::reporter::Reporter;
+use safelight_common::verdict::Verdict;
+use safelight_core::manifest::Manifest;
+use safelight_core::node::{Finding, Node, VisibleDrives};
+use safelight_core::place::{Risks, RollView, library_verdict};
+use safelight_core::seal::ReadingKey;
+use safelight_engine::Engine;
+use safelight_engine::names::{Names, normal_name};
+use safelight_engine::resolve::NameError;
+use safelight_proto::id::{Prefix, RollId, ShootId};
+use safelight_proto::record::Roll;
+use safelight_proto::vocabulary::Rule;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::risk::{self, RiskDoc};
+use crate::spelling::{contains_loosely, is_same};
+
+/// Shoots that are offered to somebody who typed a part of a name.
+const MAX_CANDIDATES: usize = 10;
+
+/// One shoot, in `status` and `shoots`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ShootDoc {
+    /// Shoot id.
+    pub id: String,
+    /// Its name; null on a vault.
+    pub name: Option<String>,
+    /// Files in it.
+    pub files: u64,
+    /// Bytes of those files.
+    pub bytes: u64,
+    /// Bytes that its shards take on all volumes.
+    pub stored_bytes: u64,
+    /// What its rule comes to.
+    pub verdict: Verdict,
+    /// The rule, clause by clause.
+    pub rule: ClausesDoc,
+    /// Whether it survives the loss of each site.
+    pub sites: Vec<SurvivalDoc>,
+    /// Bytes that still have to move until the layout stands.
+    pub pending_bytes: u64,
+    /// Why it is not safe, with a counterexample; null when it is.
+    pub reason: Option<String>,
+    /// The cheapest remedy; null when none is needed.
+    pub remedy: Option<String>,
+    /// All of it can be rebuilt from what answers now.
+    #[serde(default)]
+    pub readable_now: bool,
+    /// It would be safe if nothing of what is silent now came back.
+    #[serde(default)]
+    pub safe_without_silent: bool,
+    /// The chance that any of it is lost within a year, if all stays as it is; null where it cannot be read now.
+    #[serde(default)]
+    pub risk: Option<RiskDoc>,
+}
+
+/// The clauses of a rule and whether each holds.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ClausesDoc {
+    /// C.
+    pub copies: CopiesDoc,
+    /// M.
+    pub media: ClauseDoc,
+    /// S.
+    pub offsite: ClauseDoc,
+}
+
+/// The clause on copies.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CopiesDoc {
+    /// It holds.
+    pub met: bool,
+    /// Any that many volumes may be lost at once.
+    pub survives_volumes: u64,
+}
+
+/// A clause that holds or not.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ClauseDoc {
+    /// It holds.
+    pub met: bool,
+}
+
+/// What the loss of one site would mean.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct SurvivalDoc {
+    /// The site.
+    pub site: String,
+    /// Every file comes back without it.
+    pub survives: bool,
+}
+
+/// A shoot: all that was ingested under one name. Two nodes that met the name apart gave it two ids; it is one shoot.
+#[derive(Debug, Clone, Default)]
+pub struct ShootView {
+    /// Its name, where this node can read it.
+    pub name: Option<String>,
+    /// Its ids.
+    pub ids: BTreeSet<ShootId>,
+    /// Its rolls, with the exact bytes of their files as far as this node knows them.
+    pub rolls: Vec<Roll>,
+    /// The rule that holds for it.
+    pub rule: Rule,
+    /// Places in the catalogs of its rolls that are not shown: their files are deleted, or another roll shows them.
+    pub hidden: BTreeMap<RollId, BTreeSet<u32>>,
+    /// Of these the ones whose files are deleted, and that would come back from there.
+    pub deleted: BTreeMap<RollId, BTreeSet<u32>>,
+    /// Bytes of those files, as far as this node has read the catalogs.
+    pub hidden_bytes: u64,
+}
+
+/// All shoots with files to show, by name; on a node that cannot read, by id.
+pub fn all_shoots(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Vec<ShootView> {
+    shoots_of(node, names, key, |roll| node.manifest().is_shown(roll))
+}
+
+/// All shoots of the rolls that are `wanted`.
+pub fn shoots_of(
+    node: &Node,
+    names: &Names,
+    key: Option<&ReadingKey>,
+    wanted: impl Fn(&Roll) -> bool,
+) -> Vec<ShootView> {
+    let manifest = node.manifest();
+    let mut by_id: BTreeMap<ShootId, (Option<String>, Vec<Roll>)> = BTreeMap::new();
+    for (roll, _) in manifest.rolls().filter(|(roll, _)| wanted(roll)) {
+        let slot = by_id.entry(roll.shoot).or_default();
+        slot.0 = slot.0.take().or_else(|| names.of(manifest.library(), roll, key));
+        slot.1.push(Roll { bytes: names.bytes(roll), ..roll.clone() });
+    }
+    let mut by_name: BTreeMap<(Option<String>, Option<ShootId>), ShootView> = BTreeMap::new();
+    for (id, (name, rolls)) in by_id {
+        let apart = name.is_none().then_some(id);
+        let slot = by_name.entry((name.as_deref().map(normal_name), apart)).or_insert_with(|| ShootView {
+            name,
+            ids: BTreeSet::new(),
+            rolls: Vec::new(),
+            rule: Rule::default(),
+            hidden: BTreeMap::new(),
+            deleted: BTreeMap::new(),
+            hidden_bytes: 0,
+        });
+        slot.ids.insert(id);
+        slot.rolls.extend(rolls);
+    }
+    let (mut shoots, partly): (Vec<ShootView>, _) =
+        (by_name.into_values().collect(), manifest.partly_hidden());
+    for shoot in &mut shoots {
+        shoot.rule = strictest(node, &shoot.ids);
+        let places = |of: fn(&Manifest, &Roll) -> BTreeSet<u32>| {
+            let places = shoot.rolls.iter().map(|roll| (roll.roll, of(manifest, roll)));
+            places.filter(|(_, places)| !places.is_empty()).collect()
+        };
+        (shoot.hidden, shoot.deleted) = (places(Manifest::hidden), places(Manifest::deleted));
+        shoot.hidden_bytes = shoot.hidden.keys().map(|roll| names.hidden_bytes(roll, partly.get(roll))).sum();
+    }
+    shoots
+}
+
+/// The rolls of the shoot of this name, deleted ones too. Costs far less than [`all_shoots`].
+pub fn rolls_named<'a>(
+    node: &'a Node,
+    engine: &'a Engine,
+    name: &str,
+) -> impl Iterator<Item = &'a Roll> + use<'a> {
+    let (manifest, key, name) = (node.manifest(), engine.reading_key.as_ref(), normal_name(name));
+    let rolls = manifest.rolls().map(|(roll, _)| roll);
+    rolls.filter(move |roll| engine.names.is_named(manifest.library(), roll, key, &name))
+}
+
+/// The ids of the shoot of this name: several, where nodes met it apart.
+pub fn ids_named(node: &Node, engine: &Engine, name: &str) -> BTreeSet<ShootId> {
+    let shown = rolls_named(node, engine, name).filter(|roll| node.manifest().is_shown(roll));
+    shown.map(|roll| roll.shoot).collect()
+}
+
+/// Of several ids with rules of their own the strictest holds: protection is never lowered by a coincidence of names.
+pub fn strictest(node: &Node, ids: &BTreeSet<ShootId>) -> Rule {
+    let rules = ids.iter().map(|id| node.manifest().rule(Some(*id)));
+    rules.reduce(Rule::stricter).unwrap_or_default()
+}
+
+/// The shoot of this name. A new one may be named as the id of another begins: "2026" is both.
+pub fn shoot_named<'a>(shoots: &'a [ShootView], name: &str) -> Option<&'a ShootView> {
+    let name = normal_name(name);
+    shoots.iter().find(|shoot| shoot.name.as_deref().map(normal_name).as_ref() == Some(&name))
+}
+
+/// The shoot that a person means by `text`: its name, or the first digits of its id.
+pub fn find_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure> {
+    if let Some(found) = shoot_named(shoots, text) {
+        return Ok(found.clone());
+    }
+    let by_prefix: Vec<&ShootView> = match Prefix::parse(text) {
+        Some(prefix) => shoots.iter().filter(|s| s.ids.iter().any(|id| prefix.matches(id))).collect(),
+        None => Vec::new(),
+    };
+    match by_prefix.as_slice() {
+        [one] => Ok((*one).clone()),
+        [] => {
+            let (shoot, alike) = (text.to_owned(), alike(shoots, text));
+            let candidates: Vec<String> =
+                alike.iter().filter_map(|shoot| shoot.name.clone()).take(MAX_CANDIDATES).collect();
+            Err(if alike.is_empty() {
+                NameError::NoShoot { shoot }
+            } else {
+                NameError::WhichShoot { shoot, candidates }
+            }
+            .into())
+        }
+        _ => Err(NameError::SeveralShoots { shoot: text.to_owned() }.into()),
+    }
+}
+
+/// The same for commands that change nothing: a part of the name will do, in any spelling, if it fits one shoot alone.
+pub fn guess_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure> {
+    find_shoot(shoots, text).or_else(|failure| match alike(shoots, text)[..] {
+        [one] => Ok(one.clone()),
+        _ => Err(failure),
+    })
+}
+
+/// The shoots that are called so but for the spelling; else those with all its words in their names.
+fn alike<'a>(shoots: &'a [ShootView], text: &str) -> Vec<&'a ShootView> {
+    let named = |fits: &dyn Fn(&str) -> bool| -> Vec<_> {
+        shoots.iter().filter(|shoot| shoot.name.as_deref().is_some_and(fits)).collect()
+    };
+    let same = named(&|name| is_same(name, text.trim()));
+    if same.is_empty() {
+        named(&|name| text.split_whitespace().all(|word| contains_loosely(name, word)))
+    } else {
+        same
+    }
+}
+
+impl ShootView {
+    /// Files it names and that are not deleted, by its rolls' records.
+    pub fn files(&self) -> u64 {
+        let all: u64 = self.rolls.iter().map(|roll| roll.files).sum();
+        all.saturating_sub(self.hidden.values().map(|places| places.len() as u64).sum())
+    }
+
+    /// Their bytes.
+    pub fn bytes(&self) -> u64 {
+        let all: u64 = self.rolls.iter().map(|roll| roll.bytes).sum();
+        all.saturating_sub(self.hidden_bytes)
+    }
+
+    /// What a person here is told of it.
+    pub fn find(&self, node: &Node, sight: &VisibleDrives) -> Finding {
+        node.find(sight, &self.rule, self.name.as_deref(), &node.rolls_with_references(&self.ids))
+    }
+
+    /// What `status` says of it, where `rolls` are its own and all they refer to, and that was `found` of them.
+    pub fn document(&self, node: &Node, found: &Finding, rolls: &[RollView], risks: &mut Risks) -> ShootDoc {
+        let judgement = &found.judgement;
+        let standing = &judgement.standing;
+        ShootDoc {
+            id: self.ids.first().map(ToString::to_string).unwrap_or_default(),
+            name: self.name.clone(),
+            files: self.files(),
+            bytes: self.bytes(),
+            stored_bytes: self.stored_bytes(node) + self.inherited_bytes(node),
+            verdict: judgement.verdict.into(),
+            rule: ClausesDoc {
+                copies: CopiesDoc {
+                    met: standing.copies.met,
+                    survives_volumes: standing.copies.survives_volumes.into(),
+                },
+                media: ClauseDoc { met: standing.media },
+                offsite: ClauseDoc { met: standing.offsite },
+            },
+            sites: standing
+                .sites
+                .iter()
+                .map(|(site, survives)| SurvivalDoc {
+                    site: site.name().to_owned(),
+                    survives: *survives && found.readable_now,
+                })
+                .collect(),
+            pending_bytes: node.pending(rolls.iter().map(|roll| roll.roll)).values().sum(),
+            reason: Some(judgement.reason.clone()).filter(|reason| !reason.is_empty()),
+            remedy: judgement.remedy.clone(),
+            readable_now: found.readable_now,
+            safe_without_silent: found.safe_without_silent,
+            risk: risks.of(rolls).map(risk::of_shoot),
+        }
+    }
+
+    /// Bytes of shards that are kept for it though their own shoot is gone, as after a rename.
+    fn inherited_bytes(&self, node: &Node) -> u64 {
+        let manifest = node.manifest();
+        let referred: BTreeSet<&RollId> = self.rolls.iter().flat_map(|roll| &roll.references).collect();
+        let is_gone = |id: &&RollId| manifest.roll(id).is_some_and(|(roll, _)| manifest.is_trashed(roll));
+        referred.into_iter().filter(is_gone).map(|id| node.stored_bytes(id)).sum()
+    }
+
+    /// Bytes of shards on all volumes.
+    pub fn stored_bytes(&self, node: &Node) -> u64 {
+        self.rolls.iter().map(|roll| node.stored_bytes(&roll.roll)).sum()
+    }
+}
+
+/// The shoot that `text` names.
+pub async fn shoot_of(engine: &Arc<Engine>, text: String) -> Result<ShootView, Failure> {
+    find_shoot(&list_shoots(engine).await?, &text)
+}
+
+/// See [`all_shoots`].
+pub async fn list_shoots(engine: &Arc<Engine>) -> Result<Vec<ShootView>, Failure> {
+    let asked = Arc::clone(engine);
+    Ok(engine.core.ask(move |node| all_shoots(node, &asked.names, asked.reading_key.as_ref())).await?)
+}
+
+/// The shoot of this very name. Costs far less than all of them.
+pub async fn shoot_called(engine: &Arc<Engine>, name: &str) -> Result<Option<ShootView>, Failure> {
+    let (asked, name) = (Arc::clone(engine), name.to_owned());
+    let found = engine.core.ask(move |node| {
+        let ids = ids_named(node, &asked, &name);
+        let is_its = |roll: &Roll| ids.contains(&roll.shoot) && node.manifest().is_shown(roll);
+        shoot_named(&shoots_of(node, &asked.names, asked.reading_key.as_ref(), is_its), &name).cloned()
+    });
+    Ok(found.await?)
+}
+
+/// Says which shoot was taken for a name that is not quite its own.
+pub fn report_guess(shoot: &ShootView, typed: &str, reporter: &Reporter) {
+    if let Some(name) = shoot.name.as_ref().filter(|name| *name != typed) {
+        reporter.notice(format!("The shoot is \"{name}\"."));
+    }
+}
+
+/// What to call a shoot whose name does not open.
+pub fn title(shoot: &ShootView) -> String {
+    let id = || shoot.ids.first().map_or_else(String::new, |id| id.short());
+    shoot.name.clone().unwrap_or_else(|| format!("shoot {}", id()))
+}
+
+/// The library's verdict alone.
+pub fn overall_verdict(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Verdict {
+    let sight = node.sight();
+    let verdicts =
+        all_shoots(node, names, key).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
+    library_verdict(verdicts).into()
+}

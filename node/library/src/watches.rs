@@ -1,0 +1,183 @@
+//! Watched folders and cards: their settings, and how each fares.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use safelight_common::failure::Failure;
+use safelight_common::runtime::blocking;
+use safelight_common::typed::RawPath;
+use safelight_common::units::counted;
+use safelight_store::Store;
+use safelight_store::db::backlog::Inlet;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+
+use crate::backlog::Backlog;
+use crate::naming::template::Template;
+use crate::tally::{Fate, FileTally};
+
+/// Most folders that one node watches.
+pub const MAX_WATCHED: usize = 64;
+
+/// Under which [`WatchSettings`] stands in the store.
+const KEY: &str = "watching";
+
+/// What the owner of this node wants watched.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct WatchSettings {
+    pub folders: Vec<WatchedFolder>,
+    pub cards: Option<CardWatch>,
+}
+
+/// A folder that is watched.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchedFolder {
+    /// A folder on the node's machine, absolute.
+    pub path: RawPath,
+    /// The shoot that its files go to.
+    pub shoot: String,
+    /// Their names in the working folder; without it they get no copy there.
+    #[serde(default)]
+    pub name_template: Option<Template>,
+}
+
+/// Memory cards are taken in when they are plugged in.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardWatch {
+    /// The shoot that they go to; null for one that is named after the day.
+    pub shoot: Option<String>,
+}
+
+impl WatchSettings {
+    pub fn of(store: &Store) -> Self {
+        store.document(KEY)
+    }
+
+    /// Changes it durably, and puts it to work.
+    pub async fn change(
+        watches: &Watches,
+        store: &Arc<Store>,
+        change: impl FnOnce(&mut Self) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let _alone = watches.changing.lock().await;
+        let (mut watching, store) = (Self::of(store), Arc::clone(store));
+        change(&mut watching)?;
+        blocking(move || store.keep_document(KEY, &watching)).await?;
+        watches.bell.notify_one();
+        Ok(())
+    }
+}
+
+/// What a course is kept of.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WatchTarget {
+    Folder(PathBuf),
+    Working,
+    Recent,
+    Cards,
+}
+
+/// How something that is watched fares.
+#[derive(Debug, Clone, Default)]
+pub struct WatchState {
+    /// Files taken in, since this node started.
+    pub taken: u64,
+    /// What is wrong with it as a whole; single files are in the backlog.
+    pub problem: Option<String>,
+    /// Files that went from the working folder many at once.
+    pub missing: u64,
+    /// Its files at the last look, but for those in the backlog.
+    pub tally: FileTally,
+    /// A catalog whose changes wait until its program is closed.
+    pub open_catalog: Option<String>,
+}
+
+impl WatchState {
+    /// How a watched folder or the working folder fares, with its files in the backlog.
+    pub fn of_folder(watches: &Watches, backlog: &Backlog, subject: &WatchTarget) -> Self {
+        let mut course = watches.course(subject);
+        for (path, gap) in backlog.gaps(&subject.inlet()) {
+            let fate = if gap.is_left_out {
+                Fate::LeftOut("by your choice")
+            } else if gap.is_under_way {
+                Fate::Waiting
+            } else {
+                course.problem.get_or_insert_with(|| format!("{path}: {}", gap.reason));
+                Fate::Failed
+            };
+            course.tally.count(fate, gap.files);
+        }
+        course
+    }
+}
+
+impl WatchTarget {
+    /// For a watched folder or the working folder.
+    fn inlet(&self) -> Inlet {
+        match self {
+            Self::Folder(path) => Inlet::Watched(path.display().to_string()),
+            _ => Inlet::Working,
+        }
+    }
+}
+
+/// What is known of all that is watched while the node runs.
+#[derive(Default)]
+pub struct Watches {
+    courses: Mutex<BTreeMap<WatchTarget, WatchState>>,
+    changing: tokio::sync::Mutex<()>,
+    /// Rung when something else is to be watched.
+    pub bell: Notify,
+}
+
+impl Watches {
+    fn courses(&self) -> MutexGuard<'_, BTreeMap<WatchTarget, WatchState>> {
+        self.courses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn course(&self, subject: &WatchTarget) -> WatchState {
+        self.courses().get(subject).cloned().unwrap_or_default()
+    }
+
+    /// Notes how many files are still missing in the working folder.
+    pub fn note_missing(&self, files: u64) {
+        self.courses().entry(WatchTarget::Working).or_default().missing = files;
+    }
+
+    /// One sentence for each thing that is wrong. They may name files.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for (subject, course) in self.courses().iter() {
+            warnings.extend(course.problem.as_ref().map(|why| match subject {
+                WatchTarget::Folder(folder) => format!("the watched folder {}: {why}", folder.display()),
+                WatchTarget::Working => format!("edits in the working folder are not taken in: {why}"),
+                WatchTarget::Recent => format!("a recent shoot is not whole in the working folder: {why}"),
+                WatchTarget::Cards => {
+                    format!("keep your memory card, and take it in with `safelight ingest`: {why}")
+                }
+            }));
+            warnings.extend(course.open_catalog.as_ref().map(|path| {
+                format!("the catalog {path} is open. Its changes are backed up once you close Lightroom")
+            }));
+            warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
+        }
+        warnings
+    }
+
+    fn note(&self, subject: WatchTarget, news: WatchState) {
+        let mut courses = self.courses();
+        let course = courses.entry(subject).or_default();
+        *course = WatchState { taken: course.taken + news.taken, ..news };
+    }
+}
+
+/// What people are asked when many files have gone from the working folder.
+pub fn missing_question(files: u64) -> String {
+    format!(
+        "{} missing in the working folder; nothing was deleted in the library. Bring them back with `safelight working \
+         restore`, or say `safelight working forget` if you meant it",
+        counted(files, "file is", "files are")
+    )
+}

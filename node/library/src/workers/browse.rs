@@ -1,0 +1,91 @@
+//! Keeps the index and the thumbnails of every shoot in a studio's cache, and nothing else.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_platform::memory;
+use safelight_proto::id::RollId;
+
+use crate::browse::{index, thumbnails};
+use crate::context::Library;
+use crate::listing::shown;
+use crate::restore::target::Target;
+use crate::restore::work::Work;
+use crate::shoots::{ShootView, list_shoots};
+
+/// Between two looks whether the library has changed.
+const ROUND: Duration = Duration::from_secs(5);
+/// What could not be had is tried again after this many times as long as the try took, and within an hour.
+const REST_FACTOR: u32 = 20;
+const LONGEST_REST: Duration = Duration::from_secs(3600);
+/// Behind the name of an index: an empty item which says that all thumbnails of that shoot are here.
+const WHOLE: &str = "-whole";
+
+/// Runs until the node stops. A vault has no cache.
+pub async fn run(library: Arc<Library>) {
+    let mut done = None;
+    while library.reading_key.is_some() {
+        tokio::time::sleep(ROUND).await;
+        let Ok(version) = library.core.ask(|node| node.manifest().version()).await else { return };
+        if done == Some(version) || library.scrubs.is_busy() {
+            continue;
+        }
+        let outcome = round(&library).await;
+        blocking(memory::release_free_memory).await;
+        match outcome {
+            Ok(Duration::ZERO) => done = Some(version),
+            Ok(in_vain) => tokio::time::sleep(LONGEST_REST.min(in_vain * REST_FACTOR)).await,
+            Err(failure) => tracing::debug!(%failure, "the cache is not up to date"),
+        }
+    }
+}
+
+/// Brings the cache up to date; gives the time spent on shoots that are not whole yet.
+async fn round(library: &Arc<Library>) -> Result<Duration, Failure> {
+    let shoots = list_shoots(library).await?;
+    let indexes: BTreeSet<String> = shoots.iter().map(index::name).collect();
+    let rolls = shoots.iter().flat_map(|shoot| &shoot.rolls);
+    let rolls: BTreeSet<RollId> =
+        rolls.flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
+    let wanted = move |name: &str| match thumbnails::roll_of(name) {
+        Some(roll) => rolls.contains(&roll),
+        None => indexes.contains(name.trim_end_matches(WHOLE)),
+    };
+    let keeper = Arc::clone(library);
+    let kept = blocking(move || keeper.cache.keep_only(wanted)).await;
+    let mut in_vain = Duration::ZERO;
+    for shoot in shoots.iter().rev() {
+        let (name, begun) = (index::name(shoot), Instant::now());
+        if !kept.contains(&format!("{name}{WHOLE}")) && !fetch(library, shoot, kept.contains(&name)).await? {
+            in_vain += begun.elapsed();
+        }
+    }
+    Ok(in_vain)
+}
+
+/// Puts what belongs to one shoot into the cache; whether all of it is there now.
+async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Result<bool, Failure> {
+    let keeper = Arc::clone(library);
+    if !blocking(move || keeper.cache.has_room()).await {
+        return Ok(false);
+    }
+    let Some(listing) = index::listing(library, shoot).await? else { return Ok(false) };
+    let sheets = thumbnails::sheets(listing.files(shown(shoot)));
+    if !has_index {
+        index::make(library, shoot, listing).await;
+    }
+    let (reporter, _reports) = Reporter::new(Duration::ZERO);
+    let mut work = Work::new(library, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
+    work.polite = true;
+    for sheet in sheets {
+        if sheet.read(library, &mut work).await.is_err() {
+            return Ok(false);
+        }
+    }
+    let (keeper, name) = (Arc::clone(library), index::name(shoot) + WHOLE);
+    Ok(blocking(move || keeper.cache.put(&name, &[])).await)
+}

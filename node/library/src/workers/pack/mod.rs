@@ -1,0 +1,188 @@
+//! Packing: the files of a roll of which much is dead are read out of it and written into a new one, without what was
+//! deleted.
+//!
+//! ```text
+//! catalog ─▶ outline (what is kept, where it will lie) ─▶ restore's reading ─▶ copy (hashes, ingest's stream) ─▶ record
+//! ```
+//!
+//! Which roll, when and by whom is for the core to say ([`Node::pack_due`]); it does not open catalogs, so it is told here
+//! how much of each roll is dead. The new roll is sealed with a key of its own, placed, made durable and read back like
+//! any other; nothing of it is on a disk in the clear. What becomes of the old one follows from the new one's record.
+//!
+//! One roll at a time. It waits while others work with the drives, and outside of hours; a restart begins anew.
+
+mod copy;
+mod outline;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::failure::Failure;
+use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::runtime::blocking;
+use safelight_core::event::{Event, Measure};
+use safelight_core::seal::ReadingPublic;
+use safelight_engine::Engine;
+use safelight_proto::catalog::Catalog;
+use safelight_proto::id::RollId;
+use safelight_proto::record::{Replaced, Roll};
+use tokio::runtime::Handle;
+
+use self::copy::Copy;
+use self::outline::Outline;
+use crate::index;
+use crate::ingest::place::{PlacementContext, Size};
+use crate::ingest::stream::{Stream, Written};
+use crate::ingest::{Shoot, new_rng};
+use crate::restore::passes;
+use crate::restore::target::Target;
+use crate::restore::work::{Attempt, Work};
+use crate::rewrite::shoot_for_replacement;
+
+/// Between two looks at what is due.
+const LOOK: Duration = Duration::from_secs(1);
+/// A roll that could not be packed is tried again after this.
+const AGAIN: Duration = Duration::from_secs(600);
+/// Between two looks whether the hours have begun again.
+const HOURS: Duration = Duration::from_secs(5);
+/// Bytes that are read in one go: then others have their turn, and the limit of what comes in is kept to.
+const CHUNK: u64 = 64 << 20;
+
+/// Packs what is due until the node stops. A vault cannot.
+pub async fn run(engine: Arc<Engine>) {
+    if engine.reading_key.is_none() {
+        return;
+    }
+    let mut failed: BTreeMap<RollId, Instant> = BTreeMap::new();
+    loop {
+        tokio::time::sleep(LOOK).await;
+        if measure(&engine).await.is_err() {
+            return;
+        }
+        failed.retain(|_, at| at.elapsed() < AGAIN);
+        if engine.scrubs.is_busy() || engine.home.is_full() {
+            continue;
+        }
+        let skip: BTreeSet<RollId> = failed.keys().copied().collect();
+        let Ok(due) = engine.core.ask(move |node| node.pack_due(&skip)).await else { return };
+        let Some((old, left_out)) = due else { continue };
+        let roll = old.roll;
+        tracing::info!(%roll, deleted = left_out.len(), "a roll is packed anew, without what was deleted");
+        match pack(&engine, old, left_out).await {
+            Ok(new) => {
+                tracing::info!(%roll, %new, "a roll was packed anew; it goes once the new one is safe")
+            }
+            Err(failure) => {
+                tracing::warn!(%roll, "a roll could not be packed anew, it stays as it is: {failure}");
+                failed.insert(roll, Instant::now());
+            }
+        }
+    }
+}
+
+/// Tells the core how much is dead of the rolls that it does not know it of. What cannot be read yet is looked at again.
+async fn measure(engine: &Arc<Engine>) -> Result<(), Failure> {
+    let unmeasured = engine.core.ask(|node| node.unmeasured()).await?;
+    if unmeasured.is_empty() {
+        return Ok(());
+    }
+    let worker = Arc::clone(engine);
+    let read = move || {
+        let measured = unmeasured.into_iter().filter_map(|(roll, hidden, mark)| {
+            let catalog = catalog_of(&worker, &roll).ok()?;
+            let (of, kept) =
+                (outline::bytes(&catalog, |_| true), outline::bytes(&catalog, |p| !hidden.contains(&p)));
+            Some((roll.roll, Measure { mark, dead: of - kept, of }))
+        });
+        measured.collect::<Vec<_>>()
+    };
+    for (roll, measure) in blocking(read).await {
+        engine.core.mention(Event::Measured(roll, measure)).await?;
+    }
+    Ok(())
+}
+
+fn catalog_of(engine: &Engine, roll: &Roll) -> Result<Catalog, Failure> {
+    let key = engine.reading_key.as_ref().ok_or_else(|| Failure::new("this node cannot read the library"))?;
+    engine.catalogs.catalog(engine.library_id, roll, key).map_err(|error| Failure::new(error.to_string()))
+}
+
+/// Makes the new roll and has it recorded.
+async fn pack(engine: &Arc<Engine>, old: Roll, left_out: BTreeSet<u32>) -> Result<RollId, Failure> {
+    let (worker, roll) = (Arc::clone(engine), old.clone());
+    let catalog = blocking(move || catalog_of(&worker, &roll)).await?;
+    let outline =
+        Outline::new(catalog, &left_out).ok_or_else(|| Failure::new("its list of files cannot be"))?;
+    let (shoot, stream) = start(engine, &old, &outline).await?;
+    let stream = read(engine, &old, &outline, stream).await?;
+    let worker = Arc::clone(engine);
+    let (catalog, runtime) = (outline.catalog, Handle::current());
+    let finish = move || stream.finish(&shoot, &catalog, &runtime).map(|written| (written, catalog));
+    let (mut written, catalog) = blocking(finish).await?;
+    written.roll.replaces = Some(Replaced { roll: old.roll, left_out });
+    if !engine.core.ask(move |node| node.may_replace(&old.roll)).await? {
+        undo(written).await?;
+        return Err(Failure::new(
+            "it is of no use any more: the roll was deleted or packed by another meanwhile",
+        ));
+    }
+    written.record(engine).await?;
+    let (new, hash) = (written.roll.roll, written.roll.catalog_hash);
+    blocking(move || index::enter(&worker, new, hash, &catalog.entries)).await;
+    Ok(new)
+}
+
+async fn undo(written: Written) -> Result<(), Failure> {
+    let runtime = Handle::current();
+    blocking(move || written.undo(&runtime)).await
+}
+
+/// The new roll, with the room that it needs on volumes that meet the rule.
+async fn start(engine: &Arc<Engine>, old: &Roll, outline: &Outline) -> Result<(Shoot, Stream), Failure> {
+    let shoot = shoot_for_replacement(engine, old, &outline.catalog).await?;
+    let ground = PlacementContext::now(engine, shoot.rule, &BTreeSet::new()).await?;
+    let size = Size { data: outline.bytes, catalog: outline.catalog_bytes };
+    let placement = ground
+        .place_whole(size)
+        .ok_or_else(|| Failure::new("there is no room for a new roll that meets the rule"))?;
+    let (worker, of) = (Arc::clone(engine), shoot.clone());
+    let mut random = new_rng()?;
+    let stream = blocking(move || Stream::start(&worker, &of, placement, &mut random)).await;
+    Ok((shoot, stream?))
+}
+
+/// Reads what is kept of the old roll into the new one, piece by piece.
+async fn read(
+    engine: &Arc<Engine>,
+    old: &Roll,
+    outline: &Outline,
+    stream: Stream,
+) -> Result<Stream, Failure> {
+    // Dropped with this future when the node stops, which ends what still reads.
+    let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+    let mut work = Work::new(engine, Target::Nowhere, Vec::new(), &reporter, "packing");
+    (work.polite, work.urgent) = (true, false);
+    let copy = Copy::new(outline, stream);
+    loop {
+        let pieces = copy.next(CHUNK);
+        if pieces.is_empty() {
+            return Ok(copy.finish()?);
+        }
+        work.give_way().await?;
+        while !engine.core.ask(|node| node.settings().within_hours).await? {
+            tokio::time::sleep(HOURS).await;
+        }
+        let into = copy.clone();
+        let attempt = work.read(old.roll, |reader| {
+            let (runs, _) = passes::runs(reader, pieces);
+            (runs, Box::new(move |offset, bytes| into.take(offset, bytes)))
+        });
+        if let Attempt::Not(obstacle) = attempt.await?
+            && !(obstacle.hope && work.pause().await?)
+        {
+            return Err(Failure::new(obstacle.why));
+        }
+        copy.check()?;
+    }
+}

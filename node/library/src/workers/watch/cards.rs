@@ -1,0 +1,52 @@
+//! `watch cards`: each memory card is taken in once for each time that it is plugged in.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::runtime::blocking;
+
+use crate::cards::{CardDoc, card_at, plugged_in};
+use crate::context::Library;
+use crate::ingest::survey::{Found, sources};
+use crate::ingest::{Ingest, gaps, ingest};
+use crate::watches::{CardWatch, WatchState, WatchTarget};
+
+/// Between two looks at what is mounted.
+const ROUND: Duration = Duration::from_secs(2);
+/// The shoot of a card on which no photo tells a day.
+const UNDATED: &str = "Memory cards";
+
+pub async fn keep(library: &Arc<Library>, watch: &CardWatch) {
+    let mut seen = BTreeSet::new();
+    loop {
+        let now = blocking(plugged_in).await;
+        for (folder, _) in now.difference(&seen) {
+            let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+            let Some(card) = card_at(library, folder, &reporter).await else { continue };
+            take_in(library, watch, card, &reporter).await;
+        }
+        seen = now;
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+/// Nobody reads the answer of this ingest, so the card is in the backlog even if the ingest is refused at once.
+async fn take_in(library: &Arc<Library>, watch: &CardWatch, card: CardDoc, reporter: &Reporter) {
+    let folder = card.path.as_path().to_owned();
+    // A card that was just formatted is no failure.
+    let is_anything = |(_, found)| !matches!(found, Found::LeftOut(..));
+    if !blocking(move || sources(&[folder]).any(is_anything)).await {
+        return;
+    }
+    let shoot = watch.shoot.clone().or(card.looks_like).or(card.day).unwrap_or_else(|| UNDATED.into());
+    let open = gaps::open(library, vec![(card.path.as_path().to_owned(), card.files.max(1))], &shoot).await;
+    let request = Ingest { paths: vec![card.path], shoot, ..Ingest::default() };
+    let problem = match ingest(library, request, reporter).await {
+        Ok(done) => done.document.working_copy.and_then(|copy| copy.problem),
+        Err(failure) => Some(failure.message),
+    };
+    gaps::abandon(library, open).await;
+    library.watches.note(WatchTarget::Cards, WatchState { problem, ..WatchState::default() });
+}

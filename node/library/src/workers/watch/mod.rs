@@ -1,0 +1,88 @@
+//! What is taken in without anybody asking: watched folders, edits in the working folder, cards that are plugged in.
+//!
+//! Each has a task of its own, so that a share that hangs holds up no other.
+
+mod account;
+mod cards;
+mod edits;
+mod events;
+mod folder;
+mod look;
+mod recent;
+mod round;
+pub(crate) mod settling;
+
+use std::path::PathBuf;
+use std::sync::{Arc, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use safelight_engine::settings::{keep_local, working_folder};
+use safelight_store::Store;
+use safelight_store::db::backlog::Inlet;
+use tokio::sync::Notify;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::context::Library;
+use crate::watches::{CardWatch, WatchSettings, WatchTarget, WatchedFolder};
+
+/// One task, with all that it goes by.
+#[derive(Clone, PartialEq, Eq)]
+enum Job {
+    Folder(WatchedFolder),
+    Working(PathBuf),
+    Recent(Duration),
+    Cards(CardWatch),
+}
+
+impl Job {
+    fn all(store: &Store) -> Vec<Self> {
+        let WatchSettings { folders, cards } = WatchSettings::of(store);
+        let recent = Some(keep_local(store)).filter(|span| !span.is_zero()).map(Self::Recent);
+        let others = [working_folder(store).map(Self::Working), recent, cards.map(Self::Cards)];
+        folders.into_iter().map(Self::Folder).chain(others.into_iter().flatten()).collect()
+    }
+
+    fn subject(&self) -> WatchTarget {
+        match self {
+            Self::Folder(folder) => WatchTarget::Folder(folder.path.as_path().to_owned()),
+            Self::Working(_) => WatchTarget::Working,
+            Self::Recent(_) => WatchTarget::Recent,
+            Self::Cards(_) => WatchTarget::Cards,
+        }
+    }
+
+    async fn run(self, library: Arc<Library>) {
+        match &self {
+            Self::Folder(folder) => {
+                folder::keep(&library, self.subject(), folder.path.as_path(), Some(folder)).await
+            }
+            Self::Working(path) => folder::keep(&library, self.subject(), path, None).await,
+            Self::Recent(span) => recent::keep(&library, *span).await,
+            Self::Cards(watch) => cards::keep(&library, watch).await,
+        }
+    }
+}
+
+/// Keeps a task running for all that is to be watched, until the node stops.
+pub async fn run(library: Arc<Library>) {
+    let mut running: Vec<(Job, AbortOnDropHandle<()>)> = Vec::new();
+    loop {
+        let mut jobs = Job::all(&library.store);
+        running.retain(|(job, _)| jobs.contains(job));
+        library
+            .watches
+            .courses()
+            .retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
+        let folders = jobs.iter().filter(|job| matches!(job, Job::Folder(_) | Job::Working(_)));
+        let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
+        library
+            .backlog
+            .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
+            .await;
+        jobs.retain(|job| running.iter().all(|(known, _)| known != job));
+        let start =
+            |job: Job| (job.clone(), AbortOnDropHandle::new(tokio::spawn(job.run(Arc::clone(&library)))));
+        running.extend(jobs.into_iter().map(start));
+        library.watches.bell.notified().await;
+    }
+}

@@ -1,0 +1,323 @@
+//! Puts files of a shoot into the working folder. Each gets its name only when it is durable and was read back.
+
+use std::collections::{BTreeSet, HashSet};
+use std::fs::{File, Permissions};
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, io};
+
+use safelight_common::content::Content;
+use safelight_common::failure::Failure;
+use safelight_common::reporter::Reporter;
+use safelight_common::runtime::blocking;
+use safelight_common::units::bytes;
+use safelight_engine::Engine;
+use safelight_engine::settings::working_folder;
+use safelight_platform::device::Space;
+use safelight_platform::fs::direct::read_through;
+use safelight_platform::fs::rights;
+use safelight_platform::fs::times::Times;
+use safelight_platform::path::real;
+use safelight_proto::catalog::Entry;
+use safelight_store::db::working::{Presence, WorkingFile};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::plan::{Placing, WorkingCopyOptions, plan};
+use super::staging::{PATIENCE, Staging, is_marked};
+use super::{WorkingError, as_path};
+use crate::catalogs::wait_for_catalogs;
+use crate::context::Library;
+use crate::listing::{Listing, shown};
+use crate::restore::files::{WantedFile, system_time, wanted_files};
+use crate::restore::filter::Filter;
+use crate::restore::tally::Tally;
+use crate::restore::target::Target;
+use crate::restore::work::Work;
+use crate::shoots::{ShootView, shoot_called, title};
+use crate::target::rename_new;
+
+/// So much of the folder's drive stays free; a fiftieth of a small one.
+const LEFT_FREE_BYTES: u64 = 2_000_000_000;
+/// Files this small on average are read back by several threads, as each mostly waits. Large ones would make a hard disk seek.
+const SMALL_BYTES: u64 = 1 << 20;
+const READERS: usize = 8;
+
+/// What came into the working folder.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CopiedDoc {
+    /// Files written, and read back.
+    pub files: u64,
+    /// The folders that they are in.
+    pub folders: BTreeSet<String>,
+    /// Why some are missing there; the library has them all the same.
+    pub problem: Option<String>,
+}
+
+/// A copy in the making, or why there can be none.
+pub struct WorkingCopy {
+    staging: Result<Arc<Staging>, Failure>,
+    /// Nobody waits for it, so it keeps to the limits of the connection.
+    pub is_polite: bool,
+}
+
+impl WorkingCopy {
+    /// Nothing where there is no working folder, or where the `sources` lie in it already.
+    pub async fn begin(library: &Library, sources: &[PathBuf]) -> Option<Self> {
+        let (folder, sources) = (working_folder(&library.store)?, sources.to_vec());
+        let made = blocking(move || {
+            if !sources.is_empty() && sources.iter().all(|source| real(source).starts_with(real(&folder))) {
+                return None;
+            }
+            Some(match is_marked(&folder) {
+                true => Staging::new(&folder).map(Arc::new).map_err(unwritable),
+                false => Err(WorkingError::FolderGone { path: folder.display().to_string() }.into()),
+            })
+        });
+        let staging = tokio::time::timeout(PATIENCE, made)
+            .await
+            .unwrap_or(Some(Err(WorkingError::FolderHangs.into())))?;
+        Some(Self { staging, is_polite: false })
+    }
+
+    /// Where an ingest may put what it reads.
+    pub fn staging(&self) -> Option<Arc<Staging>> {
+        self.staging.clone().ok()
+    }
+
+    /// Puts the files into the folder; those that are not staged are rebuilt from their pieces.
+    pub async fn finish(
+        self,
+        library: &Arc<Library>,
+        shoot: &str,
+        wish: WorkingCopyOptions,
+        reporter: &Reporter,
+    ) -> CopiedDoc {
+        let folder = self.staging().map(|staging| staging.folder.clone()).unwrap_or_default();
+        let filled = tokio::select! {
+            filled = self.fill(library, shoot, wish, reporter) => filled,
+            () = stops_answering(folder) => Err(WorkingError::FolderHangs.into()),
+        };
+        filled.unwrap_or_else(|failure| CopiedDoc { problem: Some(failure.message), ..CopiedDoc::default() })
+    }
+
+    async fn fill(
+        self,
+        library: &Arc<Library>,
+        shoot: &str,
+        wish: WorkingCopyOptions,
+        reporter: &Reporter,
+    ) -> Result<CopiedDoc, Failure> {
+        let staging = self.staging?;
+        if staging.hangs() {
+            return Err(WorkingError::FolderHangs.into());
+        }
+        let Some(shoot) = shoot_called(library, shoot).await? else { return Ok(CopiedDoc::default()) };
+        let listing =
+            Listing::of(library, &shoot, wait_for_catalogs(library, &shoot.rolls, reporter).await?).await?;
+        let job =
+            Job { library: Arc::clone(library), staging, shoot, listing, wish, reporter: reporter.clone() };
+        let (lacking, job) = blocking(move || (job.unstaged(), job)).await;
+        let (lacking, target) = lacking?;
+        let mut work = Work::new(library, target, Vec::new(), reporter, "fetching the working copy");
+        (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
+        if !lacking.is_empty() {
+            work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
+            work.files(lacking).await?;
+        }
+        let unfetched =
+            work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
+        let mut fillings = library.working.lock().await;
+        *fillings += 1;
+        let copied = blocking(move || job.place()).await?;
+        Ok(CopiedDoc { problem: unfetched.or(copied.problem), ..copied })
+    }
+}
+
+/// Returns once the drive of a folder keeps a question for too long.
+async fn stops_answering(folder: PathBuf) {
+    loop {
+        tokio::time::sleep(PATIENCE / 10).await;
+        let folder = folder.clone();
+        if tokio::time::timeout(PATIENCE, blocking(move || Space::of(&folder))).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Where the copy for a placing lies, if it needs one.
+type Staged = Option<io::Result<PathBuf>>;
+
+/// Blocks.
+struct Job {
+    engine: Arc<Engine>,
+    staging: Arc<Staging>,
+    shoot: ShootView,
+    listing: Listing,
+    wish: WorkingCopyOptions,
+    reporter: Reporter,
+}
+
+impl Job {
+    fn plan(&self) -> Result<Vec<Placing<'_>>, Failure> {
+        let files = self.listing.files(shown(&self.shoot)).collect();
+        Ok(plan(&self.engine.store, &self.staging.folder, &title(&self.shoot), files, &self.wish)?)
+    }
+
+    /// What has to be rebuilt, and where to.
+    fn unstaged(&self) -> Result<(Vec<WantedFile>, Target), Failure> {
+        // Nothing is fetched that could not be placed.
+        let placings = self
+            .plan()?
+            .into_iter()
+            .filter(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
+        let files = placings.map(|placing| placing.file);
+        let mut hashes = HashSet::new();
+        let files = files.filter(|file| {
+            hashes.insert(file.entry().hash) && !self.staging.path(file.entry().hash).exists()
+        });
+        let mut files = wanted_files(files, None, &mut Filter::default());
+        files.iter_mut().for_each(|file| file.path = file.wanted.hash.to_string().into_bytes());
+        let (needed, space) = (
+            files.iter().map(|file| file.wanted.len).sum(),
+            Space::of(&self.staging.dir).map_err(unwritable)?,
+        );
+        if needed > space.free.saturating_sub(LEFT_FREE_BYTES.min(space.total / 50)) {
+            return Err(WorkingError::FolderFull { needed: bytes(needed) }.into());
+        }
+        Ok((files, Target::folder(&self.staging.dir).map_err(unwritable)?))
+    }
+
+    /// Plans once more, since people went on working meanwhile, and does it.
+    fn place(&self) -> Result<CopiedDoc, Failure> {
+        let (placings, mut copied, mut noted) = (self.plan()?, CopiedDoc::default(), Vec::new());
+        if placings.is_empty() {
+            return Ok(copied);
+        }
+        let folder = File::open(&self.staging.folder).map_err(unwritable)?;
+        // Whoever may work in the folder may work with what comes into it.
+        let (mode, folder) =
+            (folder.metadata().map_err(unwritable)?.permissions().mode(), OwnedFd::from(folder));
+        let mut hashes = HashSet::new();
+        let prepare = |(number, placing): (usize, &Placing<'_>)| {
+            let file = placing.needs_copy().then(|| placing.file.entry())?;
+            Some(self.prepare(file, (!hashes.insert(file.hash)).then_some(number), mode))
+        };
+        let mut staged: Vec<Staged> = placings.iter().enumerate().map(prepare).collect();
+        let tally = Tally::new(self.reporter.clone(), "checking the working copy");
+        tally.expect(placings.len() as u64, placings.iter().map(|placing| placing.file.entry().bytes).sum());
+        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        self.read_back(&placings, &mut staged, &tally);
+        for (placing, staged) in placings.iter().zip(staged) {
+            let path = self.staging.folder.join(as_path(&placing.path));
+            let named = staged.map_or(Ok(()), |staged| {
+                self.make_folders(placing).and_then(|()| self.name(placing, &staged?, &folder))
+            });
+            match named.and_then(|()| path.metadata()) {
+                Ok(written) => {
+                    copied.files += u64::from(placing.needs_copy());
+                    copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
+                    let (path, name, shoot) =
+                        (placing.path.clone(), placing.file.path.to_vec(), title(&self.shoot));
+                    let content = Content::of(placing.file.entry());
+                    noted.push(WorkingFile {
+                        path,
+                        content,
+                        times: Times::of(&written),
+                        presence: Presence::There,
+                        shoot,
+                        name,
+                        is_guest: placing.is_guest,
+                    });
+                }
+                Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
+            }
+        }
+        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        self.engine.store.note_working_files(&noted, &[])?;
+        Ok(copied)
+    }
+
+    /// The staged copy of a file, with its time and rights. One more of the same content is a `twin`, by its number.
+    fn prepare(&self, file: &Entry, twin: Option<usize>, mode: u32) -> io::Result<PathBuf> {
+        let first = self.staging.path(file.hash);
+        let path = twin.map_or(first.clone(), |number| first.with_extension(number.to_string()));
+        if twin.is_some() {
+            fs::copy(first, &path)?;
+        }
+        let copy = File::open(&path)?;
+        rights::give(&copy, Some(mode & 0o666));
+        if let Some(Err(error)) = file.modified_ns.and_then(system_time).map(|time| copy.set_modified(time)) {
+            tracing::debug!(%error, "the time of a working copy was not set");
+        }
+        Ok(path)
+    }
+
+    /// Reads the staged copies back from their drive. One that is not what it should be becomes an error.
+    fn read_back(&self, placings: &[Placing<'_>], staged: &mut [Staged], tally: &Tally) {
+        let bytes: u64 = placings.iter().map(|placing| placing.file.entry().bytes).sum();
+        let each =
+            placings.len().div_ceil(if bytes < SMALL_BYTES * placings.len() as u64 { READERS } else { 1 });
+        std::thread::scope(|threads| {
+            for (placings, staged) in placings.chunks(each).zip(staged.chunks_mut(each)) {
+                threads.spawn(move || {
+                    for (file, staged) in placings.iter().map(|placing| placing.file.entry()).zip(staged) {
+                        *staged = staged.take().map(|path| self.checked(path?, file));
+                        tally.written(file.bytes);
+                        tally.file();
+                    }
+                });
+            }
+        });
+    }
+
+    fn checked(&self, path: PathBuf, file: &Entry) -> io::Result<PathBuf> {
+        if self.reporter.is_cancelled() {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
+        let mut hasher = blake3::Hasher::new();
+        read_through(&File::open(&path)?, |bytes| {
+            hasher.update(bytes);
+        })?;
+        match file.hash == hasher.finalize().into() {
+            true => Ok(path),
+            false => {
+                Err(io::Error::other("it does not read back as it was written; that drive may be failing"))
+            }
+        }
+    }
+
+    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd) -> io::Result<()> {
+        let path = self.staging.folder.join(as_path(&placing.path));
+        match placing.found {
+            Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
+            _ => rename_new(folder, staged.as_os_str(), path.as_os_str())?,
+        }
+        Ok(())
+    }
+
+    /// Makes the folders of a file. Links are not followed: edits behind them would not be found.
+    fn make_folders(&self, placing: &Placing<'_>) -> io::Result<()> {
+        let mut folder = self.staging.folder.clone();
+        for name in as_path(&placing.path).parent().into_iter().flatten() {
+            folder.push(name);
+            if !folder.symlink_metadata().is_ok_and(|found| found.is_dir()) {
+                if folder.is_symlink() {
+                    return Err(io::Error::other("one of its folders is a link, and links are not followed"));
+                }
+                fs::create_dir(&folder)?;
+                let mode = self.staging.folder.metadata()?.permissions().mode();
+                if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(mode & 0o2777)) {
+                    tracing::debug!(%error, "the rights of a working folder were not set");
+                }
+            }
+        }
+        Ok(rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK)?)
+    }
+}
+
+pub fn unwritable(error: impl ToString) -> Failure {
+    WorkingError::FolderUnwritable { reason: error.to_string() }.into()
+}

@@ -1,0 +1,50 @@
+//! The working folder: plain files that Lightroom and Finder open. It is a copy, and never what counts.
+//!
+//! ```text
+//! an ingest's read, or pieces ─▶ staging ─▶ plan (names) ─▶ fill (fsync, read back, rename) ─▶ the folder
+//! the library ◀─ ingest ◀─ origin (which shoot, which name) ◀─ workers/watch ◀─ people's edits
+//! ```
+//!
+//! Safelight deletes nothing there. It replaces a file only by a later version, and only while the library has what is in it.
+
+pub mod fill;
+pub mod origin;
+pub mod plan;
+pub mod staging;
+
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// A path as catalogs and the store have it.
+pub fn as_path(bytes: &[u8]) -> &Path {
+    Path::new(OsStr::from_bytes(bytes))
+}
+
+/// Why the working folder cannot be used.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum WorkingError {
+    #[error("this needs a working folder, and this computer has none")]
+    NoWorkingFolder,
+    #[error(
+        "the working folder {path} is not there. Plug its drive in, or name it again with `safelight config working.folder`"
+    )]
+    FolderGone { path: String },
+    #[error("the drive of the working folder does not answer")]
+    FolderHangs,
+    #[error("the drive of the working folder has no room for {needed}")]
+    FolderFull { needed: String },
+    #[error("the working folder cannot be written to: {reason}")]
+    FolderUnwritable { reason: String },
+}
+
+impl Explain for WorkingError {
+    fn next(&self) -> Option<String> {
+        Some("safelight config working.folder FOLDER".into())
+    }
+}

@@ -1,0 +1,75 @@
+//! How fast shards go: whoever moves bytes asks first how long to wait.
+
+pub mod lines;
+mod rate;
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use self::lines::Lines;
+
+/// Bytes that may pass in one go after a pause, as time.
+const BURST: Duration = Duration::from_millis(250);
+
+/// The limits that are set, and those that come of a busy line.
+#[derive(Debug, Default)]
+pub struct Pace {
+    /// What comes in.
+    pub down: Bucket,
+    /// What goes out.
+    pub up: Bucket,
+    /// What goes out to other places, beside others' traffic.
+    pub lines: Lines,
+}
+
+/// A rate, shared by all who move bytes in one direction.
+#[derive(Debug, Default)]
+pub struct Bucket(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    bytes_a_second: Option<u64>,
+    /// When all bytes that were let through so far have had their time.
+    paid: Option<Instant>,
+}
+
+impl Bucket {
+    /// Sets the rate; nothing for no limit.
+    pub fn set(&self, bytes_a_second: Option<u64>) {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *state = State { bytes_a_second, paid: None };
+    }
+
+    /// Takes note of bytes that pass, and says until when to wait before the next.
+    pub fn pass(&self, bytes: u64) -> Option<Instant> {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let rate = state.bytes_a_second?;
+        let now = Instant::now();
+        let from = state.paid.map_or(now, |paid| paid.max(now.checked_sub(BURST).unwrap_or(now)));
+        let until = from + Duration::from_secs_f64(bytes as f64 / rate as f64);
+        state.paid = Some(until);
+        (until > now).then_some(until)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncReadExt;
+
+    use super::*;
+    use safelight_common::flow::Flow;
+
+    #[tokio::test]
+    async fn bytes_take_their_time() {
+        let bucket = Bucket::default();
+        bucket.set(Some(20_000));
+        let begun = Instant::now();
+        for _ in 0..2 {
+            let mut paced = Flow::new(&[0u8; 5_000][..], |bytes| bucket.pass(bytes));
+            paced.read_to_end(&mut Vec::new()).await.expect("memory reads");
+        }
+        assert!(begun.elapsed() >= Duration::from_millis(240), "half a second's bytes, less the burst");
+    }
+}

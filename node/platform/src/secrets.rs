@@ -1,0 +1,97 @@
+//! Secrets in memory: out of reach of core dumps and other programs, and wiped when they are done with.
+
+use std::io;
+use std::io::Write;
+use std::ops::Deref;
+
+use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
+use zeroize::Zeroizing;
+
+/// Windows programs put it at the start of a text file.
+pub const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// Keeps the memory of this process to itself. After a crash a core dump would carry the keys to a disk, or to whoever the
+/// system reports crashes to; and other programs of the same user could simply read them.
+///
+/// From then on most of `/proc/self` belongs to root. What this program needs there it still reads as any user: `mountinfo`,
+/// `exe` and `fd`.
+pub fn protect_memory() -> io::Result<()> {
+    // This holds for the programs that are started from here, too.
+    let limited = setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) });
+    // A system that hands its dumps to a program asks for no limit, but for this.
+    let closed = set_dumpable_behavior(DumpableBehavior::NotDumpable);
+    limited.and(closed).map_err(io::Error::from)
+}
+
+/// The text of a file as editors on any system save it: UTF-8 or UTF-16, with or without a byte order mark. Anything else in
+/// it becomes U+FFFD.
+pub fn decode_text(bytes: &[u8]) -> Zeroizing<String> {
+    let wide = |unit: fn([u8; 2]) -> u16| {
+        let characters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
+        let mut text = Zeroizing::new(String::with_capacity(2 * bytes.len()));
+        text.extend(characters.map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)));
+        text
+    };
+    let mut text = match bytes {
+        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => wide(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => wide(u16::from_be_bytes),
+        _ => Zeroizing::new(String::from_utf8_lossy(bytes).into_owned()),
+    };
+    text.retain(|c| c != BYTE_ORDER_MARK);
+    text
+}
+
+/// Bytes with a secret among them. They are wiped when this is dropped, and where they outgrow their room.
+#[derive(Default)]
+pub struct SecretBytes(Zeroizing<Vec<u8>>);
+
+impl Write for SecretBytes {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let needed = self.0.len() + bytes.len();
+        if needed > self.0.capacity() {
+            // A vector that grows by itself leaves all that it held behind.
+            let mut larger = Zeroizing::new(Vec::with_capacity(2 * needed));
+            larger.extend_from_slice(&self.0);
+            self.0 = larger;
+        }
+        self.0.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Deref for SecretBytes {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::process::{dumpable_behavior, getrlimit};
+
+    use super::*;
+
+    #[test]
+    fn no_core_dump_and_no_other_program_gets_at_the_memory() {
+        protect_memory().expect("any process may");
+        let limit = getrlimit(Resource::Core);
+        assert_eq!((limit.current, limit.maximum), (Some(0), Some(0)));
+        assert_eq!(dumpable_behavior().expect("any process may ask"), DumpableBehavior::NotDumpable);
+    }
+
+    #[test]
+    fn secret_bytes_grow_and_stay_what_they_are() {
+        let mut bytes = SecretBytes::default();
+        let text: Vec<u8> = (0..10_000_u32).map(|n| n as u8).collect();
+        for piece in text.chunks(7) {
+            bytes.write_all(piece).expect("it never fails");
+        }
+        assert_eq!(*bytes, *text);
+    }
+}

@@ -1,0 +1,130 @@
+//! `restore`: photos come back into a folder.
+
+mod owner;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueHint};
+use safelight_common::failure::Failure;
+use safelight_common::units::{bytes, counted, plain};
+use safelight_library::naming::template::Template;
+use safelight_library::restore::document::{FailedFileDoc, RestoreDoc};
+use safelight_library::restore::{Restore, Selection};
+use safelight_proto::vocabulary::Site;
+
+use super::args::GlobalArgs;
+use super::home::absolute;
+use super::output::Shown;
+use super::{complete, values};
+
+/// Files that are told one by one; all of them are in the JSON.
+const MAX_TOLD: usize = 50;
+
+/// `restore`
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  safelight restore \"Smith wedding\" --to /photos/smith\n  safelight restore --all --to /photos\n  \
+                        safelight restore Smith --to /photos --include '*.CR3'"
+)]
+pub struct RestoreArgs {
+    /// The shoot, by name or id
+    #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = values::shoot, add = complete::shoots())]
+    shoot: Option<String>,
+    /// All shoots, each in a folder of its own
+    #[arg(long)]
+    all: bool,
+    /// With --all: this shoot before the others; may be given several times
+    #[arg(long, value_name = "SHOOT", conflicts_with = "shoot", value_parser = values::shoot, add = complete::shoots())]
+    first: Vec<String>,
+    /// The folder to fill; nothing in it is ever overwritten
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    to: PathBuf,
+    /// Only files that match, such as '*.CR3'; may be given several times
+    #[arg(long, value_name = "GLOB")]
+    include: Vec<String>,
+    /// No files that match; may be given several times
+    #[arg(long, value_name = "GLOB")]
+    exclude: Vec<String>,
+    /// Do as if this place were gone; may be given several times
+    #[arg(long, value_name = "PLACE", value_parser = values::site)]
+    without: Vec<Site>,
+    /// Name folders and files by this, not as on the card; see `safelight naming --help`
+    #[arg(long, value_name = "TEMPLATE")]
+    name_template: Option<Template>,
+}
+
+/// `restore`.
+pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let request = Restore {
+        what: args.shoot.map_or(Selection::All, Selection::Shoot),
+        to: absolute(&args.to)?,
+        name_template: args.name_template,
+        first: args.first,
+        include: args.include,
+        exclude: args.exclude,
+        without: args.without.iter().map(|site| site.name().to_owned()).collect(),
+    };
+    Ok(global.ask(request, page)?.with(|document| note_owner(document, &args.to)))
+}
+
+/// What came back, and how to open it where only another user can.
+pub(super) fn page(document: &RestoreDoc) -> String {
+    came_back(document) + &hand_over(document)
+}
+
+pub(super) fn hand_over(document: &RestoreDoc) -> String {
+    document.hand_over.as_deref().map_or_else(String::new, |text| format!("{}\n", plain(text)))
+}
+
+/// Says in the document how the files in `to` are handed over, where that is needed.
+pub(super) fn note_owner(document: &mut serde_json::Value, to: &std::path::Path) {
+    owner::hand_over(document, to);
+}
+
+pub(super) fn came_back(document: &RestoreDoc) -> String {
+    let time = Duration::from_secs_f64(document.seconds.clamp(0.0, 1e9));
+    let files = counted(document.files, "file", "files");
+    let all = if document.files_failed.is_empty() { "All " } else { "" };
+    let mut text = format!(
+        "{all}{files} came back ({}) in {:.1} s, each one checked.\n",
+        bytes(document.bytes),
+        time.as_secs_f64()
+    );
+    if document.files_kept > 0 {
+        let kept = counted(document.files_kept, "file was", "files were");
+        text.push_str(&format!("{kept} there already, and left as they are.\n"));
+    }
+    let heading = |count| format!("{} did not come back", counted(count, "file", "files"));
+    text.push_str(&failed(&document.files_failed, heading));
+    for renamed in document.renamed.iter().take(MAX_TOLD) {
+        text.push_str(&format!("  {} was written as {}\n", plain(&renamed.path), plain(&renamed.written_as)));
+    }
+    if document.renamed.len() > MAX_TOLD {
+        text.push_str(&format!("  and {} more under other names\n", document.renamed.len() - MAX_TOLD));
+    }
+    let sources: Vec<_> = document
+        .sources
+        .iter()
+        .map(|source| format!("{} from {}", bytes(source.bytes), plain(&source.site)))
+        .collect();
+    if !sources.is_empty() {
+        text.push_str(&format!("Read {}.\n", sources.join(", ")));
+    }
+    text
+}
+
+/// Files that failed, under a heading; nothing where none did.
+pub(super) fn failed(files: &[FailedFileDoc], heading: impl Fn(u64) -> String) -> String {
+    if files.is_empty() {
+        return String::new();
+    }
+    let mut text = format!("{}:\n", heading(files.len() as u64));
+    for file in files.iter().take(MAX_TOLD) {
+        text.push_str(&format!("  {}: {}\n", plain(&file.path), plain(&file.error)));
+    }
+    if files.len() > MAX_TOLD {
+        text.push_str(&format!("  and {} more; --json lists them all\n", files.len() - MAX_TOLD));
+    }
+    text
+}

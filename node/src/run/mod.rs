@@ -1,0 +1,162 @@
+//! `run`: the node in the foreground, until it is told to stop.
+
+pub(crate) mod container;
+pub(crate) mod owner;
+mod systemd;
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Extension;
+use safelight_commands::RunningApp;
+use safelight_common::failure::{Explain, Failure, NodeError};
+use safelight_common::outcome::{Exit, Outcome};
+use safelight_common::screen::tell;
+use safelight_engine::startup::{End, StartError};
+use safelight_net::{Endpoint, NetError, behind_name, everywhere};
+use safelight_store::StoreError;
+use safelight_store::home::Home;
+use safelight_store::keys::KeysError;
+use safelight_web::api::server::{NodeOperator, STOP_GRACE, Server, open_routes};
+use safelight_web::caller::Caller;
+use safelight_web::http::address::Loopback;
+use safelight_web::network::{self, Network};
+use schemars::JsonSchema;
+use serde::Serialize;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// Runs the node of `home` and answers commands, until SIGTERM or SIGINT. Others are told `name` beside its addresses.
+pub async fn serve(
+    home: &Home,
+    listen: Option<Vec<SocketAddr>>,
+    name: Option<Endpoint>,
+    dashboard: Option<Loopback>,
+) -> Result<Outcome, Failure> {
+    let refused = |error: std::io::Error| Failure::from(NodeError::System { reason: error.to_string() });
+    let mut terminate = signal(SignalKind::terminate()).map_err(refused)?;
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(refused)?;
+    let server = bind(dashboard).await?;
+    let listen = match listen {
+        Some(addresses) if name.is_some() => behind_name(addresses),
+        Some(addresses) => addresses,
+        None => everywhere(),
+    };
+    let started = RunningApp::start(home, listen, name, |engine| Network::new(engine, server.address));
+    let (mut running, network) = started.await.map_err(explain)?;
+    if let Some(notice) = &running.app.notice {
+        tracing::warn!("{notice}");
+    }
+    for address in running.app.net.addresses() {
+        tracing::info!("listening on {address}");
+    }
+    let (stop, jobs) = (CancellationToken::new(), TaskTracker::new());
+    let operator = Arc::new(NodeOperator(Arc::clone(&running.app)));
+    let pages = safelight_web::routes(&running.app, server.token.clone(), &stop, &jobs);
+    network::apply(&network).await;
+    let others = tokio::spawn(network::serve(network, pages.clone().merge(open_routes()), stop.clone()));
+    let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
+    tokio::pin!(serving);
+    let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.app), home.api()));
+    let ended = tokio::select! {
+        served = &mut serving => served.map_err(|error| Failure::from(RunError::Api { reason: error.to_string() })),
+        end = running.ends() => Err(reason(end, running.app.reading_key.is_some())),
+        _ = terminate.recv() => Ok(()),
+        _ = interrupt.recv() => Ok(()),
+    };
+    stop.cancel();
+    jobs.close();
+    manager.abort();
+    systemd::stopping().await;
+    let gives_way = ended.as_ref().is_err_and(|failure| failure.exit == Exit::Elsewhere);
+    if ended.is_ok() || gives_way {
+        tracing::info!("stopping");
+        // Commands under way end in the time that serving gives them.
+        let _ = tokio::join!(serving, tokio::time::timeout(STOP_GRACE, jobs.wait()));
+    }
+    let _ = others.await;
+    running.stop().await;
+    if let Err(failure) = &ended
+        && gives_way
+        && (std::process::id() == 1 || safelight_common::container::is_container())
+    {
+        // A container that ends is started again, and would disturb the other computer each time.
+        tell(&failure.told());
+        tell("Until you have decided, this container stays up and does nothing. Stop it as always.");
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+    }
+    ended.map(|()| Outcome::done(serde_json::json!({})))
+}
+
+/// Takes the port of the dashboard.
+pub async fn bind(dashboard: Option<Loopback>) -> Result<Server, Failure> {
+    Server::bind(dashboard).await.map_err(|error| RunError::Api { reason: error.to_string() }.into())
+}
+
+fn reason(end: End, is_studio: bool) -> Failure {
+    let why = match end {
+        End::Failed(reason) => return RunError::Stopped { reason }.into(),
+        End::GivesWay(why) => why,
+    };
+    let strange = match is_studio {
+        true => "`safelight rekey --phrase-file FILE` gives this one a new key and shuts the other out",
+        false => {
+            "have a studio shut both out with `safelight remove`, and join again from here with a new data folder"
+        }
+    };
+    let remedy = format!(
+        "keep only one of the two. If it is to be this one, stop the other and start this one again. If you do not know the other, \
+         {strange}. If this is to be one more computer, give it a data folder of its own: `safelight invite` there, `safelight join` here"
+    );
+    RunError::Elsewhere { why, remedy }.into()
+}
+
+fn explain(error: StartError) -> Failure {
+    let reason = error.to_string();
+    match error {
+        StartError::Net(NetError::Listen(_)) => RunError::Listen { reason }.into(),
+        StartError::Store(StoreError::Keys(KeysError::Missing { .. } | KeysError::Damaged(_))) => {
+            RunError::KeyMissing { reason }.into()
+        }
+        _ => RunError::Start { reason }.into(),
+    }
+}
+
+/// Why Safelight does not run on this computer, or no longer.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+enum RunError {
+    #[error("{reason}")]
+    Api { reason: String },
+    #[error("{reason}")]
+    Listen { reason: String },
+    #[error("{reason}")]
+    KeyMissing { reason: String },
+    #[error("{reason}")]
+    Start { reason: String },
+    #[error("Safelight stopped: {reason}. What was stored stays stored")]
+    Stopped { reason: String },
+    #[error("{why}. No photos are lost by that")]
+    Elsewhere { why: String, remedy: String },
+}
+
+impl Explain for RunError {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::Api { .. } => "choose another with --dashboard 127.0.0.1:PORT".into(),
+            Self::Listen { .. } => "choose another with --listen HOST:PORT".into(),
+            Self::KeyMissing { .. } => "bring that file back from a backup, or from the computer that this data folder comes from. If it is gone for good, a studio gets a new key: safelight rekey --phrase-file FILE. A vault is set up anew, with its old drives: safelight join".into(),
+            Self::Stopped { .. } => "check the drive that its data folder is on, then start it again".into(),
+            Self::Elsewhere { remedy, .. } => remedy.clone(),
+            Self::Start { .. } => return None,
+        })
+    }
+
+    fn exit(&self) -> Exit {
+        if matches!(self, Self::Elsewhere { .. }) { Exit::Elsewhere } else { Exit::Failed }
+    }
+}

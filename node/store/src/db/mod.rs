@@ -1,0 +1,359 @@
+//! What a node must not forget, in one redb database of its home: who it is, records, ledger, invites, settings.
+//!
+//! Every commit is fsynced before it returns; [`Committed`] is given out for nothing else. Only this module names redb.
+
+pub mod backlog;
+mod database;
+pub mod files;
+pub(crate) mod identity;
+pub mod landing;
+pub mod links;
+mod rows;
+pub mod scrubs;
+#[cfg(test)]
+mod tests;
+mod trash;
+pub mod working;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
+
+use redb::{ReadableTable, TableDefinition, WriteTransaction};
+use safelight_common::failure::{Failure, NodeError};
+use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
+use safelight_platform::fs::reserve::{self, Reserve};
+use safelight_proto::id::{Hash, IdError, RecordId, VolumeId};
+use safelight_proto::record::{Record, RecordError};
+
+use self::database::Database;
+use self::identity::Identity;
+use self::rows::{InviteRow, ShardRow};
+use crate::keys::KeysError;
+
+/// So much must be free before what found no room is tried again.
+const ROOM_AGAIN: u64 = 4 << 20;
+/// Layout of the tables; a home of a later version is refused. In version 1 the node's keys were among them.
+const VERSION: u8 = 2;
+
+const META: TableDefinition<&str, &[u8]> = TableDefinition::new("meta");
+const SETTINGS: TableDefinition<&str, &str> = TableDefinition::new("settings");
+const RECORDS: TableDefinition<&[u8; 32], &[u8]> = TableDefinition::new("records");
+const LEDGER: TableDefinition<(&[u8; 16], &[u8; 32]), &[u8]> = TableDefinition::new("ledger");
+const INVITES: TableDefinition<&[u8; 32], &[u8]> = TableDefinition::new("invites");
+const VOLUMES: TableDefinition<&[u8; 16], &[u8]> = TableDefinition::new("volumes");
+
+/// Why the store cannot serve.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreError {
+    /// The database failed: mostly the disk below it.
+    #[error("Safelight's database failed: {0}")]
+    Database(#[from] Box<redb::Error>),
+    /// A file operation beside the database failed.
+    #[error("{}: {error}", path.display())]
+    Io {
+        path: PathBuf,
+        /// What went wrong.
+        error: std::io::Error,
+    },
+    /// The node's keys, beside the database.
+    #[error(transparent)]
+    Keys(#[from] KeysError),
+    /// A row is not what was written.
+    #[error("Safelight's database holds a damaged {0}")]
+    Damaged(&'static str),
+    /// A record in it is no record.
+    #[error("Safelight's database holds a damaged record: {0}")]
+    Record(#[from] RecordError),
+    /// Written by another version.
+    #[error("the data folder was made by another version of Safelight (format {0})")]
+    Version(u8),
+}
+
+impl StoreError {
+    /// What the system said, where it is to blame.
+    fn io(&self) -> Option<&std::io::Error> {
+        match self {
+            Self::Io { error, .. } | Self::Keys(KeysError::Io { error, .. }) => Some(error),
+            Self::Database(error) => match &**error {
+                redb::Error::Io(error) => Some(error),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// Whether the disk is full, and nothing else is wrong.
+    pub fn is_full(&self) -> bool {
+        self.io().is_some_and(reserve::is_full)
+    }
+}
+
+impl From<IdError> for StoreError {
+    fn from(_: IdError) -> Self {
+        Self::Damaged("identifier")
+    }
+}
+
+macro_rules! from_redb {
+    ($($error:ty),*) => {$(
+        impl From<$error> for StoreError {
+            fn from(error: $error) -> Self {
+                Self::Database(Box::new(error.into()))
+            }
+        }
+    )*};
+}
+from_redb!(
+    redb::DatabaseError,
+    redb::TransactionError,
+    redb::TableError,
+    redb::StorageError,
+    redb::CommitError
+);
+
+type Result<T> = std::result::Result<T, StoreError>;
+
+/// See the module's documentation. Blocks: callers in async code use a thread that may.
+#[derive(Debug)]
+pub struct Store {
+    db: Database,
+    home: PathBuf,
+    reserve: Arc<Reserve>,
+    /// As they are on the disk: whoever needs one does not wait for it.
+    settings: RwLock<BTreeMap<String, String>>,
+}
+
+impl Store {
+    /// Makes the database of a new home, with the node's identity and first records. Nothing is at `path` until all of
+    /// it is durable: the file is made under another name and renamed.
+    pub fn create(
+        path: &Path,
+        identity: &Identity,
+        records: &[Record],
+        volumes: &[(VolumeId, PathBuf)],
+    ) -> Result<()> {
+        let io = |error| StoreError::Io { path: path.to_owned(), error };
+        let folder = home_of(path);
+        // Its name begins as the database's does: by that a home that broke off is known.
+        let draft = path.with_extension("redb.new");
+        match std::fs::remove_file(&draft) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(io(error)),
+            _ => {}
+        }
+        let db = redb::Database::create(&draft)?;
+        let write = db.begin_write()?;
+        {
+            identity::create(folder, &write, identity)?;
+            let mut table = write.open_table(RECORDS)?;
+            for record in records {
+                table.insert(&record.id.0, &*record.bytes)?;
+            }
+            let mut table = write.open_table(VOLUMES)?;
+            for (volume, path) in volumes {
+                table.insert(&volume.0, path.as_os_str().as_encoded_bytes())?;
+            }
+            write.open_table(SETTINGS)?;
+            write.open_table(LEDGER)?;
+            write.open_table(INVITES)?;
+            files::create(&write)?;
+            scrubs::create(&write)?;
+            trash::create(&write)?;
+        }
+        write.commit()?;
+        drop(db);
+        std::fs::File::open(&draft).and_then(|file| file.sync_all()).map_err(io)?;
+        std::fs::rename(&draft, path).map_err(io)?;
+        std::fs::File::open(folder).and_then(|dir| dir.sync_all()).map_err(io)
+    }
+
+    /// Opens the database of a home.
+    pub fn open(path: &Path) -> Result<Self> {
+        let reserve = Arc::new(Reserve::of(path));
+        let db = Database::open(path, Arc::clone(&reserve))?;
+        let settings = db.read(|read| {
+            let table = read.open_table(SETTINGS)?;
+            let text = |(key, value): (redb::AccessGuard<'_, &str>, redb::AccessGuard<'_, &str>)| {
+                (key.value().to_owned(), value.value().to_owned())
+            };
+            table.iter()?.map(|row| Ok(text(row?))).collect::<Result<BTreeMap<String, String>>>()
+        })?;
+        let store = Self { db, home: home_of(path).to_owned(), reserve, settings: RwLock::new(settings) };
+        match store.version()? {
+            1..=VERSION => Ok(store),
+            other => Err(StoreError::Version(other)),
+        }
+    }
+
+    /// Gives room on the disk back that was needed for what is gone. For when nobody else uses it: it may take seconds.
+    pub fn shrink(&self) -> Result<()> {
+        self.db.shrink()
+    }
+
+    /// The room that is kept for it on its disk.
+    pub fn reserve(&self) -> &Arc<Reserve> {
+        &self.reserve
+    }
+
+    /// Whether its disk has room again, as far as can be told.
+    pub fn has_room(&self) -> bool {
+        self.reserve.space().is_ok_and(|space| space.free >= ROOM_AGAIN)
+    }
+
+    /// Has every write find the disk full, or not any more.
+    #[cfg(test)]
+    pub fn set_full(&self, full: bool) {
+        self.db.no_room.store(full, std::sync::atomic::Ordering::Relaxed);
+    }
+
+    /// All records. They were verified before they were written.
+    pub fn records(&self) -> Result<Vec<Record>> {
+        self.db.read(|read| {
+            let table = read.open_table(RECORDS)?;
+            table.iter()?.map(|row| Ok(Record::trusted(row?.1.value())?)).collect()
+        })
+    }
+
+    /// The bytes of those of `ids` that are there, in their order, up to `most` bytes in all but at least one.
+    pub fn record_bytes(&self, ids: &[RecordId], most: usize) -> Result<Vec<Vec<u8>>> {
+        self.db.read(|read| {
+            let table = read.open_table(RECORDS)?;
+            let mut found: Vec<Vec<u8>> = Vec::new();
+            let mut total = 0;
+            for id in ids {
+                if let Some(bytes) = table.get(&id.0)? {
+                    let bytes = bytes.value();
+                    if total + bytes.len() > most && !found.is_empty() {
+                        break;
+                    }
+                    total += bytes.len();
+                    found.push(bytes.to_vec());
+                }
+            }
+            Ok(found)
+        })
+    }
+
+    /// The node's volumes and where they were when they were added.
+    pub fn volumes(&self) -> Result<BTreeMap<VolumeId, PathBuf>> {
+        use std::os::unix::ffi::OsStrExt;
+        let path = |bytes: &[u8]| PathBuf::from(std::ffi::OsStr::from_bytes(bytes));
+        self.db.read(|read| {
+            let table = read.open_table(VOLUMES)?;
+            let rows = table.iter()?.map(|row| {
+                let (id, bytes) = row?;
+                Ok((VolumeId(*id.value()), path(bytes.value())))
+            });
+            rows.collect()
+        })
+    }
+
+    /// Adds a volume, durably, or notes that it is at another place now.
+    pub fn add_volume(&self, volume: VolumeId, path: &Path) -> Result<()> {
+        self.db.write(|write| {
+            write.open_table(VOLUMES)?.insert(&volume.0, path.as_os_str().as_encoded_bytes())?;
+            Ok(())
+        })
+    }
+
+    /// What the ledger says lies on `volume`.
+    pub fn shards(&self, volume: &VolumeId) -> Result<Vec<Shard>> {
+        self.db.read(|read| {
+            let rows = read.open_table(LEDGER)?.range((&volume.0, &[0; 32])..=(&volume.0, &[0xff; 32]))?.map(
+                |row| {
+                    let (key, value) = row?;
+                    ShardRow::decode(Hash(*key.value().1), value.value())
+                },
+            );
+            rows.collect()
+        })
+    }
+
+    /// The invites that this node gave out. A studio's authority is not among what is kept.
+    pub fn invites(&self) -> Result<BTreeMap<Hash, InviteState>> {
+        self.db.read(|read| {
+            let table = read.open_table(INVITES)?;
+            let rows = table.iter()?.map(|row| {
+                let (key, value) = row?;
+                Ok((Hash(*key.value()), InviteRow::decode(value.value())?))
+            });
+            rows.collect()
+        })
+    }
+
+    /// One of the node's settings, as it was set. Never blocks.
+    pub fn setting(&self, key: &str) -> Option<String> {
+        self.settings.read().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
+    }
+
+    /// Changes a setting, durably.
+    pub fn set(&self, key: &str, value: &str) -> Result<()> {
+        self.db.write(|write| {
+            write.open_table(SETTINGS)?.insert(key, value)?;
+            Ok(())
+        })?;
+        let mut settings = self.settings.write().unwrap_or_else(PoisonError::into_inner);
+        settings.insert(key.to_owned(), value.to_owned());
+        Ok(())
+    }
+
+    /// A setting that has parts; the default where it was never made.
+    pub fn document<T: serde::de::DeserializeOwned + Default>(&self, key: &str) -> T {
+        self.setting(key).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+    }
+
+    /// Changes such a setting, durably.
+    pub fn keep_document(&self, key: &str, value: &impl serde::Serialize) -> Result<()> {
+        self.set(key, &serde_json::to_string(value).expect("settings are plain JSON"))
+    }
+
+    /// Makes the writes of steps durable, in their order, in one transaction; gives the key to the effects of each. After a
+    /// failure the same steps may be tried again: whatever of them came to the disk before, the outcome is the same.
+    pub fn commit(&self, steps: &[Step]) -> Result<Vec<Committed>> {
+        if steps.iter().any(|step| !step.writes().is_empty()) {
+            self.db.write(|write| keep(write, steps))?;
+        }
+        Ok(steps.iter().map(|_| Committed::after_fsync()).collect())
+    }
+}
+
+/// The folder of the database at `path`.
+fn home_of(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new("."))
+}
+
+fn keep(write: &WriteTransaction, steps: &[Step]) -> Result<()> {
+    let mut records = write.open_table(RECORDS)?;
+    let mut ledger = write.open_table(LEDGER)?;
+    let mut invites = write.open_table(INVITES)?;
+    for step in steps.iter().flat_map(|step| step.writes()) {
+        match step {
+            Write::PutRecord(id, bytes) => drop(records.insert(&id.0, &**bytes)?),
+            Write::DropRecord(id) => drop(records.remove(&id.0)?),
+            Write::PutShard(volume, shard) => {
+                let row = ShardRow::encode(shard);
+                ledger.insert((&volume.0, &shard.hash.0), row.as_slice())?;
+            }
+            Write::DropShard(volume, hash) => drop(ledger.remove((&volume.0, &hash.0))?),
+            Write::PutInvite { hash, role, expires, used_by } => {
+                let row = InviteRow::encode(*role, *expires, *used_by);
+                invites.insert(&hash.0, row.as_slice())?;
+            }
+            other => trash::keep(write, other)?,
+        }
+    }
+    Ok(())
+}
+
+impl From<StoreError> for Failure {
+    fn from(error: StoreError) -> Self {
+        if error.is_full() {
+            return NodeError::HomeFull.into();
+        }
+        let reason = error.to_string();
+        match error {
+            StoreError::Keys(_) => NodeError::Keys { reason }.into(),
+            _ => NodeError::Database { reason }.into(),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The dashboard: pages that show what commands answer, and forms that give commands.
+//!
+//! ```text
+//! GET  ─▶ page ─▶ glance, or a command that only reads ─▶ HTML
+//! POST ─▶ task ─▶ rights ─▶ job ─▶ back to the page, or to the job's own
+//! ```
+
+mod api;
+mod glance;
+mod jobs;
+mod page;
+mod pages;
+mod rights;
+mod task;
+
+use std::sync::Arc;
+
+use axum::Router;
+use safelight_commands::App;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use self::glance::Glances;
+use self::jobs::Jobs;
+
+pub struct Dashboard {
+    app: Arc<App>,
+    jobs: Jobs,
+    glances: Glances,
+}
+
+type Routes = Router<Arc<Dashboard>>;
+
+/// For people who are signed in. `stop` ends their jobs, and `jobs` waits for that.
+pub fn routes(app: &Arc<App>, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
+    let dashboard =
+        Dashboard { app: Arc::clone(app), jobs: Jobs::new(stop, jobs), glances: Glances::default() };
+    pages::routes().merge(api::routes()).with_state(Arc::new(dashboard))
+}

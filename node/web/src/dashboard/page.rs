@@ -1,0 +1,166 @@
+//! What every page has at hand: who looks, the way to ask the node, and the navigation around it.
+
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use maud::{Markup, html};
+use safelight_commands::accounts::Role;
+use safelight_commands::{Action, App, Command};
+use safelight_common::failure::Failure;
+use safelight_common::outcome::Exit;
+use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_engine::rights::RightsError;
+
+use super::glance::Glance;
+use super::jobs::Begun;
+use super::{Dashboard, rights};
+use crate::access::Visitor;
+use crate::error::WebError;
+use crate::fields::Fields;
+use crate::forms::{form, hidden};
+use crate::frame::{Refusal, document};
+
+/// Address, name, who sees it, and whether a vault has it.
+type Link = (&'static str, &'static str, Role, bool);
+
+const ABOVE: [Link; 5] = [
+    ("/", "Overview", Role::Viewer, true),
+    ("/shoots", "Shoots", Role::Viewer, false),
+    ("/add", "Add photos", Role::Assistant, false),
+    ("/places", "Places", Role::Viewer, true),
+    ("/settings", "Settings", Role::Owner, true),
+];
+const BELOW: [Link; 4] = [
+    ("/activity", "Activity", Role::Viewer, false),
+    ("/links", "Client links", Role::Owner, false),
+    ("/trash", "Trash", Role::Owner, false),
+    ("/recover", "Recover", Role::Owner, false),
+];
+
+pub type Shown = Result<Markup, Refusal>;
+
+pub struct Page {
+    pub dashboard: Arc<Dashboard>,
+    pub visitor: Visitor,
+    pub query: Fields,
+    path: String,
+}
+
+impl FromRequestParts<Arc<Dashboard>> for Page {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(parts: &mut Parts, dashboard: &Arc<Dashboard>) -> Result<Self, Refusal> {
+        let page = Self {
+            dashboard: Arc::clone(dashboard),
+            visitor: parts.extensions.get().cloned().ok_or(WebError::NotSignedIn)?,
+            query: Fields::parse(parts.uri.query().unwrap_or_default().as_bytes()),
+            path: parts.uri.path().to_owned(),
+        };
+        // What is not in somebody's navigation is closed to them, with all that is below it.
+        if let Some((.., role, on_vaults)) = ABOVE.iter().chain(&BELOW).find(|link| page.is_below(link.0)) {
+            page.visitor.must_be(*role)?;
+            if page.is_vault() && !on_vaults {
+                return Err(Failure::from(RightsError::VaultCannotRead).into());
+            }
+        }
+        Ok(page)
+    }
+}
+
+impl Page {
+    pub fn app(&self) -> &Arc<App> {
+        &self.dashboard.app
+    }
+
+    pub fn is_vault(&self) -> bool {
+        self.app().reading_key.is_none()
+    }
+
+    pub fn is_owner(&self) -> bool {
+        self.visitor.role == Role::Owner
+    }
+
+    /// The visitor may decide for the library, not only for this computer.
+    pub fn may_decide(&self) -> bool {
+        self.is_owner() && !self.is_vault()
+    }
+
+    pub fn csrf(&self) -> &str {
+        self.visitor.csrf.as_deref().unwrap_or_default()
+    }
+
+    /// Gives a command that changes nothing.
+    pub async fn ask<A: Action + Clone + Into<Command>>(&self, request: A) -> Result<A::Document, Refusal> {
+        let command = request.clone().into();
+        rights::check(&self.visitor, &command).await?;
+        let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+        Ok(Box::pin(request.perform(self.app(), &reporter)).await?.document)
+    }
+
+    pub async fn glance(&self) -> Result<Arc<Glance>, Failure> {
+        self.dashboard.glances.now(self.app()).await
+    }
+
+    pub fn job(&self, id: &str) -> Result<Arc<Begun>, Refusal> {
+        self.dashboard.jobs.find(&self.visitor, id)
+    }
+
+    pub fn jobs(&self) -> Vec<Arc<Begun>> {
+        self.dashboard.jobs.seen_by(&self.visitor)
+    }
+
+    pub fn form(&self, action: &str, body: Markup) -> Markup {
+        form(self.csrf(), action, body)
+    }
+
+    /// A form that is one button.
+    pub fn button(&self, label: &str, action: &str, fields: &[(&str, &str)]) -> Markup {
+        self.form(
+            action,
+            html! { @for (name, value) in fields { (hidden(name, value)) } button.button { (label) } },
+        )
+    }
+
+    pub fn show(&self, title: &str, body: Markup) -> Shown {
+        self.show_with(title, html! {}, body)
+    }
+
+    /// The same, with more in its head.
+    pub fn show_with(&self, title: &str, head: Markup, body: Markup) -> Shown {
+        let head = html! { meta name="csrf" content=(self.csrf()); (head) };
+        let bar = html! {
+            a.skip href="#main" { "Skip to the content" }
+            a.name href="/" { "Safelight" }
+            nav aria-label="Main" { (self.links(&ABOVE)) }
+        };
+        let done =
+            self.job(self.query.exact("done")).ok().filter(|begun| begun.job.exit() == Some(Exit::Done));
+        let main = html! {
+            @if let Some(begun) = done {
+                div.card.safe role="status" {
+                    (begun.title) ": done." @for notice in begun.job.now().notices { " " (notice) }
+                }
+            }
+            (body)
+        };
+        let foot = html! {
+            footer { nav aria-label="More" { (self.links(&BELOW)) div.end { (self.button("Sign out", "/sign-out", &[])) } } }
+        };
+        Ok(document(title, head, bar, main, foot))
+    }
+
+    fn links(&self, links: &[Link]) -> Markup {
+        html! {
+            @for (path, name, role, on_vaults) in links {
+                @if self.visitor.role >= *role && (*on_vaults || !self.is_vault()) {
+                    a href=(path) aria-current=[self.is_below(path).then_some("page")] { (name) }
+                }
+            }
+        }
+    }
+
+    fn is_below(&self, section: &str) -> bool {
+        self.path.strip_prefix(section).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+}

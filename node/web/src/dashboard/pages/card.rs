@@ -1,0 +1,126 @@
+//! A card on its way in, with its two lights: copied and verified here, and safe to format.
+
+use std::time::Duration;
+
+use maud::{Markup, html};
+use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
+use safelight_library::ingest::card::{CardVerdict, judge};
+use safelight_library::ingest::document::IngestDoc;
+use safelight_library::ingest::{COPIED, PROTECTING};
+use safelight_library::restore::document::FailedFileDoc;
+
+use crate::dashboard::jobs::Begun;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::Card;
+use crate::frame::explained;
+use crate::job::JobDoc;
+use crate::text::{in_url, sentence};
+use crate::widgets::{Tone, answer, how_far, item, list};
+
+#[derive(Clone, Copy, PartialEq)]
+enum Light {
+    Off,
+    Waiting,
+    On,
+}
+
+pub fn is_first_light(notice: &str) -> bool {
+    notice == COPIED
+}
+
+pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Shown {
+    let request = &card.request;
+    let paths: Vec<_> = request.paths.iter().map(|path| path.as_path().display().to_string()).collect();
+    let which =
+        format!("From {} into {}, begun {}.", paths.join(", "), request.shoot, moment(&rfc3339(begun.at_ms)));
+    if !now.has_ended() {
+        return Ok(under_way(&which, now));
+    }
+    if card.was_swapped().await {
+        let about = html! { "This page was about the card before it. " a href="/add" { "Add the one in the reader" } "." };
+        return Ok(answer(Tone::Risk, "A card was put in since.", "Keep it", about));
+    }
+    let again = page.button("Read it again", "/add/again", &[("job", &begun.id)]);
+    let Some(done) = now.done.as_ref().and_then(|done| IngestDoc::deserialize(&done.document).ok()) else {
+        return Ok(html! {
+            (answer(Tone::Risk, "This did not finish.", "Keep the card", which))
+            section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure)) } (again) }
+        });
+    };
+    // People format a card long after its job has ended, so it is judged whenever it is shown.
+    let judged = judge(page.app(), &mut begun.card.get().cloned().unwrap_or_default()).await?;
+    Ok(ended(&which, card, &done, &judged, again))
+}
+
+fn under_way(which: &str, now: &JobDoc) -> Markup {
+    let is_copied = now.notices.iter().any(|notice| is_first_light(notice));
+    let is_read = now.progress.as_ref().is_some_and(|progress| progress.phase == PROTECTING);
+    let left = now.seconds_left.filter(|_| is_read).map(|seconds| about(Duration::from_secs(seconds)));
+    let (tone, state, first, second) = match (is_copied, is_read) {
+        (true, _) => {
+            let state = left.map_or("Copying to other places".into(), |left| format!("Wait {left}"));
+            (Tone::Busy, state, Light::On, Light::Waiting)
+        }
+        (false, true) => (Tone::Risk, "Some files could not be read".into(), Light::Off, Light::Off),
+        (false, false) => (Tone::Busy, "It is being read".into(), Light::Waiting, Light::Off),
+    };
+    html! { (answer(tone, "Keep the card.", &state, which)) section.card.stack { (lights(first, second)) (how_far(now)) } }
+}
+
+fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again: Markup) -> Markup {
+    let is_safe = judged.may_format;
+    let problems: Vec<&String> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
+    let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
+    let light = |is_on| if is_on { Light::On } else { Light::Off };
+    let about = html! {
+        (which) " " (counted(done.files_new, "new file", "new files")) ", " (bytes(done.bytes)) "."
+        @if done.files_known > 0 { " Known already, and not stored twice: " (number(done.files_known)) "." }
+    };
+    html! {
+        @match (is_whole, is_safe) {
+            (true, true) if !card.is_whole => (answer(Tone::Safe, "This folder is", "safe", html! {
+                (about) " " strong { "If it is on a card, format that only if nothing else is on it." }
+            })),
+            (true, true) => (answer(Tone::Safe, "The card is", "safe to format", about)),
+            (true, false) => (answer(Tone::Risk, "Not safe yet.", "Keep the card", about)),
+            (false, _) => (answer(Tone::Risk, "Not all of it is in.", "Keep the card", about)),
+        }
+        section.card.stack {
+            (lights(light(is_whole), light(is_whole && is_safe)))
+            @for problem in problems { p { (sentence(problem)) } }
+            @if judged.missing > 0 {
+                p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
+            } @else if is_whole && !is_safe {
+                p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
+            }
+            @if let Some(copy) = &done.working_copy {
+                @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
+                @if let Some(problem) = &copy.problem { p { "The working folder: " (problem) } }
+            }
+            div.row {
+                @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
+                @if !(is_whole && is_safe) { (again) }
+            }
+        }
+        (failed_files("Not taken in. Try another card reader", &done.files_failed))
+    }
+}
+
+pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
+    list(title, files, |file| item(&file.path, sentence(&file.error)))
+}
+
+fn lights(first: Light, second: Light) -> Markup {
+    let lights = [
+        (first, "Copied and verified here", "Every file is read back from the drives."),
+        (second, "Safe to format the card", "As soon as its files are kept as your rule asks."),
+    ];
+    html! {
+        @for (light, name, about) in lights {
+            div.light.on[light == Light::On].wait[light == Light::Waiting] {
+                i {}
+                (item(html! { (name) ": " @if light == Light::On { "yes" } @else { "not yet" } }, about))
+            }
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! Overview: is every shoot safe?
+
+use std::time::Duration;
+
+use maud::{Markup, html};
+use safelight_commands::accounts::Role;
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::nodes::NodeState;
+use safelight_commands::overview::volumes::VolumeState;
+use safelight_common::units::{about, ago, bytes, counted, moment, number};
+use safelight_common::verdict::Verdict;
+use safelight_library::drill::document::CertificateDoc;
+use safelight_library::shoots::ShootDoc;
+
+use super::settings::alerts;
+use super::{job, places, shoots, to_do};
+use crate::dashboard::glance::{Glance, Shoot};
+use crate::dashboard::page::{Page, Shown};
+use crate::widgets::{Tone, badge, bar, files_and_bytes, reloading, verdict_words};
+
+const LATEST_SHOOTS: usize = 4;
+/// Shoots that "what if" names.
+const MAX_NAMED: usize = 3;
+
+/// The one sentence, whose end has the colour, and what explains it.
+struct Sentence {
+    tone: Tone,
+    lead: String,
+    answer: &'static str,
+    about: String,
+}
+
+pub async fn overview(page: Page) -> Shown {
+    let glance = page.glance().await?;
+    let sentence = if page.is_vault() {
+        of_vault(&page, &glance.status)
+    } else {
+        with_uploads(&page, of_library(&glance))
+    };
+    let Sentence { tone, lead, answer, about } = with_backlog(&glance.status, sentence);
+    let latest: Vec<&Shoot> =
+        glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
+    let covers = shoots::covers(&page, &latest).await?;
+    let body = html! {
+        div #overview .parts data-live {
+            section.verdict.large.(tone) {
+                h1 { (lead) " " em { (answer) } "." }
+                p { (about) }
+                @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
+                    div.row {
+                        a.button.main href="/add" { "Add photos" }
+                        @if page.is_owner() { a.button href="/places/add" { "Add a place" } }
+                    }
+                }
+            }
+            (to_do::to_do(&page, &glance))
+            @if page.may_decide() { (alerts::no_alerts(&page)) }
+            @if !latest.is_empty() { (what_if(&glance)) }
+            (places::cards(&glance.status))
+            (job::running(&page))
+            (transfers(&glance.status))
+            @if !latest.is_empty() {
+                section.stack {
+                    div.row { h2 { "Latest shoots" } a.end.soft href="/shoots" { "All " (number(glance.shoots.len() as u64)) } }
+                    (covers)
+                }
+            }
+            @if glance.status.trust_declared {
+                small { "This is a demonstration: places and drives are taken as declared, and prove nothing." }
+            }
+        }
+    };
+    page.show_with(&format!("{lead} {answer}"), reloading(60), body)
+}
+
+fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
+    let docs = || shoots.iter().map(|shoot| &shoot.doc);
+    let count = |is: &dyn Fn(&ShootDoc) -> bool| docs().filter(|shoot| is(shoot)).count() as u64;
+    let all = counted(shoots.len() as u64, "shoot", "shoots");
+    let size = files_and_bytes(docs().map(|shoot| shoot.files).sum(), docs().map(|shoot| shoot.bytes).sum());
+    if shoots.is_empty() {
+        let about = "Add a card or a folder. Photos are safe once other places keep them, too.".into();
+        return Sentence { tone: Tone::Quiet, lead: "No photos".into(), answer: "yet", about };
+    }
+    if let Some(last) = &status.last_answer {
+        let when = last.at.as_deref().map(|at| format!(" ({})", moment(at))).unwrap_or_default();
+        let about = format!(
+            "Check this computer's network, or turn on another one. Safe when one last answered{when}: {} of {all}.",
+            number(last.safe)
+        );
+        return Sentence { tone: Tone::Risk, lead: "No other computer".into(), answer: "answers", about };
+    }
+    let worst = docs().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
+    let more = match (worst, count(&|shoot| !shoot.readable_now)) {
+        (Verdict::Lost, _) => {
+            "Some photos are on no known drive. Keep every card and every old drive.".into()
+        }
+        (_, unread @ 1..) => {
+            format!("{} cannot be read right now. Keep the cards.", counted(unread, "shoot", "shoots"))
+        }
+        (Verdict::AtRisk, _) => "Every photo can still be read. Keep the cards.".into(),
+        (Verdict::CatchingUp, _) => "Keep the cards until all are safe.".into(),
+        (Verdict::Safe, _) => match count(&|shoot| shoot.sites.iter().any(|site| !site.survives)) {
+            0 if count(&|shoot| !shoot.safe_without_silent) > 0 => {
+                "That counts on what does not answer right now.".into()
+            }
+            0 => {
+                format!("Any one place can be lost and every file comes back. {}", last_drill(&status.drills))
+            }
+            _ => "They are kept as your rule asks, but that rule does not cover the loss of a place.".into(),
+        },
+    };
+    let lead = match worst {
+        Verdict::Safe => "Every shoot is".into(),
+        worst => counted(count(&|shoot| shoot.verdict == worst), "shoot is", "shoots are"),
+    };
+    let (tone, answer) = verdict_words(worst);
+    Sentence { tone, lead, answer, about: format!("{all}, {size}. {more}") }
+}
+
+/// Files that are not in the library come first, unless what is in it is in danger.
+fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
+    let backlog = &status.not_backed_up;
+    if backlog.files == 0 || sentence.tone == Tone::Risk {
+        return sentence;
+    }
+    let (tone, lead) = (verdict_words(backlog.verdict()).0, counted(backlog.files, "file is", "files are"));
+    let about = "Keep the originals. Your library does not have the files below.".into();
+    Sentence { tone, lead, answer: "not backed up", about }
+}
+
+/// Received files count in the verdict only once they are late.
+fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
+    let landing = &page.app().landing;
+    let waiting = landing.waiting(|_| true);
+    if waiting == 0 || sentence.tone == Tone::Risk {
+        return sentence;
+    }
+    let tone = if landing.trouble().is_some() { Tone::Risk } else { Tone::Busy };
+    let about = "Keep the originals on the phone until every shoot is safe.".into();
+    Sentence { tone, lead: counted(waiting, "upload is", "uploads are"), answer: "not stored yet", about }
+}
+
+fn last_drill(drills: &[CertificateDoc]) -> String {
+    match drills.iter().min_by_key(|drill| drill.age_seconds) {
+        None => "No drill has proven that yet.".into(),
+        Some(drill) if !drill.passed => "But the last drill failed.".into(),
+        Some(CertificateDoc { age_seconds, files_tested, without, .. }) => {
+            let files = counted(*files_tested, "file", "files");
+            format!("Last proven {}, by rebuilding {files} without {without}.", ago(*age_seconds))
+        }
+    }
+}
+
+/// A vault tells of its drives and its health, and nothing of shoots.
+fn of_vault(page: &Page, status: &StatusDoc) -> Sentence {
+    let me = page.app().me.to_string();
+    let drives: Vec<_> = places::drives_in_use(status).filter(|drive| drive.node == me).collect();
+    let is_online = |this: bool| {
+        status.nodes.iter().any(|node| (node.id == me) == this && node.state == NodeState::Online)
+    };
+    let is_well = !drives.is_empty()
+        && drives.iter().all(|drive| matches!(drive.state, VolumeState::Ok | VolumeState::Leaving));
+    let (tone, answer) = match (is_well && is_online(true) && !page.app().core.is_held_up(), is_online(false))
+    {
+        (false, _) => (Tone::Risk, "needs you"),
+        (true, false) => (Tone::Busy, "waits for the others"),
+        (true, true) => (Tone::Safe, "is healthy"),
+    };
+    let about = format!(
+        "It keeps {} of sealed pieces on {}. Nobody here can open them.",
+        bytes(drives.iter().map(|drive| drive.used_bytes).sum()),
+        counted(drives.len() as u64, "drive", "drives")
+    );
+    Sentence { tone, lead: "This vault".into(), answer, about }
+}
+
+/// All answers are on the page; the style sheet shows the chosen one.
+fn what_if(glance: &Glance) -> Markup {
+    html! {
+        fieldset {
+            legend { h2 { "What if we lost …" } }
+            div.whatif {
+                label { input type="radio" name="lost" value="" checked; "nothing" }
+                @for place in places::names(&glance.status) {
+                    label { input type="radio" name="lost" value=(place); (place) }
+                    (without(glance, place))
+                }
+            }
+        }
+    }
+}
+
+fn without(glance: &Glance, place: &str) -> Markup {
+    let falls = |doc: &ShootDoc| {
+        !doc.readable_now || doc.sites.iter().any(|site| site.site == place && !site.survives)
+    };
+    let fallen: Vec<&str> = glance.shoots.iter().filter(|shoot| falls(&shoot.doc)).map(Shoot::name).collect();
+    html! {
+        @if !fallen.is_empty() {
+            p.risk {
+                strong { "Photos of " (counted(fallen.len() as u64, "shoot", "shoots")) " would be missing: " }
+                (fallen[..fallen.len().min(MAX_NAMED)].join(", ")) @if fallen.len() > MAX_NAMED { " and more" } "."
+            }
+        } @else if glance.status.not_backed_up.files > 0 {
+            p.busy { strong { "What your library has comes back." } " The files that are not backed up may not." }
+        } @else if glance.status.silent.iter().any(|silent| silent.site != place) {
+            p.busy { strong { "Every file comes back, if what is silent now answers again." } }
+        } @else {
+            p.safe { strong { "Every file comes back" } " from the other places. Keep your 24 words away from " (place) "." }
+        }
+    }
+}
+
+pub fn transfers(status: &StatusDoc) -> Markup {
+    let begins = status.hours.as_ref().and_then(|hours| hours.begins.as_ref());
+    html! {
+        @for transfer in &status.transfers {
+            @let node = status.nodes.iter().find(|node| node.id == transfer.peer);
+            @let is_there = node.is_some_and(|node| node.state == NodeState::Online);
+            section.card.stack {
+                div.row {
+                    h2 { "To " (node.map_or("another computer", |node| &node.name)) }
+                    (badge((Tone::Busy, if is_there && begins.is_none() { "copying" } else { "waiting" })))
+                    small.end {
+                        (bytes(transfer.bytes_done)) " of " (bytes(transfer.bytes_total)) " · "
+                        @match (is_there, begins, transfer.eta_seconds) {
+                            (false, ..) => { "goes on when it answers" }
+                            (_, Some(time), _) => { "goes on at " (time) }
+                            (.., Some(seconds)) => { (about(Duration::from_secs(seconds))) }
+                            _ => { "no estimate yet" }
+                        }
+                    }
+                }
+                (bar("Copied", transfer.bytes_done, transfer.bytes_total))
+            }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Add a place: an invite with its QR code, and the news that it was used.
+
+use axum::Router;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::invite::document::InviteDoc;
+use safelight_commands::invite::{InviteAnswer, MakeInvite, Newcomers};
+use safelight_commands::nodes::call::NodeCall;
+use safelight_commands::overview::newcomers::NewcomerDoc;
+use safelight_common::failure::Failure;
+use safelight_proto::id::Hash;
+use safelight_proto::invite::Invite;
+use safelight_proto::limit::INVITE_MILLIS;
+use safelight_proto::vocabulary::Role;
+
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{input, phrase};
+use crate::text::qr;
+use crate::widgets::{Tone, answer, fold, heading, to_copy};
+
+pub fn routes() -> Routes {
+    Router::new().route("/places/add", get(add).merge(act(make))).route("/places/answer", act(let_in)).route(
+        "/places/call",
+        act(|fields| {
+            Ok(Task::new("Calling a computer", "/places", NodeCall { at: fields.required("address")? }))
+        }),
+    )
+}
+
+async fn add(mut page: Page) -> Shown {
+    let waiting = page.ask(Newcomers {}).await?.newcomers;
+    // The invite takes the place of the line that says "done".
+    let made = std::mem::take(&mut page.query);
+    let made = page.job(made.exact("done")).ok().and_then(|begun| begun.job.now().done);
+    let made = made.and_then(|done| InviteDoc::deserialize(done.document).ok());
+    let story = match (waiting.first(), &made) {
+        (Some(newcomer), _) => question(&page, newcomer),
+        (None, None) => choice(&page),
+        (None, Some(invite)) => match used_by(&page, invite).await? {
+            None => steps(&page, invite),
+            Some(place) => html! {
+                (answer(Tone::Safe, &place, "has joined", "Photos are copied there by themselves, while both computers are on."))
+                a.button.main href="/" { "See the overview" }
+            },
+        },
+    };
+    page.show("Add a place", html! { div #invite .parts data-live[made.is_some()] { (story) } })
+}
+
+/// The place of whoever came in with it.
+async fn used_by(page: &Page, made: &InviteDoc) -> Result<Option<String>, Failure> {
+    let hash = made.code.parse::<Invite>().ok().map(|invite| Hash::of(&invite.secret));
+    let place = page.app().core.ask(move |node| {
+        let newcomer = node.invited(&hash?)?.used_by?;
+        Some(node.manifest().members().get(&newcomer)?.site.to_string())
+    });
+    Ok(place.await?)
+}
+
+fn choice(page: &Page) -> Markup {
+    html! {
+        (heading("Add a place", "Any computer with room will do: a friend's NAS, one at home, a cloud server."))
+        section.cards {
+            div.card { (page.form("/places/add", html! {
+                h2 { "A vault" }
+                p.soft { "It keeps sealed pieces and cannot see your photos. The right choice for friends and the cloud." }
+                button.button.main { "Invite a vault" }
+            })) }
+            div.card { (page.form("/places/add", html! {
+                h2 { "Another studio" }
+                p.soft { "It can see and restore every photo. Only for computers of your own." }
+                (phrase(""))
+                button.button { "Invite a studio" }
+            })) }
+        }
+    }
+}
+
+fn make(fields: &Fields) -> Asked {
+    let phrase = fields.has("phrase").then(|| fields.secret("phrase"));
+    let (role, attended) = if phrase.is_some() { (Role::Studio, true) } else { (Role::Vault, false) };
+    let request = MakeInvite {
+        role,
+        expires_seconds: INVITE_MILLIS / 1000,
+        phrase,
+        attended,
+        watched: false,
+        expect: None,
+    };
+    Ok(Task::new("Making an invite", "/places/add", request))
+}
+
+fn steps(page: &Page, invite: &InviteDoc) -> Markup {
+    let code = invite.short_code.as_ref().map_or_else(|| invite.code.clone(), |code| code.to_uppercase());
+    html! {
+        (answer(Tone::Busy, "Waiting for", "the other computer", "Open Safelight there, choose “Join a library”, and give it this code."))
+        section.card.stack.narrow {
+            (qr(&code, "The invite as a QR code"))
+            (to_copy(&code))
+            small { "It lets in one computer, within 24 hours. Keep this computer on until then." }
+            @if invite.only_near {
+                (fold("call", "If the other computer is outside this home or office", page.form("/places/call", html! {
+                    p.soft { "From outside, nothing gets through to this one. A cloud server can be called while it tries to join." }
+                    (input("Its address", "address"))
+                    button.button { "Call it" }
+                })))
+            }
+        }
+    }
+}
+
+/// The short code is not shown: it has to come from the other screen.
+fn question(page: &Page, newcomer: &NewcomerDoc) -> Markup {
+    let who = [("invite", newcomer.invite.as_str()), ("newcomer", &newcomer.node)];
+    html! {
+        (heading(format!("{} asks to become a studio", newcomer.name), format!("It says that it is at {}. It will see every photo.", newcomer.site)))
+        section.card.stack.narrow {
+            (page.form("/places/answer", html! { (input("The six digits on its screen", "digits")) button.button.main { "Let it in" } }))
+            (page.button("Refuse it", "/places/answer", &who))
+        }
+    }
+}
+
+fn let_in(fields: &Fields) -> Asked {
+    let (invite, newcomer, same) =
+        (fields.exact("invite").into(), fields.exact("newcomer").into(), fields.has("digits"));
+    let title = if same { "Letting a studio in" } else { "Refusing a studio" };
+    Ok(Task::new(
+        title,
+        "/places",
+        InviteAnswer { invite, newcomer, same, short_code: fields.text("digits") },
+    ))
+}

@@ -1,0 +1,159 @@
+//! A drive, computer or place leaves: retired, lost or stolen. People see what that means before they confirm it.
+
+use std::time::Duration;
+
+use axum::Router;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::Command;
+use safelight_commands::lost::DeclareLost;
+use safelight_commands::plan::document::PlanDoc;
+use safelight_commands::plan::{Plan, Supposed, Target};
+use safelight_commands::remove::Remove;
+use safelight_commands::remove::document::RemovalDoc;
+use safelight_commands::retire::Retire;
+use safelight_commands::volume::{VolumeLost, VolumeRetire};
+use safelight_common::units::{about, bytes, counted};
+use safelight_common::verdict::Verdict;
+use safelight_engine::resolve::LostSubject;
+use safelight_engine::rights::studio_only;
+
+use super::member::by_id;
+use super::{about_drive, drive_name, room};
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{checkbox, hidden, phrase};
+use crate::text::sentence;
+use crate::widgets::{badge, heading, item, list, verdict_words};
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/places/plan", get(plan).merge(act(leave)))
+        .route("/places/stolen", get(stolen).merge(act(shut_out)))
+}
+
+async fn plan(page: Page) -> Shown {
+    studio_only(page.app(), "plan for the library")?;
+    let (query, status) = (&page.query, &page.glance().await?.status);
+    let computer = status.nodes.iter().find(|node| node.id == query.exact("computer"));
+    let drive = status.volumes.iter().find(|drive| drive.id == query.exact("drive"));
+    let (field, name, target) = match (computer, drive) {
+        (Some(node), _) => ("computer", node.name.clone(), Target::One(by_id(node.id.clone()))),
+        (_, Some(drive)) => ("drive", drive_name(drive), Target::One(by_id(drive.id.clone()))),
+        _ => ("place", query.required("place")?, Target::Site(query.required("place")?)),
+    };
+    let (title, label, event) = match query.has("retire") && field != "place" {
+        true => (format!("Retire {name}?"), "Yes, retire it", Supposed::Retire(target)),
+        false => (format!("Is {name} gone for good?"), "Yes, it is gone", Supposed::Lose(target)),
+    };
+    let plan = page.ask(Plan { event }).await?;
+    let confirm = html! {
+        @if let Some(drive) = drive { div.card { (room(drive, html! { small { (about_drive(drive)) } })) } }
+        (hidden(field, query.exact(field))) (hidden("retire", query.exact("retire")))
+        @if query.has("retire") { p.soft { "Leave it on until Places lists it as retired." } }
+        div.row { button.button.risk { (label) } a.button href="/places" { "Cancel" } }
+    };
+    page.show(&title, html! { (outlook(&title, &plan)) (page.form("/places/plan", confirm)) })
+}
+
+pub fn outlook(title: &str, plan: &PlanDoc) -> Markup {
+    let short: Vec<_> =
+        plan.shoots.iter().filter(|shoot| shoot.after != Verdict::Safe && shoot.name.is_some()).collect();
+    let time = plan.days.and_then(|days| Duration::try_from_secs_f64(days * 86_400.0).ok());
+    html! {
+        (heading(title, "Nothing has changed yet. This is what would happen."))
+        section.card.stack {
+            h2 { "Afterwards your library is " (badge(verdict_words(plan.after))) }
+            @if let Some(lowest) = &plan.lowest {
+                @if lowest.files_lost > 0 {
+                    p { strong { (counted(lowest.files_lost, "file", "files")) " would be lost for good." } }
+                } @else if !lowest.fatal_sites.is_empty() {
+                    p { "Until it is repaired, losing " (lowest.fatal_sites.join(" or ")) " would cost photos." }
+                }
+            }
+            p.soft {
+                @if plan.bytes == 0 { "Nothing" } @else { (bytes(plan.bytes)) } " would be copied"
+                @if let Some(time) = time { ", in " (about(time)) } "."
+            }
+            @if let Some(remedy) = short.iter().find_map(|shoot| shoot.remedy.as_ref()) { p { (sentence(remedy)) } }
+        }
+        (list("What would be copied", &plan.links, |link| html! {
+            p { @if link.from == link.to { "Within " } @else { "From " (link.from.name) " to " } (link.to.name) }
+            small { (bytes(link.bytes)) }
+        }))
+        (list("Shoots that would not be safe", &short, |shoot| {
+            item(shoot.name.as_deref().unwrap_or_default(), shoot.reason.as_deref().unwrap_or_default())
+        }))
+    }
+}
+
+fn leave(fields: &Fields) -> Asked {
+    let command: Command =
+        match (fields.text("computer"), fields.text("drive").map(by_id), fields.has("retire")) {
+            (Some(node), _, true) => Retire { node }.into(),
+            (Some(node), _, false) => DeclareLost { what: LostSubject::Node(node) }.into(),
+            (_, Some(volume), true) => VolumeRetire { volume }.into(),
+            (_, Some(volume), false) => VolumeLost { volume }.into(),
+            _ => DeclareLost { what: LostSubject::Site(fields.required("place")?) }.into(),
+        };
+    Ok(Task::new(
+        if fields.has("retire") { "Beginning to empty it" } else { "Noting the loss" },
+        "/places",
+        command,
+    ))
+}
+
+async fn stolen(page: Page) -> Shown {
+    let node: String = page.query.required("computer")?;
+    let request = Remove {
+        node: node.clone(),
+        phrase: None,
+        preview: true,
+        strangers: Vec::new(),
+        keep_deleted: false,
+    };
+    let mut removal = page.ask(request).await?;
+    // A preview's verdict is that of the library with the computer.
+    removal.verdict = page.ask(Plan { event: Supposed::Lose(Target::One(by_id(node.clone()))) }).await?.after;
+    let title = format!("Shut out {}?", removal.removed.name);
+    let confirm = html! {
+        (hidden("computer", &node))
+        @for name in removal.let_in.iter().chain(&removal.back) {
+            (checkbox(format!("I do not know {name}. Shut it out, too"), "stranger", name, false))
+        }
+        @if removal.undeleted > 0 { (checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
+        @if removal.needs_phrase { (phrase("")) }
+        div.row { button.button.risk { "Shut it out for good" } a.button href="/places" { "Cancel" } }
+    };
+    page.show(&title, html! { (consequences(&title, &removal)) (page.form("/places/stolen", confirm)) })
+}
+
+fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
+    let line = |text: &String| html! { p { (sentence(text)) } };
+    html! {
+        (heading(title, html! {
+            "This cannot be undone. Without it" @if removal.preview { ", after repairs," } " your library is "
+            (badge(verdict_words(removal.verdict)))
+        }))
+        @if removal.removed.role == "studio" { p { "A vault that only it had let in is shut out too, and needs a new invite." } }
+        (list("Whoever has it can still", &removal.can, line))
+        (list("It can no longer", &removal.cannot, line))
+        (list("It had set these rules, and they stand", &removal.rules, |set| item(&set.rule, set.name.as_deref().unwrap_or("The library"))))
+        (list("It had declared these lost, and that stands", &removal.had_lost, |name| html! { p { (name) } }))
+    }
+}
+
+fn shut_out(fields: &Fields) -> Asked {
+    let request = Remove {
+        node: fields.required("computer")?,
+        phrase: fields.has("phrase").then(|| fields.secret("phrase")),
+        preview: false,
+        strangers: fields.all("stranger"),
+        keep_deleted: fields.has("deleted"),
+    };
+    Ok(Task::shown("Shutting a computer out", "/places", request, |done: &RemovalDoc, _| {
+        consequences(&format!("{} is shut out", done.removed.name), done)
+    }))
+}

@@ -1,0 +1,135 @@
+//! One computer or one drive, and what can be said of it.
+
+use axum::Router;
+use axum::extract::Path;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::moved::Moved;
+use safelight_commands::nodes::address::NodeAddress;
+use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
+use safelight_common::failure::Failure;
+use safelight_common::typed::VolumeName;
+use safelight_common::units::moment;
+use safelight_common::verdict::Verdict;
+
+use super::{about_computer, about_drive, computer_state, drive_name, drive_state, room};
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::error::WebError;
+use crate::fields::Fields;
+use crate::forms::{hidden, input};
+use crate::widgets::{Tone, answer, badge, heading};
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/places/computer/{id}", get(computer))
+        .route("/places/drive/{id}", get(drive))
+        .route(
+            "/places/moved",
+            act(|fields| {
+                Ok(Task::new("Noting the move", "/places", Moved { node: fields.required("computer")? }))
+            }),
+        )
+        .route("/places/address", act(new_address))
+        .route("/places/eject", act(eject))
+}
+
+/// A computer or drive by its id alone: no drive is in that folder.
+pub fn by_id(id: String) -> VolumeName {
+    VolumeName { path: std::path::Path::new("/").join(&id).into(), text: id }
+}
+
+fn case(path: String, title: &str, about: &str) -> Markup {
+    html! { a.card.stack href=(path) { h2 { (title) } small { (about) } } }
+}
+
+fn retire(query: &str) -> Markup {
+    case(
+        format!("/places/plan?retire=yes&{query}"),
+        "Retire it",
+        "Its pieces move elsewhere first. You see the plan before anything happens.",
+    )
+}
+
+fn lose(query: &str) -> Markup {
+    case(
+        format!("/places/plan?{query}"),
+        "Report it lost",
+        "Broken or burnt. What it kept is rebuilt from the others.",
+    )
+}
+
+async fn computer(page: Page, Path(id): Path<String>) -> Shown {
+    let status = &page.glance().await?.status;
+    let node = status.nodes.iter().find(|node| node.id == id).ok_or(WebError::NoSuchPage)?;
+    let (asked, query, is_other) =
+        (id.parse().ok(), format!("computer={id}"), id != page.app().me.to_string());
+    let stands_at = page.app().core.ask(move |node| Some(node.manifest().seeding_at(&asked?)?.to_string()));
+    let stands_at = stands_at.await.map_err(Failure::from)?;
+    let body = html! {
+        (heading(&node.name, html! { (badge(computer_state(node))) " At " (node.site) ". " (about_computer(&page, node)) }))
+        @if page.may_decide() {
+            @if let Some(place) = stands_at {
+                section.card.stack.hint {
+                    p { "It is being filled at " (place) ", and counts as standing there until it has moved." }
+                    (page.button("It has moved to its place", "/places/moved", &[("computer", &id)]))
+                }
+            }
+            section.cards {
+                (retire(&query))
+                @if is_other {
+                    (lose(&query))
+                    (case(format!("/places/stolen?{query}"), "Report it stolen", "Shut it out of your library for good."))
+                }
+            }
+        }
+        @if is_other && page.is_owner() {
+            section.card { (page.form("/places/address", html! {
+                h2 { "If it is on, but not found" }
+                (hidden("computer", &id))
+                div.row { (input("Its new address", "address")) button.button { "Try there" } }
+            })) }
+        }
+    };
+    page.show(&node.name, body)
+}
+
+fn new_address(fields: &Fields) -> Asked {
+    let request = NodeAddress { node: fields.required("computer")?, at: fields.required("address")? };
+    Ok(Task::new("Noting the address", "/places", request))
+}
+
+async fn drive(page: Page, Path(id): Path<String>) -> Shown {
+    let status = &page.glance().await?.status;
+    let drive = status.volumes.iter().find(|drive| drive.id == id).ok_or(WebError::NoSuchPage)?;
+    let (name, query) = (drive_name(drive), format!("drive={id}"));
+    let body = html! {
+        (heading(&name, html! { (badge(drive_state(drive))) " " (about_drive(drive)) }))
+        section.card.stack {
+            (room(drive, html! { small { "Last read and checked: " (drive.scrubbed.as_deref().map_or("not yet".into(), moment)) } }))
+            @if drive.path.is_some() && page.is_owner() { (page.button("Get it ready to unplug", "/places/eject", &[("drive", &id)])) }
+        }
+        @if page.may_decide() { section.cards { (retire(&query)) (lose(&query)) } }
+    };
+    page.show(&name, body)
+}
+
+fn eject(fields: &Fields) -> Asked {
+    let request = VolumeEject { volume: by_id(fields.required("drive")?) };
+    Ok(Task::shown("Closing a drive", "/places", request, |done: &VolumeGoneDoc, _| match done.unplug {
+        true if done.verdict != Verdict::Safe => answer(
+            Tone::Risk,
+            "You can unplug it, but",
+            "keep it",
+            "Without it, not every shoot is safe. The overview says why.",
+        ),
+        true => answer(
+            Tone::Safe,
+            "You can",
+            "unplug it",
+            "Eject it in your file manager first, as with any drive.",
+        ),
+        false => answer(Tone::Risk, "Leave it", "plugged in", "It is still in use. Try again in a moment."),
+    }))
+}

@@ -1,0 +1,196 @@
+//! Recover: a guide from what happened to the photos being back, and drills that rehearse it.
+
+use axum::Router;
+use axum::response::Redirect;
+use axum::routing::{get, post};
+use maud::{Markup, html};
+use safelight_commands::kit::WHAT_MUST_SURVIVE;
+use safelight_commands::overview::document::SilentKind;
+use safelight_commands::recover::much_deleted;
+use safelight_common::container;
+use safelight_common::units::{counted, number};
+use safelight_library::drill::document::DrillDoc;
+use safelight_library::drill::{Drill, Extent};
+use safelight_library::restore::Restore;
+use safelight_library::restore::document::RestoreDoc;
+use safelight_library::restore::files::Folders;
+
+use super::card::failed_files;
+use super::{job, places, settings, shoots};
+use crate::dashboard::Routes;
+use crate::dashboard::glance::Shoot;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{checkbox, input, select};
+use crate::frame::Refusal;
+use crate::setup;
+use crate::text::sentence;
+use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
+
+/// Covers that are shown beside the question what comes first.
+const LATEST_SHOOTS: usize = 8;
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/recover", get(what_happened))
+        .route("/recover/photos", get(what_survives))
+        .route("/recover/restore", post(bring_back))
+        .route("/recover/drill", act(drill))
+}
+
+async fn what_happened(page: Page) -> Shown {
+    let glance = page.glance().await?;
+    let places: Vec<_> = places::names(&glance.status).into_iter().map(|place| (place, place)).collect();
+    let cases = [
+        ("/trash", "I deleted photos", "Take them back from the trash."),
+        ("/recover/photos", "I need my photos back", "See what survives, and choose what comes first."),
+        ("/places", "A drive, computer or place is gone", "Choose it, and say whether it is lost or stolen."),
+    ];
+    let body = html! {
+        (heading("What happened?", "Keep every card and drive as it is. Nothing here writes over a file."))
+        (job::running(&page))
+        section.cards { @for (path, case, next) in cases { a.card.stack href=(path) { h2 { (case) } small { (next) } } } }
+        section.card {
+            (fold("studio", "If this computer is ever gone", html! {
+                p.soft {
+                    "Open Safelight on a new computer and choose “Recover a library”. You need your 24 words and the address of "
+                    "one computer that is left. The recovery kit has both."
+                }
+                p.soft { (WHAT_MUST_SURVIVE) }
+                a.button href="/settings/phrase" { "Make the recovery kit" }
+            }))
+            (fold("drill", "Rehearse the loss of a place", page.form("/recover/drill", html! {
+                p.soft { "A drill really rebuilds photos without one place, and compares them with the originals." }
+                (select("Without", "place", &places, ""))
+                (checkbox("Every file, not a sample of 100", "all", "yes", false))
+                button.button.main { "Start the drill" }
+            })))
+        }
+    };
+    page.show("Recover", body)
+}
+
+async fn what_survives(page: Page) -> Shown {
+    let glance = page.glance().await?;
+    let (readable, waiting): (Vec<&Shoot>, Vec<_>) =
+        glance.shoots.iter().partition(|shoot| shoot.doc.readable_now);
+    let covers = shoots::covers(&page, &readable[..readable.len().min(LATEST_SHOOTS)]).await?;
+    let size = files_and_bytes(
+        readable.iter().map(|s| s.doc.files).sum(),
+        readable.iter().map(|s| s.doc.bytes).sum(),
+    );
+    let about = format!("Within reach now: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
+    let silent: Vec<_> =
+        glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
+    let cautions = cautions(&page).await?;
+    let form = html! {
+        h2 { "What do you need first?" }
+        div.row { @for label in ["First", "Second", "Third"] { (input(label, "first").of_shoots().optional()) } }
+        small { "All other shoots follow, the latest first." }
+        (target(None))
+        button.button.main { "Bring everything back" }
+    };
+    let body = html! {
+        div #survives .parts data-live {
+            @match (readable.len(), waiting.len() as u64) {
+                (0, 0) => (answer(Tone::Quiet, "No shoot is known here", "yet", "Turn on the other computers of your library.")),
+                (_, 0) => (answer(Tone::Safe, "Every shoot", "can come back", about)),
+                (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
+            }
+            (cautions)
+            (job::running(&page))
+            (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().unwrap_or_default())))
+            (list("Not answering", &silent, |one| html! {
+                (item(&one.name, "If it still exists, turn it on. If not, say so: then repairs begin."))
+                a.button href={ "/places/computer/" (one.id) } { "It is gone" }
+            }))
+        }
+        section.card { (page.form("/recover/restore", form)) (shoots::suggestions(&glance)) }
+        section #look .stack data-live {
+            div.row { h2 { "Look through them meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
+            (covers)
+        }
+    };
+    page.show("Recover", body)
+}
+
+/// What a thief may have done, and what the recovery itself had to say.
+async fn cautions(page: &Page) -> Shown {
+    let deleted = much_deleted(page.app()).await?;
+    Ok(html! {
+        @if let Some(files) = deleted {
+            section.card.stack.risk {
+                h2 { (counted(files, "deleted file is", "deleted files are")) " not among them" }
+                p.soft { "If a thief was at a studio, choose it in Places and say that it was stolen. That undoes what was deleted there." }
+                div.row { a.button.main href="/places" { "See your places" } a.button href="/trash" { "See the trash" } }
+            }
+        }
+        (list("Noted during the recovery", &setup::notes(&page.app().store), |note| html! { p { (sentence(note)) } }))
+    })
+}
+
+/// The fields that say where photos go; read by [`everything`].
+pub fn target(shoot: Option<&str>) -> Markup {
+    let below = shoot.map(|name| format!("/{}", Folders::default().name(name))).unwrap_or_default();
+    // In a container `~` is the data folder.
+    let usual = if container::is_container() { String::new() } else { format!("~/Pictures/Restored{below}") };
+    let hint = "On the studio computer. Every file is checked, and nothing there is written over.";
+    html! {
+        (input("Into the folder", "folder").value(usual).hint(hint))
+        (fold("names", "Other names than on the card", html! {
+            (input("Naming rule", "naming_rule").optional().hint(settings::NAMING_HINT))
+        }))
+    }
+}
+
+pub fn everything(fields: &Fields) -> Result<Restore, Refusal> {
+    Ok(Restore { name_template: fields.optional("naming_rule")?, ..Restore::all(fields.path("folder")?) })
+}
+
+async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
+    let glance = page.glance().await?;
+    // What is out of reach comes last, so that nothing waits behind it.
+    let latest = glance
+        .shoots
+        .iter()
+        .filter(|shoot| shoot.doc.readable_now)
+        .filter_map(|shoot| shoot.doc.name.clone());
+    let request =
+        Restore { first: fields.all("first").into_iter().chain(latest).collect(), ..everything(&fields)? };
+    restoring("Bringing every shoot back".into(), "/", request).begin(&page).await
+}
+
+pub fn restoring(title: String, back: &str, request: Restore) -> Task {
+    let folder = request.to.as_path().display().to_string();
+    Task::shown(title, back, request, move |done: &RestoreDoc, _| {
+        let about = format!(
+            "{}, checked against the originals, in {folder}.",
+            files_and_bytes(done.files, done.bytes)
+        );
+        html! {
+            @if done.files_failed.is_empty() { (answer(Tone::Safe, "Your photos are", "back", about)) } @else {
+                (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))
+                (failed_files("Turn on what is silent, then restore again to get these", &done.files_failed))
+            }
+            (list("Written under another name", &done.renamed, |file| item(&file.written_as, format!("for {}", file.path))))
+        }
+    })
+}
+
+fn drill(fields: &Fields) -> Asked {
+    let extent = if fields.has("all") { Extent::All } else { Extent::default() };
+    let request = Drill { without: fields.required("place")?, extent };
+    Ok(Task::shown(format!("Rehearsing the loss of {}", request.without), "/", request, drilled))
+}
+
+fn drilled(drill: &DrillDoc, _: &Page) -> Markup {
+    let (tone, end) = if drill.passed { (Tone::Safe, "passed") } else { (Tone::Risk, "failed") };
+    let tested = counted(drill.files_tested, "file", "files");
+    html! {
+        (answer(tone, "The drill", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
+        (list("What went wrong", &drill.failed, |failed| {
+            item(failed.path.as_deref().or(failed.node.as_deref()).unwrap_or("A piece"), sentence(&failed.error))
+        }))
+    }
+}

@@ -1,0 +1,103 @@
+//! People and devices: who may sign in, and from where.
+
+use axum::Router;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::WebDoc;
+use safelight_commands::config::{ConfigDoc, ConfigGet};
+use safelight_commands::people::{MIN_PASSWORD_CHARS, PeopleAdd, PeopleList, PeopleRemove};
+
+use super::setting;
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{input, select};
+use crate::text::{qr, sentence};
+use crate::widgets::{fold, heading, item, list, to_copy};
+
+const HERE: &str = "/settings/access";
+
+pub fn routes() -> Routes {
+    let remove = act(|fields| {
+        Ok(Task::new("Removing a person", HERE, PeopleRemove { name: fields.required("name")? }))
+    });
+    Router::new().route(HERE, get(access).merge(act(add))).route("/settings/access/remove", remove)
+}
+
+async fn access(page: Page) -> Shown {
+    let (people, config) = (page.ask(PeopleList {}).await?.people, page.ask(ConfigGet { key: None }).await?);
+    let web = page.app().web.addresses();
+    let roles = [
+        ("", "Choose one"),
+        ("viewer", "Viewer: looks and downloads"),
+        ("assistant", "Assistant: also adds photos"),
+        ("owner", "Owner: does everything"),
+    ];
+    let body = html! {
+        (heading("People and devices", "On other devices, everybody signs in with a name and a password."))
+        @if let Some(trouble) = &web.trouble { p.card.risk { (sentence(trouble)) } }
+        (list("People", &people, |person| html! {
+            (item(&person.name, person.role.word()))
+            @if person.name != page.visitor.name { (page.button("Remove", "/settings/access/remove", &[("name", &person.name)])) }
+        }))
+        section.cards {
+            div.card { (page.form(HERE, html! {
+                h2 { "Add a person, or change a password" }
+                (input("Name", "name"))
+                (input("Password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
+                (select("Role", "role", &roles, ""))
+                button.button.main { "Save this person" }
+            })) }
+            div.card.stack { h2 { "Phones and other computers" } (devices(&page, &web)) }
+        }
+        section.card { (beyond(&page, &config, &web)) }
+    };
+    page.show("People and devices", body)
+}
+
+fn devices(page: &Page, web: &WebDoc) -> Markup {
+    let switch = |label, value| {
+        page.button(label, "/settings", &[("subject", "access"), ("key", "web.listen"), ("value", value)])
+    };
+    let Some(address) = &web.network else {
+        return html! { p.soft { "Only this computer reaches these pages." } (switch("Let other devices in", "0.0.0.0:3212")) };
+    };
+    html! {
+        @if let Some(install) = web.certificate_page.as_ref().filter(|_| !web.public_certificate) {
+            p.soft {
+                "Scan this, and " a href=(install) { "install the certificate" } ". Until then browsers show a warning and refuse "
+                "uploads in the background, and most WebDAV apps do not connect."
+            }
+            (qr(install, "The certificate's page as a QR code"))
+            @if let Some(fingerprint) = &web.fingerprint { small { "The device has to show this fingerprint: " code { (fingerprint) } } }
+        } @else {
+            (qr(address, "The address as a QR code"))
+        }
+        div.row { (to_copy(address)) (switch("Shut other devices out", "none")) }
+    }
+}
+
+fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
+    let setting = |key, label| setting(page, config, "access", key, label);
+    html! {
+        (fold("clients", "Reach clients anywhere", html! {
+            p.soft { "A computer of yours with a public address, such as the cloud server, passes clients on to the studio as its gateway." }
+            @if let Some(address) = &web.gateway { p { "Links lead through " (address) "." } }
+            @if !page.is_vault() { (setting("web.gateway", "This studio's gateway")) }
+            (setting("gateway.listen", "On the gateway itself: where it listens"))
+        }))
+        (fold("name", "A name that every browser trusts", html! {
+            (setting("web.name", "Domain name")) (setting("web.acme", "Get its certificate"))
+        }))
+    }
+}
+
+fn add(fields: &Fields) -> Asked {
+    let request = PeopleAdd {
+        name: fields.required("name")?,
+        role: fields.value("role")?,
+        password: fields.secret("password"),
+    };
+    Ok(Task::new(format!("Saving {}", request.name), HERE, request))
+}

@@ -1,0 +1,186 @@
+//! Folders, cards and phones: what is added by itself, and the working folder.
+
+use axum::Router;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::config::{ConfigDoc, ConfigGet};
+use safelight_commands::landing::{LandingAdd, LandingList, LandingRemove, LandingsDoc};
+use safelight_commands::naming::{NamingSet, NamingShow};
+use safelight_commands::watch::{WatchAdd, WatchCards, WatchDoc, WatchList, WatchRemove};
+use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
+use safelight_common::units::counted;
+use safelight_library::naming::Rules;
+use safelight_library::naming::template::TOKENS;
+use safelight_library::watches::{CardWatch, WatchedFolder};
+
+use super::{NAMING_HINT, setting};
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::input;
+use crate::text::{in_url, sentence};
+use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item};
+
+const HERE: &str = "/settings/folders";
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route(HERE, get(folders))
+        .route("/settings/folders/landing", act(change_landing))
+        .route("/settings/folders/watch", act(change_watch))
+        .route("/settings/folders/cards", act(change_cards))
+        .route("/settings/folders/naming", act(change_naming))
+        .route("/settings/folders/working", act(fill_working))
+}
+
+async fn folders(page: Page) -> Shown {
+    let (landings, watches) = (page.ask(LandingList {}).await?, page.ask(WatchList {}).await?);
+    let (config, rules) = (page.ask(ConfigGet { key: None }).await?, page.ask(NamingShow {}).await?);
+    // It is refused while there is no working folder.
+    let state = page.ask(Working { first: None }).await.ok();
+    let body = html! {
+        (heading("Folders, cards and phones", "What arrives in these ways is added without a question."))
+        section.card.stack { (phones(&page, &landings)) }
+        section.card.stack { (watched(&page, &watches)) }
+        section.card.stack { (working(&page, &config, &rules, state.as_ref())) }
+    };
+    page.show("Folders, cards and phones", body)
+}
+
+fn shoot_and_naming() -> Markup {
+    html! { (input("Shoot", "shoot")) (input("Naming rule", "naming_rule").optional().hint(NAMING_HINT)) }
+}
+
+fn phones(page: &Page, all: &LandingsDoc) -> Markup {
+    let (web, action) = (page.app().web.addresses(), "/settings/folders/landing");
+    let base = web.network.unwrap_or(web.local);
+    html! {
+        h2 { "A phone's camera roll" }
+        p.soft {
+            "Give an app like PhotoSync or FolderSync the WebDAV address of a landing folder, and the password of an "
+            a href="/settings/access" { "assistant" } ". Finder and Explorer show all shoots at " code { (base) "/dav/library" } "."
+        }
+        @if let Some(trouble) = &all.trouble { p { (sentence(trouble)) } }
+        ul.list {
+            @for landing in &all.landings {
+                li {
+                    (item(format!("{base}/dav/drop/{}", in_url(&landing.folder)), format!("Goes to {}", landing.shoot)))
+                    (page.button("Remove", action, &[("remove", &landing.folder)]))
+                }
+            }
+        }
+        (fold("landing", "New landing folder", page.form(action, html! {
+            (input("Its name", "name")) (shoot_and_naming()) button.button.main { "Make the folder" }
+        })))
+    }
+}
+
+fn change_landing(fields: &Fields) -> Asked {
+    if let Some(folder) = fields.text("remove") {
+        return Ok(Task::new("Removing a landing folder", HERE, LandingRemove { folder }));
+    }
+    let request = LandingAdd {
+        folder: fields.required("name")?,
+        shoot: fields.required("shoot")?,
+        naming: fields.optional("naming_rule")?,
+    };
+    Ok(Task::new("Making a landing folder", HERE, request))
+}
+
+fn watched(page: &Page, all: &WatchDoc) -> Markup {
+    let action = "/settings/folders/watch";
+    let (state, label, on) = match all.cards {
+        Some(_) => ("Added as soon as they are plugged in", "Ask me first", ""),
+        None => ("Added when you say so", "Add cards by themselves", "yes"),
+    };
+    html! {
+        h2 { "On this computer" }
+        ul.list {
+            li { (item("Memory cards", state)) (page.button(label, "/settings/folders/cards", &[("on", on)])) }
+            @for one in &all.folders {
+                @let path = one.folder.path.as_path().display().to_string();
+                li {
+                    (item(&path, html! { "Goes to " (one.folder.shoot) @if let Some(problem) = &one.problem { ". " (sentence(problem)) } }))
+                    (page.button("Stop watching", action, &[("remove", &path)]))
+                }
+            }
+        }
+        (fold("watch", "Watch a folder", page.form(action, html! {
+            (input("Folder", "folder")) (shoot_and_naming()) button.button.main { "Watch it" }
+        })))
+    }
+}
+
+fn change_watch(fields: &Fields) -> Asked {
+    if fields.has("remove") {
+        return Ok(Task::new(
+            "Removing a watched folder",
+            HERE,
+            WatchRemove { path: fields.path("remove")? },
+        ));
+    }
+    let folder = WatchedFolder {
+        path: fields.path("folder")?,
+        shoot: fields.required("shoot")?,
+        name_template: fields.optional("naming_rule")?,
+    };
+    Ok(Task::new("Adding a watched folder", HERE, WatchAdd { folder }))
+}
+
+fn change_cards(fields: &Fields) -> Asked {
+    Ok(Task::new(
+        "Changing how cards are added",
+        HERE,
+        WatchCards { cards: fields.has("on").then_some(CardWatch { shoot: None }) },
+    ))
+}
+
+fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
+    let step = |label, step| page.button(label, "/settings/folders/working", &[("step", step)]);
+    html! {
+        h2 { "Plain files for editing" }
+        (setting(page, config, "folders", "working.folder", "Working folder"))
+        @if let Some(state) = state.filter(|state| state.missing > 0) {
+            p { (counted(state.missing, "file", "files")) " disappeared from there at once. Your library still has them." }
+            div.row { (step("Put them back", "restore-missing")) (step("I meant that", "forget-missing")) }
+        }
+        (fold("naming", "How files are named there", page.form("/settings/folders/naming", html! {
+            @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
+            (input("Naming rule", "naming_rule").value(&rules.template).optional()
+                .hint(&format!("In braces: {TOKENS}. Empty brings back the usual rule.")))
+            small { (rules.template.explained()) }
+            (input("For this camera alone", "camera").optional())
+            button.button.main { "Save the naming rule" }
+        })))
+    }
+}
+
+fn change_naming(fields: &Fields) -> Asked {
+    let request = NamingSet { template: fields.optional("naming_rule")?, camera: fields.text("camera") };
+    Ok(Task::new("Changing the naming rule", HERE, request))
+}
+
+fn fill_working(fields: &Fields) -> Asked {
+    let step =
+        fields.text("shoot").map_or_else(|| fields.value("step"), |shoot| Ok(WorkingStep::Shoot(shoot)))?;
+    Ok(Task::shown(
+        "Updating the working folder",
+        HERE,
+        Working { first: Some(step) },
+        |done: &WorkingDoc, _| match done
+            .copied
+            .iter()
+            .find_map(|copy| copy.problem.as_ref())
+            .or(done.problem.as_ref())
+        {
+            Some(problem) => answer(Tone::Risk, "The working folder", "needs you", sentence(problem)),
+            None => answer(
+                Tone::Safe,
+                "The working folder is",
+                "ready",
+                format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes)),
+            ),
+        },
+    ))
+}

@@ -1,0 +1,152 @@
+//! Settings: a page for each subject, and one with every setting as `config` lists it.
+
+mod access;
+pub(crate) mod alerts;
+mod folders;
+mod phrase;
+
+use axum::http::header::CONTENT_DISPOSITION;
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use axum::{Json, Router};
+use maud::{Markup, html};
+use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet};
+use safelight_commands::rule::{RuleSet, RuleShow};
+use safelight_commands::support_bundle::SupportBundle;
+use safelight_common::units::odds;
+use safelight_proto::vocabulary::Rule;
+
+use self::alerts::no_alerts;
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::{Fields, wrong};
+use crate::files::attachment;
+use crate::forms::{checkbox, hidden, input, select};
+use crate::frame::Refusal;
+use crate::text::{in_url, sentence};
+use crate::widgets::heading;
+
+pub const NAMING_HINT: &str = "Such as {date:%Y-%m-%d} {shoot}/{stem}{ext}";
+
+/// Address, title, what it is about, and whether a vault has it.
+const SUBJECTS: [(&str, &str, &str, bool); 6] = [
+    ("access", "People and devices", "Who may sign in, and the way in for phones and clients.", true),
+    ("folders", "Folders, cards and phones", "What is added by itself, and where you edit.", false),
+    ("alerts", "Alerts", "How you hear when something needs you.", true),
+    ("rule", "Protection", "How many drives and places may be lost.", false),
+    ("phrase", "Recovery phrase", "Check your 24 words, and print the recovery kit.", false),
+    ("all", "All settings", "Speed limits, hours, and how often things are checked.", true),
+];
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/settings", get(subjects).merge(act(set)))
+        .route("/settings/all", get(all))
+        .route("/settings/rule", get(rule).merge(act(set_rule)))
+        .route("/settings/support", get(support))
+        .merge(access::routes())
+        .merge(alerts::routes())
+        .merge(folders::routes())
+        .merge(phrase::routes())
+}
+
+async fn subjects(page: Page) -> Shown {
+    let body = html! {
+        (heading("Settings", format!("Safelight {} at {}.", env!("CARGO_PKG_VERSION"), page.app().site)))
+        (no_alerts(&page))
+        section.cards {
+            @for (path, title, about, on_vaults) in SUBJECTS {
+                @if on_vaults || !page.is_vault() { a.card.stack href={ "/settings/" (path) } { h2 { (title) } small { (about) } } }
+            }
+        }
+        small { "For whoever helps you: " a href="/settings/support" { "a report" } " without names of shoots or photos." }
+    };
+    page.show("Settings", body)
+}
+
+async fn support(page: Page) -> Result<Response, Refusal> {
+    let bundle = page.ask(SupportBundle {}).await?;
+    Ok(([(CONTENT_DISPOSITION, attachment("safelight-support.json"))], Json(bundle)).into_response())
+}
+
+async fn all(page: Page) -> Shown {
+    let config = page.ask(ConfigGet { key: None }).await?;
+    let body = html! {
+        (heading("All settings", "They hold for this computer, and work at once."))
+        section.cards { @for one in &config.settings { div.card { (setting(&page, &config, "all", &one.key, &one.key)) } } }
+    };
+    page.show("All settings", body)
+}
+
+/// The form for one setting, on the page of `subject`.
+fn setting(page: &Page, config: &ConfigDoc, subject: &str, key: &str, label: &str) -> Markup {
+    html! {
+        @for one in config.settings.iter().filter(|one| one.key == key) {
+            (page.form("/settings", html! {
+                (hidden("subject", subject)) (hidden("key", key))
+                div.row { (input(label, "value").value(&one.value)) button.button aria-label={ "Save " (label) } { "Save" } }
+                small { (sentence(&one.about)) @if let Some(meaning) = &one.meaning { " Now: " (meaning) "." } }
+                @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
+            }))
+        }
+    }
+}
+
+fn set(fields: &Fields) -> Asked {
+    let value = match fields.exact("value").starts_with("~/") {
+        true => fields.path("value")?.as_path().display().to_string(),
+        false => fields.required("value")?,
+    };
+    let (key, back): (String, _) =
+        (fields.required("key")?, format!("/settings/{}", in_url(fields.exact("subject"))));
+    Ok(Task::new(format!("Changing {key}"), &back, ConfigSet { key, value }))
+}
+
+async fn rule(page: Page) -> Shown {
+    let now = page.ask(RuleShow { shoot: None }).await?;
+    let rule = Rule { spend: now.spend_percent, ..now.rule.parse().unwrap_or_default() };
+    let about = html! {
+        "A shoot is safe when it is kept by this rule: " (now.rule) ". "
+        @if let Some(chance) = now.yearly_loss {
+            "Where it is met, the chance that failing drives and places take a shoot within a year is " (odds(chance)) ". "
+            "Software faults, ransomware and a lost phrase are not counted. "
+        }
+        @if let Some(advice) = &now.advice { (sentence(advice)) }
+    };
+    page.show(
+        "Protection",
+        html! { (heading("Protection", about)) section.card.narrow { (rule_form(&page, &rule, "")) } },
+    )
+}
+
+/// For one shoot, or without a name for the library.
+pub fn rule_form(page: &Page, rule: &Rule, shoot: &str) -> Markup {
+    // A rule counts copies and kinds; one less of them may be lost.
+    let choice = |label, name, least: u8, now: u8| {
+        let options: Vec<_> = (least..=Rule::MAX).map(|count| (count.to_string(), count - least)).collect();
+        select(label, name, &options, &now.to_string())
+    };
+    let spend = rule.spend.map(|percent| percent.to_string()).unwrap_or_default();
+    let body = html! {
+        (hidden("shoot", shoot))
+        (choice("Drives that may fail at once", "copies", 1, rule.copies))
+        (choice("Kinds of drives that may fail", "media", 1, rule.media))
+        (choice("Places that may be lost", "offsite", 0, rule.offsite))
+        (input("Most room to use, in percent of the photos", "room").kind("number").value(spend).optional()
+            .hint("Empty uses as little as the rule allows."))
+        (checkbox("Keep whole copies, not only pieces", "full", " full", rule.full))
+        button.button.main { "Save the rule" }
+    };
+    page.form("/settings/rule", body)
+}
+
+fn set_rule(fields: &Fields) -> Asked {
+    let text = ["copies", "media", "offsite"].map(|name| fields.exact(name)).join("-") + fields.exact("full");
+    let (rule, spend_percent) =
+        (text.parse().map_err(|error| wrong("rule", error))?, fields.optional("room")?);
+    if spend_percent.is_some_and(|percent| !(100..=1200).contains(&percent)) {
+        return Err(wrong("room", "it is between 100 and 1200 percent"));
+    }
+    Ok(Task::new("Changing the rule", "/", RuleSet { rule, spend_percent, shoot: fields.text("shoot") }))
+}

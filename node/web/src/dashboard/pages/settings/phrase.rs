@@ -1,0 +1,70 @@
+//! Recovery phrase: the check that people still have it, and the kit for the drawer.
+
+use std::collections::BTreeSet;
+
+use axum::Router;
+use axum::routing::{get, post};
+use maud::html;
+use safelight_commands::kit::{WHAT_MUST_SURVIVE, typable_address};
+use safelight_commands::nodes::Nodes;
+use safelight_commands::phrase::phrase_of;
+use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion};
+
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Task, act};
+use crate::fields::Fields;
+use crate::forms::{self, input};
+use crate::widgets::{heading, item, list, words};
+
+const HERE: &str = "/settings/phrase";
+
+pub fn routes() -> Routes {
+    let check = act(|fields| {
+        Ok(Task::new("Checking your words", HERE, PhraseCheck { words: fields.secret("phrase") }))
+    });
+    Router::new().route(HERE, get(phrase).merge(check)).route("/settings/kit", post(kit))
+}
+
+async fn phrase(page: Page) -> Shown {
+    let places: Vec<String> = page.ask(PhraseQuestion {}).await?.places.iter().map(u64::to_string).collect();
+    let body = html! {
+        (heading("Recovery phrase", "Your 24 words unlock your photos after a loss. Safelight does not keep them, and nothing can replace them."))
+        section.cards {
+            div.card { (page.form(HERE, html! {
+                h2 { "Do you still have the sheet?" }
+                @if places.is_empty() { (forms::phrase("")) } @else {
+                    (input(&format!("Words {}", places.join(", ")), "phrase").hint("With spaces between them."))
+                }
+                button.button.main { "Check the words" }
+            })) }
+            div.card { (page.form("/settings/kit", html! {
+                h2 { "One page for the drawer" } (forms::phrase("")) button.button { "Make the recovery kit" }
+            })) }
+        }
+    };
+    page.show("Recovery phrase", body)
+}
+
+/// It is no job, so that the words are remembered nowhere.
+async fn kit(page: Page, fields: Fields) -> Shown {
+    phrase_of(&fields.secret("phrase"), page.app())?;
+    let computers = page.ask(Nodes {}).await?.nodes;
+    let body = html! {
+        (heading("Safelight recovery kit", "Keep this page where the photos are not. Whoever has it can see every photo."))
+        section.card.stack { (words(&fields.secret("phrase"))) }
+        (list("Your computers", &computers, |node| item(format!("{} at {}", node.name, node.site), html! {
+            @for (address, is_near) in node.addresses.iter().filter_map(|address| typable_address(address)).collect::<BTreeSet<_>>() {
+                (address) @if is_near { " (only in its own home or office)" } br;
+            }
+        })))
+        section.stack {
+            h2 { "If the studio is gone" }
+            p { "Open Safelight on a new computer and choose “Recover a library”. Give it the words and one of the addresses." }
+            p { (WHAT_MUST_SURVIVE) }
+            h2 { "If only drives are left" }
+            p { code { "safelight salvage DRIVE-1 DRIVE-2 --phrase-file - --to FOLDER" } }
+        }
+    };
+    page.show("Recovery kit", body)
+}

@@ -1,0 +1,206 @@
+//! What can be done with a shoot, or with the photos that were chosen of it: send, restore, move, delete.
+//!
+//! Each has a page that asks, and a route behind it that does it. The choice travels with the forms.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::Path;
+use axum::routing::{MethodFilter, MethodRouter, on, post};
+use maud::{Markup, html};
+use safelight_commands::accounts::Role;
+use safelight_commands::links::LinkAdd;
+use safelight_commands::shoot::{Move, Part, ShootMove};
+use safelight_commands::trash::delete::Delete;
+use safelight_library::cache::albums::AlbumFile;
+use safelight_library::listing::kind::Kind;
+use safelight_library::restore::{Restore, Selection};
+
+use super::Opened;
+use crate::dashboard::page::Page;
+use crate::dashboard::pages::{links, recover, settings, shoots};
+use crate::dashboard::task::{Asked, Task};
+use crate::dashboard::{Dashboard, Routes};
+use crate::fields::{Fields, wrong};
+use crate::forms::{checkbox, hidden, input, select};
+use crate::frame::Refusal;
+use crate::text::in_url;
+use crate::widgets::{files_and_bytes, fold, heading};
+
+const DAY_SECONDS: u64 = 86_400;
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/shoots/{id}/send", asking("Send to client", send_form))
+        .route("/shoots/{id}/restore", asking("Restore", restore_form))
+        .route("/shoots/{id}/change", asking("Organize", change_forms))
+        .route("/shoots/{id}/do/send", doing(send))
+        .route("/shoots/{id}/do/restore", doing(restore))
+        .route("/shoots/{id}/do/move", doing(move_to))
+        .route("/shoots/{id}/do/delete", doing(delete))
+}
+
+struct Choice {
+    shoot: Opened,
+    /// Places of photos in the album; none for the whole shoot.
+    photos: BTreeSet<usize>,
+    fields: Fields,
+}
+
+impl Choice {
+    async fn of(page: &Page, id: &str, fields: Fields) -> Result<Self, Refusal> {
+        page.visitor.must_be(Role::Owner)?;
+        let shoot = Opened::of(page, id).await?;
+        // Encoded, since browsers change line ends in what they send.
+        let ticked = BTreeSet::from_iter(fields.all("photo"));
+        let photos = shoot.album.files.iter().filter(|file| ticked.contains(&in_url(&file.name)));
+        let photos: BTreeSet<usize> = photos.map(|file| file.photo).collect();
+        // An empty choice must never come to mean everything.
+        if photos.is_empty() && (fields.has("chosen") || !ticked.is_empty()) {
+            return Err(wrong("choice", "no photo of this shoot is ticked"));
+        }
+        Ok(Self { shoot, photos, fields })
+    }
+
+    fn is_all(&self) -> bool {
+        self.photos.is_empty()
+    }
+
+    fn files(&self) -> impl Iterator<Item = &AlbumFile> {
+        self.shoot.album.files.iter().filter(|file| self.is_all() || self.photos.contains(&file.photo))
+    }
+
+    /// As commands take them: none for the whole shoot.
+    fn paths(&self) -> Vec<String> {
+        self.files().filter(|_| !self.is_all()).map(|file| file.name.clone()).collect()
+    }
+
+    fn title(&self, doing: &str) -> String {
+        format!("{doing} {}{}", if self.is_all() { "" } else { "photos of " }, self.shoot.name)
+    }
+
+    fn form(&self, page: &Page, action: &str, body: Markup) -> Markup {
+        let photos = html! { @for at in &self.photos { (hidden("photo", &in_url(&self.shoot.album.files[*at].name))) } };
+        page.form(&format!("{}/do/{action}", self.shoot.url()), html! { (photos) (body) })
+    }
+}
+
+fn asking(title: &'static str, forms: fn(&Page, &Choice) -> Markup) -> MethodRouter<Arc<Dashboard>> {
+    on(
+        MethodFilter::GET.or(MethodFilter::POST),
+        move |page: Page, Path(id): Path<String>, fields: Fields| async move {
+            let (choice, glance) = (Choice::of(&page, &id, fields).await?, page.glance().await?);
+            let size = files_and_bytes(
+                choice.files().count() as u64,
+                choice.files().map(|file| file.entry.bytes).sum(),
+            );
+            let about = html! {
+                @if choice.is_all() { "All of " } @else { "Your choice from " }
+                a href=(choice.shoot.url()) { (choice.shoot.name) } ": " (size) "."
+            };
+            let forms =
+                html! { section.card.narrow { (forms(&page, &choice)) } (shoots::suggestions(&glance)) };
+            page.show(title, html! { (heading(title, about)) (forms) })
+        },
+    )
+}
+
+fn doing(read: fn(&Choice) -> Asked) -> MethodRouter<Arc<Dashboard>> {
+    post(move |page: Page, Path(id): Path<String>, fields: Fields| async move {
+        let task = read(&Choice::of(&page, &id, fields).await?)?;
+        task.begin(&page).await
+    })
+}
+
+fn is_finished(file: &AlbumFile) -> bool {
+    matches!(Kind::of(file.name.as_bytes()), Kind::Photo | Kind::Video)
+}
+
+fn send_form(page: &Page, choice: &Choice) -> Markup {
+    let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
+    let body = html! {
+        @if choice.files().any(is_finished) && !choice.files().all(is_finished) {
+            (checkbox("Leave out RAW files, sidecars and documents", "finished", "yes", true))
+        }
+        (select("The link works for", "days", &times, "30"))
+        (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
+        (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
+        button.button.main { "Make the link" }
+    };
+    choice.form(page, "send", body)
+}
+
+fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
+    let wanted =
+        choice.files().filter(|file| !file.is_earlier && (!fields.has("finished") || is_finished(file)));
+    let files: Vec<String> = wanted.map(|file| file.name.clone()).collect();
+    if files.is_empty() {
+        return Err(wrong("choice", "it has no file to send"));
+    }
+    let request = LinkAdd {
+        shoot: shoot.name.clone(),
+        files: if choice.is_all() && !fields.has("finished") { Vec::new() } else { files },
+        password: fields.has("password").then(|| fields.secret("password")),
+        expires_seconds: DAY_SECONDS.saturating_mul(fields.required("days")?),
+        max_downloads: fields.optional("downloads")?,
+    };
+    Ok(Task::shown(choice.title("Making a link to"), &shoot.url(), request, links::made))
+}
+
+fn restore_form(page: &Page, choice: &Choice) -> Markup {
+    choice.form(
+        page,
+        "restore",
+        html! { (recover::target(Some(&choice.shoot.name))) button.button.main { "Restore" } },
+    )
+}
+
+fn restore(choice: &Choice) -> Asked {
+    let what = Selection::Shoot(choice.shoot.name.clone());
+    let request = Restore { what, include: choice.paths(), ..recover::everything(&choice.fields)? };
+    Ok(recover::restoring(choice.title("Restoring"), &choice.shoot.url(), request))
+}
+
+fn change_forms(page: &Page, choice: &Choice) -> Markup {
+    let Opened { name, album, .. } = &choice.shoot;
+    let moving = |how, field: Markup, label| {
+        choice.form(page, "move", html! { (hidden("how", how)) (field) button.button { (label) } })
+    };
+    let other = || html! { (input("The other shoot", "name").of_shoots()) };
+    html! {
+        @if choice.is_all() {
+            (fold("rename", "Rename", moving("rename", html! { (input("New name", "name").value(name)) }, "Save the name")))
+            (fold("merge", "Merge into another shoot", moving("merge", other(), "Merge")))
+            (fold("rule", "Give it a rule of its own", settings::rule_form(page, &album.shoot.rule, name)))
+            (fold("export", "Export", html! {
+                (page.button("Put it into the working folder", "/settings/folders/working", &[("shoot", name)]))
+                a.button href={ (choice.shoot.url()) "/files.csv" } { "Download the list of files" }
+            }))
+        } @else {
+            (fold("split", "Move to another shoot, new or known", moving("split", other(), "Move")))
+        }
+        (fold("delete", "Delete", choice.form(page, "delete", html! {
+            p.soft { "This deletes at every place. The trash says how long you can take it back." }
+            button.button.risk { "Move to the trash" }
+        })))
+    }
+}
+
+fn move_to(choice: &Choice) -> Asked {
+    let how = match choice.is_all() {
+        true => choice.fields.value("how")?,
+        false => Move::Split(Part { paths: choice.paths(), date: None, camera: None }),
+    };
+    let title = choice.title(if how == Move::Rename { "Renaming" } else { "Moving" });
+    let request = ShootMove { shoot: choice.shoot.name.clone(), into: choice.fields.required("name")?, how };
+    Ok(Task::new(title, "/shoots", request))
+}
+
+fn delete(choice: &Choice) -> Asked {
+    Ok(Task::new(
+        choice.title("Deleting"),
+        "/trash",
+        Delete { shoot: choice.shoot.name.clone(), paths: choice.paths() },
+    ))
+}

@@ -1,0 +1,138 @@
+//! What there is to do, each thing with its button.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+use safelight_commands::overview::document::{SilentDoc, SilentKind};
+use safelight_commands::watch::WatchLeaveOut;
+use safelight_common::units::{counted, moment, number, short};
+use safelight_common::verdict::Verdict;
+use safelight_library::backlog::BacklogDoc;
+
+use crate::dashboard::glance::{Glance, Shoot};
+use crate::dashboard::page::Page;
+use crate::dashboard::task::{Asked, Task};
+use crate::fields::Fields;
+use crate::text::sentence;
+use crate::widgets::{item, list, verdict_words};
+
+/// Different remedies that are shown.
+const MAX_REMEDIES: usize = 5;
+/// Files and folders that are named as not backed up.
+const MAX_GAPS: usize = 10;
+
+pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
+
+/// Advice names a command or what is lacking. The first of these that it has gives its button.
+const BUTTONS: [(&str, &str, &str); 15] = [
+    ("safelight invite-answer", "Answer it", "/places/add"),
+    ("safelight inbox", "Review the photos", "/add"),
+    ("safelight phrase", "Check the words", "/settings/phrase"),
+    ("safelight notify", "See your alerts", "/settings/alerts"),
+    ("safelight doctor", "Check the connections", "/places#connections"),
+    ("safelight config brake", "See the trash", "/trash"),
+    ("safelight working", "See the folders", "/settings/folders"),
+    ("safelight watch", "See the folders", "/settings/folders"),
+    ("safelight invite", "Add a place", "/places/add"),
+    ("safelight volume add", "Add a drive", "/places#drive"),
+    ("safelight rule", "Change the rule", "/settings/rule"),
+    ("safelight config", "Change the setting", "/settings/all"),
+    ("at another place", "Add a place", "/places/add"),
+    ("place", "See your places", "/places"),
+    ("drive", "See your drives", "/places"),
+];
+
+pub fn to_do(page: &Page, glance: &Glance) -> Markup {
+    let status = &glance.status;
+    let mut troubled: BTreeMap<_, Vec<&Shoot>> = BTreeMap::new();
+    for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict >= Verdict::AtRisk && !page.is_vault())
+    {
+        troubled.entry((Reverse(shoot.doc.verdict), &shoot.doc.remedy)).or_default().push(shoot);
+    }
+    let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
+    let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
+    let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
+    html! {
+        (not_backed_up(page, &status.not_backed_up))
+        @for alike in troubled.values().take(MAX_REMEDIES) {
+            section.card.stack.risk {
+                h2 { (alike[0].name()) @if alike.len() > 1 { " and " (number(alike.len() as u64 - 1)) " more" } }
+                (why_and_remedy(page, &alike[0].doc.reason, &alike[0].doc.remedy))
+            }
+        }
+        @for drill in failed {
+            section.card.stack.risk {
+                h2 { "The last drill without " (drill.without) " failed" }
+                p.soft { (counted(drill.failed, "file or piece was", "files or pieces were")) " bad. Another drill shows whether that is repaired." }
+                @if page.is_owner() { (page.button("Drill again", "/recover/drill", &[("place", &drill.without)])) }
+            }
+        }
+        @if !status.silent.is_empty() {
+            section.card.stack.hint {
+                ul.list { @for one in &status.silent { li { (silent(page, one)) } } }
+                @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
+            }
+        }
+        (list("Needs your attention", &status.warnings, |warning| html! { p { (warning) } (button(page, warning, false)) }))
+    }
+}
+
+fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
+    let told = &backlog.named[..backlog.named.len().min(MAX_GAPS)];
+    let more = backlog.files - told.iter().map(|gap| gap.files).sum::<u64>();
+    html! {
+        @if backlog.files > 0 {
+            section.card.stack.(verdict_words(backlog.verdict()).0) {
+                h2 { "Not backed up" }
+                ul.list {
+                    @for gap in told {
+                        li {
+                            (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
+                            @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
+                        }
+                    }
+                    @if more > 0 { li.soft { "and " (number(more)) " more" } }
+                }
+                @if page.is_owner() && backlog.named.len() > 1 { (page.button("Leave all of these out", LEAVE_OUT, &[])) }
+            }
+        }
+        @if backlog.left_out > 0 { small { (counted(backlog.left_out, "file is", "files are")) " not backed up, as you chose." } }
+    }
+}
+
+pub fn leave_out(fields: &Fields) -> Asked {
+    let paths = fields.has("path").then(|| fields.exact("path").to_owned()).into_iter().collect();
+    Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths }))
+}
+
+pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<String>) -> Markup {
+    html! {
+        @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
+        @if let Some(remedy) = remedy { p { (sentence(remedy)) } (button(page, remedy, true)) }
+    }
+}
+
+fn button(page: &Page, advice: &str, is_urgent: bool) -> Markup {
+    let found = BUTTONS.iter().find(|(words, ..)| page.may_decide() && advice.contains(words));
+    html! { @if let Some((_, label, path)) = found { a.button.main[is_urgent] href=(path) { (label) } } }
+}
+
+fn silent(page: &Page, silent: &SilentDoc) -> Markup {
+    let (kind, advice) = match silent.kind {
+        SilentKind::Node => ("computer", "Check that it is on and connected."),
+        SilentKind::Volume => ("drive", "Check that it is plugged in."),
+    };
+    let since =
+        silent.since.as_deref().map(|at| format!("Silent since {}. ", moment(at))).unwrap_or_default();
+    // One that has never run has no name but its id.
+    let name = if silent.name == short(&silent.id) {
+        format!("The computer at {}", silent.site)
+    } else {
+        silent.name.clone()
+    };
+    html! {
+        (item(format!("{name} does not answer"), since + advice))
+        @if page.may_decide() { a.button href={ "/places/" (kind) "/" (silent.id) } { "What can I do?" } }
+    }
+}

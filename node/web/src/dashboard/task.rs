@@ -1,0 +1,108 @@
+//! What a form asks for: a command, and how its outcome is shown.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::response::Redirect;
+use axum::routing::{MethodRouter, post};
+use maud::Markup;
+use safelight_commands::{Action, Command};
+use safelight_common::outcome::Exit;
+use safelight_common::reporter::DEFAULT_TIMEOUT;
+use safelight_common::runtime::blocking;
+use safelight_library::ingest::Ingest;
+use safelight_platform::device::removable;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use super::Dashboard;
+use super::page::Page;
+use crate::fields::Fields;
+use crate::frame::Refusal;
+
+/// What ends within this time is shown without its progress.
+const QUICK: Duration = Duration::from_secs(1);
+
+pub struct Task {
+    /// What is being done: "Restoring Smith wedding".
+    pub title: String,
+    /// The page that it belongs to.
+    pub back: String,
+    pub command: Command,
+    pub view: View,
+}
+
+type Show = dyn Fn(&Value, &Page) -> Option<Markup> + Send + Sync;
+
+/// What people see when it is done.
+pub enum View {
+    /// The page that they came from, which shows what has changed.
+    Back,
+    /// A page about its document.
+    Document(Box<Show>),
+    /// The two lights of a card.
+    Card(Box<Card>),
+}
+
+/// An ingest, and the very cards that it reads. All cards of one camera are mounted under the same name.
+pub struct Card {
+    pub request: Ingest,
+    /// Whole cards are read, not folders.
+    pub is_whole: bool,
+    marks: BTreeSet<String>,
+}
+
+impl Card {
+    pub async fn of(request: Ingest) -> Self {
+        let mut mounted = blocking(removable).await;
+        mounted.retain(|(mount, _)| request.paths.iter().any(|path| path.as_path().starts_with(mount)));
+        let is_whole =
+            request.paths.iter().all(|path| mounted.iter().any(|(mount, _)| mount == path.as_path()));
+        Self { request, is_whole, marks: mounted.into_iter().map(|(_, mark)| mark).collect() }
+    }
+
+    /// Whether a card was put in since, where this one was.
+    pub async fn was_swapped(&self) -> bool {
+        !Self::of(self.request.clone()).await.marks.is_subset(&self.marks)
+    }
+}
+
+impl View {
+    pub fn of<D: DeserializeOwned>(show: impl Fn(&D, &Page) -> Markup + Send + Sync + 'static) -> Self {
+        Self::Document(Box::new(move |document, page| Some(show(&D::deserialize(document).ok()?, page))))
+    }
+}
+
+impl Task {
+    pub fn new(title: impl Into<String>, back: &str, command: impl Into<Command>) -> Self {
+        Self { title: title.into(), back: back.into(), command: command.into(), view: View::Back }
+    }
+
+    pub fn shown<A: Action<Document: DeserializeOwned> + Into<Command>>(
+        title: impl Into<String>,
+        back: &str,
+        command: A,
+        show: impl Fn(&A::Document, &Page) -> Markup + Send + Sync + 'static,
+    ) -> Self {
+        Self { view: View::of(show), ..Self::new(title, back, command) }
+    }
+
+    /// Begins it, and leads to the page that tells how it goes.
+    pub async fn begin(self, page: &Page) -> Result<Redirect, Refusal> {
+        let begun = page.dashboard.jobs.start(page, self, DEFAULT_TIMEOUT).await?;
+        let is_done = begun.job.exit_within(QUICK).await == Some(Exit::Done);
+        Ok(Redirect::to(&if is_done && matches!(begun.view, View::Back) {
+            begun.way_back()
+        } else {
+            begun.url()
+        }))
+    }
+}
+
+pub type Asked = Result<Task, Refusal>;
+
+/// The route of a form.
+pub fn act(read: fn(&Fields) -> Asked) -> MethodRouter<Arc<Dashboard>> {
+    post(move |page: Page, fields: Fields| async move { read(&fields)?.begin(&page).await })
+}

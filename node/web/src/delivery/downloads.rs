@@ -1,0 +1,180 @@
+//! Downloads, and how they are counted.
+//!
+//! One download is one browser taking the photos: as a ZIP, one by one, in any ranges, with any breaks. It is counted, durably,
+//! before its first byte. The same browser is counted again when it starts the whole ZIP anew after it had all of it, and
+//! whenever it has taken far more than the link holds.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, Method};
+use axum::response::Response;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use safelight_commands::links::{self, with_store};
+use safelight_common::failure::Failure;
+use safelight_library::browse::stream::{ByteStream, bytes};
+use safelight_library::cache::recent::Recent;
+use safelight_proto::id::Hash;
+use safelight_store::db::links::Link;
+use tokio::sync::Mutex;
+
+use super::{Closed, Delivery, FilePath, Guest, Shared};
+use crate::files::{Offer, begun, body};
+
+/// One download may take all twice, and this much more: what is on its way when a line breaks is sent again.
+const SPARE_BYTES: u64 = 64 << 20;
+/// Browsers that a link remembers as counted.
+const MAX_COUNTED: usize = 1000;
+/// Accounts that are kept while no download uses them. One that is forgotten starts at zero.
+const KEPT_ACCOUNTS: usize = 64;
+/// A download looks whether it is still allowed after every so many bytes.
+const LOOK_BYTES: u64 = 8 << 20;
+
+/// By link and browser.
+#[derive(Default)]
+pub struct Accounts(Mutex<Recent<(String, u64), Mutex<Account>, KEPT_ACCOUNTS>>);
+
+/// What a browser was sent since it was counted.
+#[derive(Default)]
+struct Account {
+    bytes: u64,
+    zip_bytes: u64,
+}
+
+enum Subject {
+    /// By its id.
+    File(String),
+    Zip {
+        tag: Hash,
+        is_whole: bool,
+    },
+}
+
+pub(super) async fn one(
+    State(delivery): Shared,
+    Path((id, file_id)): FilePath,
+    method: Method,
+    headers: HeaderMap,
+) -> Result<Response, Closed> {
+    let guest =
+        Some(delivery.admit(&id, &headers).await?).filter(Guest::may_download).ok_or(Closed::UsedUp)?;
+    let file = guest.gallery.file(&file_id).ok_or(Closed::NoFile)?;
+    let (mut answer, range) = Offer::of(file).answer(&headers);
+    if let Some(range) = range.filter(|_| method == Method::GET) {
+        let chunks = begun(bytes(&delivery.app, file, range)).await?;
+        *answer.body_mut() = body(Transfer::begin(delivery, guest, Subject::File(file_id)).await?.of(chunks));
+    }
+    Ok(answer)
+}
+
+pub(super) async fn all(
+    State(delivery): Shared,
+    Path(id): Path<String>,
+    method: Method,
+    headers: HeaderMap,
+) -> Result<Response, Closed> {
+    let guest =
+        Some(delivery.admit(&id, &headers).await?).filter(Guest::may_download).ok_or(Closed::UsedUp)?;
+    let (archive, name) = (&guest.gallery.archive, format!("{}.zip", guest.link.title));
+    let offer = Offer { name: &name, media_type: "application/zip", bytes: archive.bytes, tag: archive.tag };
+    let (mut answer, range) = offer.answer(&headers);
+    if let Some(range) = range.filter(|_| method == Method::GET) {
+        let subject = Subject::Zip { tag: archive.tag, is_whole: range == (0..archive.bytes) };
+        let chunks = archive.stream(&delivery.app, range).await?;
+        *answer.body_mut() = body(Transfer::begin(delivery, guest, subject).await?.of(chunks));
+    }
+    Ok(answer)
+}
+
+pub fn has_one_left(link: &Link) -> bool {
+    link.max_downloads.is_none_or(|most| link.downloads < most)
+}
+
+/// Counts a download of this browser; unless it is a further one, only where none is counted yet.
+async fn count(delivery: &Delivery, guest: &Guest, is_further: bool) -> Result<(), Closed> {
+    let (id, browser) = (guest.link.id.clone(), guest.browser);
+    let change = move |link: &mut Link| {
+        if !is_further && link.counted.contains(&browser) {
+            return true;
+        }
+        let is_allowed = has_one_left(link);
+        link.downloads += 1;
+        link.counted.retain(|other| *other != browser);
+        link.counted.insert(0, browser);
+        link.counted.truncate(MAX_COUNTED);
+        is_allowed
+    };
+    let is_counted = with_store(&delivery.app, move |store| store.change_link(&id, change)).await?;
+    if is_counted { Ok(()) } else { Err(Closed::UsedUp) }
+}
+
+/// One answer on its way.
+struct Transfer {
+    delivery: Arc<Delivery>,
+    guest: Guest,
+    subject: Subject,
+    account: Arc<Mutex<Account>>,
+    since_look: u64,
+}
+
+impl Transfer {
+    async fn begin(delivery: Arc<Delivery>, guest: Guest, subject: Subject) -> Result<Self, Closed> {
+        if !guest.is_counted() {
+            count(&delivery, &guest, false).await?;
+        }
+        let account = {
+            let (accounts, key) = (delivery.accounts.0.lock().await, (guest.link.id.clone(), guest.browser));
+            accounts.get(&key).unwrap_or_else(|| accounts.put(key, Mutex::default(), 1))
+        };
+        let starts_anew = matches!(subject, Subject::Zip { is_whole: true, .. });
+        let transfer = Self { delivery, guest, subject, account, since_look: 0 };
+        transfer.charge(0, starts_anew).await?;
+        Ok(transfer)
+    }
+
+    /// These chunks, as long as they are allowed.
+    fn of(self, chunks: ByteStream) -> ByteStream {
+        let allowed = stream::try_unfold((Box::new(self), chunks), |(mut transfer, mut chunks)| async move {
+            let Some(chunk) = chunks.try_next().await? else { return Ok(None) };
+            match transfer.pass(chunk.len() as u64).await {
+                Ok(()) => Ok(Some((chunk, (transfer, chunks)))),
+                Err(_) => Err(Failure::new("the link does not allow this download any more")),
+            }
+        });
+        allowed.boxed()
+    }
+
+    async fn pass(&mut self, bytes: u64) -> Result<(), Closed> {
+        self.since_look += bytes;
+        if self.since_look >= LOOK_BYTES {
+            self.since_look = 0;
+            Box::pin(self.look()).await?;
+        }
+        self.charge(bytes, false).await
+    }
+
+    async fn charge(&self, bytes: u64, starts_anew: bool) -> Result<(), Closed> {
+        let (mut account, all) = (self.account.lock().await, self.guest.gallery.archive.bytes);
+        if account.bytes > 2 * all + SPARE_BYTES || (starts_anew && account.zip_bytes >= all) {
+            count(&self.delivery, &self.guest, true).await?;
+            *account = Account::default();
+        }
+        account.bytes += bytes;
+        if matches!(self.subject, Subject::Zip { .. }) {
+            account.zip_bytes = if starts_anew { 0 } else { account.zip_bytes + bytes };
+        }
+        Ok(())
+    }
+
+    /// Whether the link still works, and still has what is being sent.
+    async fn look(&self) -> Result<(), Closed> {
+        let Delivery { app, galleries, .. } = &*self.delivery;
+        let link = links::find(app, &self.guest.link.id).await?.ok_or(Closed::NoLink)?;
+        let gallery = galleries.of(app, &link).await?.ok_or(Closed::Empty)?;
+        let is_there = match &self.subject {
+            Subject::File(id) => gallery.file(id).is_some(),
+            Subject::Zip { tag, .. } => gallery.archive.tag == *tag,
+        };
+        if is_there { Ok(()) } else { Err(Closed::NoFile) }
+    }
+}

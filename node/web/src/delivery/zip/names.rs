@@ -1,0 +1,44 @@
+//! Names that every system can unpack: none leads out of the folder, and none takes the place of another.
+
+use std::collections::{HashMap, HashSet};
+
+use safelight_core::restore::names::{split, with_mark};
+use safelight_core::shown::is_unseen;
+use safelight_library::target::names::SafePath;
+use unicode_normalization::UnicodeNormalization;
+
+/// A name for each of these paths, in their order. Of two that would be one, the second is `NAME (2).JPG`.
+pub fn safe<'a>(paths: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let tame = |path: &str| {
+        SafePath::new(path.replace(is_unseen, "_").as_bytes(), true).to_path().to_string_lossy().into_owned()
+    };
+    let paths: Vec<String> = paths.map(tame).collect();
+    let folders = paths.iter().flat_map(|path| path.match_indices('/').map(|(at, _)| folded(&path[..at])));
+    let mut taken: HashSet<String> = folders.collect();
+    let mut numbers: HashMap<String, u64> = HashMap::new();
+    let own = |path: &String| {
+        let mut name = path.clone();
+        while !taken.insert(folded(&name)) {
+            let number = numbers.entry(folded(path)).and_modify(|number| *number += 1).or_insert(2);
+            let (stem, ending) = split(path.as_bytes());
+            name =
+                String::from_utf8_lossy(&[&with_mark(stem, &format!(" ({number})")), ending].concat()).into();
+        }
+        name
+    };
+    paths.iter().map(own).collect()
+}
+
+/// The same for all names that Windows or a Mac takes for the same.
+fn folded(name: &str) -> String {
+    name.to_lowercase().to_uppercase().nfd().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_name_leaves_the_folder() {
+        let names = super::safe(["../../a", "/etc/b", "C:\\c", "d/.. /e", ""].into_iter());
+        assert_eq!(names, ["(up)/(up)/a", "etc/b", "C__c", "d/.._/e", "unnamed"]);
+    }
+}

@@ -1,0 +1,63 @@
+//! Why the dashboard refuses a request.
+
+use axum::http::StatusCode;
+use safelight_common::failure::Explain;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::frame::Refusal;
+
+/// Why the dashboard refuses a request.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum WebError {
+    #[error("you are not signed in")]
+    NotSignedIn,
+    #[error("the name or the password is wrong")]
+    WrongSignIn,
+    #[error("this code is wrong, used or too old")]
+    WrongEntryCode,
+    #[error("there were too many wrong tries")]
+    TooManyTries,
+    #[error("this form is too old, or comes from another site. Nothing was changed")]
+    StaleForm,
+    #[error("only an {role} may do this. Nothing was changed")]
+    NotAllowed { role: &'static str },
+    #[error("there is no such page")]
+    NoSuchPage,
+    #[error("Safelight does not remember this job, as after a restart. What is stored stays stored")]
+    NoSuchJob,
+    #[error("please check the {field}: {reason}. Nothing was changed")]
+    WrongField { field: String, reason: String },
+}
+
+impl Explain for WebError {
+    fn next(&self) -> Option<String> {
+        let next = match self {
+            Self::NotSignedIn => "sign in with your name and password",
+            Self::WrongSignIn => "try again, or ask the owner for a new password",
+            Self::WrongEntryCode => "`safelight open` makes a new one; a container has it in its log",
+            Self::TooManyTries => "wait a minute, then try again",
+            Self::StaleForm => "load the page again",
+            Self::NotAllowed { .. } => "ask the owner of this library",
+            Self::NoSuchJob => "if it had not ended, start it again. Nothing is stored or restored twice",
+            Self::NoSuchPage | Self::WrongField { .. } => return None,
+        };
+        Some(next.into())
+    }
+}
+
+impl From<WebError> for Refusal {
+    fn from(error: WebError) -> Self {
+        let status = match error {
+            WebError::NotSignedIn | WebError::WrongSignIn => StatusCode::UNAUTHORIZED,
+            WebError::TooManyTries => StatusCode::TOO_MANY_REQUESTS,
+            WebError::WrongEntryCode | WebError::StaleForm | WebError::NotAllowed { .. } => {
+                StatusCode::FORBIDDEN
+            }
+            WebError::NoSuchPage | WebError::NoSuchJob => StatusCode::NOT_FOUND,
+            WebError::WrongField { .. } => StatusCode::BAD_REQUEST,
+        };
+        Self(status, error.into())
+    }
+}

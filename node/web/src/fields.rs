@@ -1,0 +1,132 @@
+//! What was typed into a form. Passwords and the recovery phrase are among it, so it is wiped after use.
+
+use std::fmt::Display;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use safelight_common::typed::{PhraseText, RawPath};
+use serde::de::DeserializeOwned;
+use zeroize::Zeroizing;
+
+use crate::error::WebError;
+use crate::frame::Refusal;
+use crate::http::body;
+
+/// Largest form of somebody who is not signed in, in bytes.
+const MAX_OPEN_FORM: usize = 16 << 10;
+/// More than a sheet of photos has boxes to tick.
+const MAX_FIELDS: usize = 20_000;
+pub const FORM_TIME: Duration = Duration::from_secs(60);
+
+/// The query of a GET, or the body of a POST.
+#[derive(Clone, Default)]
+pub struct Fields(Vec<(String, Zeroizing<String>)>);
+
+impl Fields {
+    pub fn parse(encoded: &[u8]) -> Self {
+        let pairs = form_urlencoded::parse(encoded).into_owned();
+        Self(pairs.map(|(name, value)| (name, Zeroizing::new(value))).collect())
+    }
+
+    pub async fn read(body: Body, most_bytes: usize) -> Result<Self, Refusal> {
+        let bytes = body::read_within(body, most_bytes, FORM_TIME).await?;
+        match bytes.split(|byte| *byte == b'&').count() > MAX_FIELDS {
+            true => Err(wrong("form", format!("it has more than {MAX_FIELDS} fields"))),
+            false => Ok(Self::parse(&bytes)),
+        }
+    }
+
+    /// Every value of a field, exactly as it came.
+    pub fn all(&self, name: &str) -> Vec<String> {
+        self.0
+            .iter()
+            .filter(|(key, value)| key == name && !value.is_empty())
+            .map(|(_, value)| value.to_string())
+            .collect()
+    }
+
+    /// Empty where there is none.
+    pub fn exact(&self, name: &str) -> &str {
+        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value)
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        !self.exact(name).trim().is_empty()
+    }
+
+    pub fn text(&self, name: &str) -> Option<String> {
+        self.has(name).then(|| self.exact(name).trim().to_owned())
+    }
+
+    pub fn secret(&self, name: &str) -> PhraseText {
+        PhraseText::new(self.exact(name))
+    }
+
+    pub fn optional<T: FromStr<Err: Display>>(&self, name: &str) -> Result<Option<T>, Refusal> {
+        self.text(name).map(|text| text.parse().map_err(|error| wrong(name, error))).transpose()
+    }
+
+    pub fn required<T: FromStr<Err: Display>>(&self, name: &str) -> Result<T, Refusal> {
+        self.optional(name)?.ok_or_else(|| wrong(name, "it is empty"))
+    }
+
+    /// A folder on this computer; `~` is that of the user who runs Safelight.
+    pub fn path(&self, name: &str) -> Result<RawPath, Refusal> {
+        let typed: PathBuf = self.required(name)?;
+        let path = match typed.strip_prefix("~") {
+            Ok(below) => std::env::home_dir().unwrap_or_default().join(below),
+            Err(_) => typed,
+        };
+        if path.is_absolute() { Ok(path.into()) } else { Err(wrong(name, "it has to begin with / or ~/")) }
+    }
+
+    /// A folder with the options of [`super::forms::drive_options`], as commands take a drive.
+    pub fn drive(&self, name: &str) -> Result<String, Refusal> {
+        Ok(self.path(name)?.as_path().display().to_string() + &self.drive_options())
+    }
+
+    pub fn drive_options(&self) -> String {
+        let options =
+            ["media", "capacity"].into_iter().filter_map(|key| Some(format!(",{key}={}", self.text(key)?)));
+        options.collect()
+    }
+
+    /// A link to the same page with one field changed.
+    pub fn with(&self, name: &str, value: &str) -> String {
+        let others = self.0.iter().filter(|(key, _)| key != name).map(|(key, value)| (key, value.as_str()));
+        format!(
+            "?{}",
+            form_urlencoded::Serializer::new(String::new())
+                .extend_pairs(others)
+                .append_pair(name, value)
+                .finish()
+        )
+    }
+
+    /// A word, read as the API reads it.
+    pub fn value<T: DeserializeOwned>(&self, name: &str) -> Result<T, Refusal> {
+        serde_json::from_value(self.required::<String>(name)?.into()).map_err(|error| wrong(name, error))
+    }
+}
+
+pub fn wrong(field: &str, reason: impl Display) -> Refusal {
+    WebError::WrongField { field: field.replace('_', " "), reason: reason.to_string() }.into()
+}
+
+impl<S: Sync> FromRequest<S> for Fields {
+    type Rejection = Refusal;
+
+    async fn from_request(mut request: Request, _: &S) -> Result<Self, Refusal> {
+        if request.method().is_safe() {
+            return Ok(Self::parse(request.uri().query().unwrap_or_default().as_bytes()));
+        }
+        // The check of its CSRF token has read it already.
+        match request.extensions_mut().remove() {
+            Some(fields) => Ok(fields),
+            None => Self::read(request.into_body(), MAX_OPEN_FORM).await,
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! Files of a shoot as answers: downloads that can be resumed, thumbnails, larger pictures.
+
+use std::ffi::OsStr;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::header::{
+    ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG,
+    IF_MATCH, IF_RANGE, RANGE,
+};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use futures::stream::{self, StreamExt, TryStreamExt};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use safelight_commands::App;
+use safelight_commands::previews::MAX_EMBEDDED_BYTES;
+use safelight_common::failure::Failure;
+use safelight_core::shown::is_unseen;
+use safelight_library::browse::stream::{ByteStream, bytes};
+use safelight_library::cache::albums::{Album, AlbumFile};
+use safelight_library::target::names::tame_name;
+use safelight_proto::id::Hash;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::frame::Refusal;
+
+/// A browser keeps pictures while somebody looks through them.
+const PICTURE: [(HeaderName, &str); 2] =
+    [(CONTENT_TYPE, "image/jpeg"), (CACHE_CONTROL, "private, max-age=600")];
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
+
+/// Something to download.
+pub struct Offer<'a> {
+    pub name: &'a str,
+    pub media_type: &'static str,
+    pub bytes: u64,
+    /// Changes with any of its bytes.
+    pub tag: Hash,
+}
+
+impl<'a> Offer<'a> {
+    /// Whatever a file is, no browser shows or runs it.
+    pub fn of(file: &'a AlbumFile) -> Self {
+        let media_type = if is_jpeg(file) { "image/jpeg" } else { "application/octet-stream" };
+        Self { name: file.short_name(), media_type, bytes: file.entry.bytes, tag: file.entry.hash }
+    }
+
+    /// The answer to a request, as yet without a body, and which bytes belong into that; none where it is a refusal.
+    pub fn answer(&self, request: &HeaderMap) -> (Response, Option<Range<u64>>) {
+        let (tag, len) = (format!("\"{}\"", self.tag), self.bytes);
+        let header = |name: HeaderName| request.get(name).map(|value| value.to_str().unwrap_or_default());
+        if header(IF_MATCH).is_some_and(|tags| tags != "*" && !tags.split(',').any(|one| one.trim() == tag)) {
+            return (StatusCode::PRECONDITION_FAILED.into_response(), None);
+        }
+        let is_same = header(IF_RANGE).is_none_or(|known| known == tag);
+        let part = header(RANGE).filter(|_| is_same).and_then(|text| range_in(text, len));
+        if part.as_ref().is_some_and(Range::is_empty) {
+            let whole = [(CONTENT_RANGE, format!("bytes */{len}"))];
+            return ((StatusCode::RANGE_NOT_SATISFIABLE, whole).into_response(), None);
+        }
+        let range = part.clone().unwrap_or(0..len);
+        let answer = (
+            if part.is_some() { StatusCode::PARTIAL_CONTENT } else { StatusCode::OK },
+            part.map(|part| [(CONTENT_RANGE, format!("bytes {}-{}/{len}", part.start, part.end - 1))]),
+            [(CONTENT_TYPE, self.media_type), (ACCEPT_RANGES, "bytes"), (ETAG, tag.as_str())],
+            [
+                (CONTENT_DISPOSITION, attachment(self.name)),
+                (CONTENT_LENGTH, (range.end - range.start).into()),
+            ],
+            Body::empty(),
+        );
+        (answer.into_response(), Some(range))
+    }
+}
+
+/// What a `Range` header asks of `len` bytes; nothing where it is not one range, so that all is sent.
+fn range_in(header: &str, len: u64) -> Option<Range<u64>> {
+    let number = |text: &str| text.parse::<u64>().ok();
+    match header.strip_prefix("bytes=")?.trim().split_once('-')? {
+        ("", last) => Some(len.saturating_sub(number(last)?)..len),
+        (first, "") => Some(number(first)?..len),
+        (first, last) => Some(number(first)?..number(last)?.saturating_add(1).min(len)),
+    }
+}
+
+/// A file to save, or the part of it that is asked for.
+pub async fn download(app: &Arc<App>, file: &AlbumFile, headers: &HeaderMap) -> Result<Response, Refusal> {
+    let (mut answer, range) = Offer::of(file).answer(headers);
+    if let Some(range) = range {
+        *answer.body_mut() = body(begun(bytes(app, file, range)).await?);
+    }
+    Ok(answer)
+}
+
+/// The same stream once its first bytes are here: until then there is time to say why they do not come.
+pub async fn begun(mut chunks: ByteStream) -> Result<ByteStream, Refusal> {
+    Ok(match chunks.try_next().await.map_err(unavailable)? {
+        Some(first) => stream::iter([Ok(first)]).chain(chunks).boxed(),
+        None => stream::empty().boxed(),
+    })
+}
+
+/// A body that gives a chunk only when the last is sent. Left alone, the server would queue 400 kB for each slow client.
+pub fn body(chunks: ByteStream) -> Body {
+    struct Lent {
+        chunk: Bytes,
+        _turn: OwnedSemaphorePermit,
+    }
+    impl AsRef<[u8]> for Lent {
+        fn as_ref(&self) -> &[u8] {
+            &self.chunk
+        }
+    }
+    Body::from_stream(stream::unfold(
+        (chunks, Arc::new(Semaphore::new(1))),
+        |(mut chunks, turns)| async move {
+            let _turn = Arc::clone(&turns).acquire_owned().await.ok()?;
+            let chunk = chunks.next().await?.map(|chunk| Bytes::from_owner(Lent { chunk, _turn }));
+            Some((chunk, (chunks, turns)))
+        },
+    ))
+}
+
+/// The `Content-Disposition` that has a browser save something under this name, as far as every system allows it.
+pub fn attachment(name: &str) -> HeaderValue {
+    let name = tame_name(OsStr::new(&name.replace(|c| c == '/' || is_unseen(c), "_")));
+    let name = name.to_string_lossy();
+    let ascii = name.replace(|c: char| !c.is_ascii_alphanumeric() && !" .-()".contains(c), "_");
+    let value =
+        format!("attachment; filename=\"{ascii}\"; filename*=UTF-8''{}", utf8_percent_encode(&name, ENCODED));
+    HeaderValue::try_from(value).expect("it is visible ASCII")
+}
+
+/// The file's own small picture.
+pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
+    match album.thumbnail(app, file).await.map_err(unavailable)? {
+        Some(jpeg) => Ok((PICTURE, jpeg).into_response()),
+        None => Err(Refusal(StatusCode::NOT_FOUND, Failure::new("there is no picture of this file"))),
+    }
+}
+
+/// The largest picture of a file that every browser shows: a JPEG itself, the one inside a RAW, else the thumbnail.
+pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
+    if let Some((head, range)) = picture_in(file)
+        && let Ok(rest) = begun(bytes(app, file, range.clone())).await
+    {
+        let length = [(CONTENT_LENGTH, head.len() as u64 + range.end - range.start)];
+        let chunks = stream::iter([Ok(Bytes::from(head))]).chain(rest).boxed();
+        return Ok((PICTURE, length, body(chunks)).into_response());
+    }
+    thumbnail(app, album, file).await
+}
+
+/// Whether a file is its own [`preview`].
+pub fn is_jpeg(file: &AlbumFile) -> bool {
+    let ending = file.name.rsplit_once('.').map_or("", |(_, ending)| ending);
+    ["jpg", "jpeg"].iter().any(|known| ending.eq_ignore_ascii_case(known))
+}
+
+/// An upright JPEG: some bytes, and then these of the file.
+fn picture_in(file: &AlbumFile) -> Option<(Vec<u8>, Range<u64>)> {
+    if is_jpeg(file) {
+        return Some((Vec::new(), 0..file.entry.bytes));
+    }
+    let (start, len) =
+        file.entry.details.embedded.filter(|(_, len)| (2..=MAX_EMBEDDED_BYTES).contains(len))?;
+    let end = start.checked_add(len).filter(|end| *end <= file.entry.bytes)?;
+    let Some(orientation @ 2..) = file.entry.details.orientation else {
+        return Some((Vec::new(), start..end));
+    };
+    // Only the RAW around it says which way is up. So it gets a new start, with an EXIF block of that one field.
+    let exif = b"\xff\xd8\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
+    Some(([&exif[..], &[orientation], &[0; 6]].concat(), start + 2..end))
+}
+
+fn unavailable(failure: Failure) -> Refusal {
+    Refusal(StatusCode::SERVICE_UNAVAILABLE, failure)
+}

@@ -1,0 +1,46 @@
+//! What browsers, phones and clients get of a node.
+//!
+//! ```text
+//! loopback ─┐                    ┌─▶ access ─▶ dashboard, upload, dav    people who are signed in
+//! network ──┴─▶ access::shield ──┼─▶ delivery                            clients with a link
+//!                                └─▶ setup                               before there is a home
+//! ```
+
+mod access;
+pub mod api;
+mod assets;
+pub mod caller;
+mod dashboard;
+mod dav;
+mod delivery;
+mod error;
+mod fields;
+mod files;
+mod forms;
+mod frame;
+pub mod http;
+mod job;
+pub mod network;
+pub mod setup;
+mod text;
+mod upload;
+mod widgets;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::middleware::from_fn;
+use safelight_commands::App;
+use safelight_common::random::Token;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use crate::access::shield;
+
+/// All of it, for a listener that says who calls. Whoever has `token` is the owner.
+pub fn routes(app: &Arc<App>, token: Token, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
+    let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
+    let private = dashboard::routes(app, stop, jobs).merge(for_phones);
+    let public = assets::routes().merge(setup::afterwards()).merge(delivery::routes(Arc::clone(app)));
+    access::behind_sign_in(private, app, token).merge(public).layer(from_fn(shield::shield))
+}

@@ -1,0 +1,46 @@
+//! The port of `web.listen`: everything over TLS, and without it only the way there.
+
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::response::Response;
+
+use super::port::Visit;
+use super::{Network, pages, wire};
+use crate::caller::{Caller, Via};
+
+pub async fn receive(network: Arc<Network>, Visit { wire, ip, stop }: Visit) -> io::Result<()> {
+    let (hello, wire) = wire::peek(wire).await?;
+    let is_secure = hello.is_some();
+    let page = |request| page(Arc::clone(&network), request, ip, is_secure);
+    let Some(hello) = hello else { return wire::answer(wire, &stop, page).await };
+    let state = network.state();
+    let certificate = match &state.public {
+        _ if hello.is_challenge => network.proof(),
+        Some(public) if hello.name == state.domain => Some(public.clone()),
+        _ => state.dashboard.as_ref().map(|dashboard| dashboard.own.clone()),
+    };
+    wire::answer_securely(wire, certificate, &stop, page).await
+}
+
+async fn page(network: Arc<Network>, request: Request, ip: IpAddr, is_secure: bool) -> Response {
+    let state = network.state();
+    let Some(dashboard) = &state.dashboard else { return pages::not_found() };
+    // A page on the internet can point a name of its own here, but not make the browser send one of ours.
+    let is_own = |host: &String| {
+        host.parse::<IpAddr>().is_ok()
+            || dashboard.hosts.contains(host)
+            || state.domain.as_ref() == Some(host)
+    };
+    let Some(origin) = pages::asked(&request).filter(|origin| is_own(&origin.host)) else {
+        return pages::other_host();
+    };
+    match request.uri().path() {
+        "/certificate" => pages::certificate(&dashboard.authority, &origin),
+        pages::CERTIFICATE_FILE => pages::certificate_file(&dashboard.authority),
+        path if !is_secure && !path.starts_with(pages::ASSETS) => pages::to_https(&request),
+        _ => network.route(request, Caller { ip, via: Via::Network }).await,
+    }
+}

@@ -1,0 +1,60 @@
+//! Why other devices do not get to this node's pages as its settings say.
+
+use std::net::SocketAddr;
+
+use safelight_common::failure::Explain;
+use serde::Serialize;
+
+/// What a library or the system said: only ever shown, as part of a [`Trouble`].
+pub type Reason = Box<dyn std::error::Error + Send + Sync>;
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum Trouble {
+    #[error("Safelight cannot listen on {address}: {reason}")]
+    CannotListen { setting: &'static str, address: SocketAddr, reason: String },
+    #[error("This computer cannot make its certificate: {reason}")]
+    NoCertificate { reason: String },
+    #[error("A public certificate needs a name")]
+    NoName,
+    #[error("The certificate for {name} cannot be used: {reason}")]
+    BadCertificate { name: String, reason: String },
+    #[error("No certificate for {name} was issued, which is tried again later: {reason}")]
+    NotIssued { name: String, reason: String },
+    #[error("The gateway does not answer, so clients cannot open links now")]
+    GatewayAway,
+    #[error("The computer that was chosen as the gateway does not pass clients on")]
+    NoGateway,
+    #[error("The gateway does not know its public IP address")]
+    NoGatewayAddress,
+    #[error("The gateway cannot tell this studio from another computer")]
+    NameTaken,
+}
+
+impl Trouble {
+    /// All that people are told of it.
+    pub fn told(&self) -> String {
+        format!("{self}. Your photos are not affected. Next: {}.", self.next().unwrap_or_default())
+    }
+}
+
+impl Explain for Trouble {
+    fn next(&self) -> Option<String> {
+        Some(match self {
+            Self::CannotListen { setting, .. } => {
+                format!("choose another port with `safelight config {setting}`")
+            }
+            Self::NoCertificate { .. } => "`safelight doctor`".into(),
+            Self::NoName | Self::NameTaken => {
+                "give this computer a name of its own with `safelight config web.name`".into()
+            }
+            Self::BadCertificate { .. } => "check the files that web.certificate and web.key name".into(),
+            Self::NotIssued { name, .. } => {
+                format!("check that port 443 of {name} leads to this computer or its gateway")
+            }
+            Self::GatewayAway => "see with `safelight nodes` whether it is on".into(),
+            Self::NoGateway => "update Safelight there, and set `safelight config gateway.listen`".into(),
+            Self::NoGatewayAddress => "say it there with `safelight config gateway.address`".into(),
+        })
+    }
+}

@@ -1,0 +1,137 @@
+//! The pages for other devices: all that is not the loopback listener. `node/docs/remote.md` is the manual.
+//!
+//! ```text
+//! phone ─── port ─ room ─ wire ─ dashboard ───────────────────────────────────▶ router
+//! client ── port ─ room ─ gateway ══ passage (libp2p) ══ studio ─ room ─ wire ─▶ router, /g/ and /assets/ alone
+//!
+//! settings ─▶ keeper (ports; certificates from authority, acme, files; kept sealed) ─▶ State, which connections go by
+//! ```
+
+mod acme;
+mod addresses;
+mod authority;
+mod certificate;
+mod dashboard;
+mod error;
+mod gateway;
+mod keeper;
+mod messages;
+pub(crate) mod pages;
+mod port;
+mod room;
+mod sealed;
+mod state;
+mod studio;
+mod wire;
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::response::Response;
+use hyper::service::Service;
+use hyper_util::service::TowerToHyperService;
+use safelight_common::failure::Failure;
+use safelight_engine::Engine;
+use tokio::net::TcpListener;
+use tokio::sync::{Mutex, SetOnce, watch};
+use tokio_util::sync::CancellationToken;
+
+use self::certificate::Certificate;
+use self::error::Trouble;
+use self::keeper::Keeper;
+use self::port::Visit;
+use self::state::State;
+use crate::caller::{Caller, Via};
+
+/// Pause between two looks at what changes without a setting: addresses, files, dates, the gateway.
+const LOOK_PAUSE: Duration = Duration::from_secs(3);
+
+/// The listeners for other devices, with their certificates.
+pub struct Network {
+    engine: Arc<Engine>,
+    /// The loopback listener.
+    local: SocketAddr,
+    keeper: Mutex<Keeper>,
+    state: watch::Sender<Arc<State>>,
+    /// What a public authority is to be shown, while it checks the name.
+    proof: watch::Sender<Option<Certificate>>,
+    studios: gateway::Studios,
+    router: SetOnce<Router>,
+}
+
+impl Network {
+    pub fn new(engine: &Arc<Engine>, local: SocketAddr) -> Arc<Self> {
+        let (keeper, state, proof, studios, router) = Default::default();
+        Arc::new(Self { engine: Arc::clone(engine), local, keeper, state, proof, studios, router })
+    }
+
+    pub fn state(&self) -> Arc<State> {
+        self.state.borrow().clone()
+    }
+
+    fn proof(&self) -> Option<Certificate> {
+        self.proof.borrow().clone()
+    }
+
+    async fn route(&self, request: Request, caller: Caller) -> Response {
+        route(self.router.wait().await.clone(), request, caller).await
+    }
+}
+
+/// Puts the settings to work. What stands in their way is in [`Network::state`] afterwards.
+pub async fn apply(network: &Arc<Network>) {
+    Box::pin(network.keeper.lock().await.look(network)).await;
+}
+
+/// Serves `router` to other devices as the settings say, until `stop`.
+pub async fn serve(network: Arc<Network>, router: Router, stop: CancellationToken) {
+    assert!(network.router.set(router).is_ok(), "a node is served once");
+    let keep = async {
+        loop {
+            apply(&network).await;
+            tokio::time::sleep(LOOK_PAUSE).await;
+        }
+    };
+    stop.run_until_cancelled(futures::future::join(keep, messages::answer(&network))).await;
+    network.keeper.lock().await.close().await;
+}
+
+/// Serves `router` under any name, with a certificate that lasts as long as this process. Gives its fingerprint, and the work.
+pub fn serve_setup(
+    listener: TcpListener,
+    router: Router,
+    stop: CancellationToken,
+) -> Result<(String, impl Future<Output = ()>), Failure> {
+    let certificate = authority::self_signed(&["localhost".into()])
+        .and_then(|pem| Certificate::parse(&pem))
+        .map_err(|reason| Trouble::NoCertificate { reason: reason.to_string() })?;
+    let fingerprint = certificate.fingerprint();
+    // Each connection holds a sender, so that the last answer, "set up", is out before the work ends.
+    let (under_way, mut ended) = tokio::sync::mpsc::channel::<()>(1);
+    let receive = move |Visit { wire, ip, stop }| {
+        let (certificate, router, under_way) = (certificate.clone(), router.clone(), under_way.clone());
+        async move {
+            let _under_way = under_way;
+            let page = |request| route(router.clone(), request, Caller { ip, via: Via::Network });
+            match wire::peek(wire).await? {
+                (Some(_), wire) => wire::answer_securely(wire, Some(certificate), &stop, page).await,
+                (None, wire) => {
+                    wire::answer(wire, &stop, |request| async move { pages::to_https(&request) }).await
+                }
+            }
+        }
+    };
+    Ok((fingerprint, async move {
+        port::accept(listener, stop, receive).await;
+        ended.recv().await;
+    }))
+}
+
+async fn route(router: Router, mut request: Request, caller: Caller) -> Response {
+    request.extensions_mut().insert(caller);
+    let Ok(response) = TowerToHyperService::new(router).call(request).await;
+    response
+}

@@ -1,0 +1,93 @@
+//! A studio behind a gateway. It trusts the gateway with nothing: what comes through is a stranger, who gets links alone.
+
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::response::Response;
+use safelight_common::runtime::blocking;
+use safelight_net::{OpenError, Passage};
+use safelight_proto::id::NodeId;
+
+use super::error::Trouble;
+use super::messages::{Answer, Question, ask};
+use super::room::Seat;
+use super::state::{Behind, Welcome};
+use super::wire::{self, Wire};
+use super::{Network, pages};
+use crate::caller::{Caller, Via};
+
+/// In the store: the last gateway and its welcome, so that links can be made while it is away.
+const WELCOME: &str = "known.web.gateway";
+/// Bytes between TLS and the passage, each way.
+const BUFFER: usize = 64 << 10;
+
+/// Tells the gateway that this studio is on. Gives its latest welcome, and how it went this time.
+pub async fn offer(
+    network: &Network,
+    gateway: NodeId,
+    name: Option<String>,
+) -> (Option<Welcome>, Result<(), Trouble>) {
+    let known: Option<(String, Welcome)> = network.engine.store.document(WELCOME);
+    let known = known.filter(|(node, _)| *node == gateway.to_string()).map(|(_, welcome)| welcome);
+    let welcome = match ask(network, gateway, Question::Offer { name }).await.map(|(answer, _)| answer) {
+        Ok(Answer::Welcome(welcome)) if welcome.front.is_sound() && welcome.through.is_sound() => welcome,
+        Ok(Answer::NameTaken) => return (None, Err(Trouble::NameTaken)),
+        Ok(Answer::NoAddress) => return (known, Err(Trouble::NoGatewayAddress)),
+        Ok(_) | Err(OpenError::NotAccepted) => return (None, Err(Trouble::NoGateway)),
+        Err(_) => {
+            // No link may lead to a computer that was removed.
+            let is_member =
+                network.engine.core.ask(move |node| node.manifest().members().get(&gateway).is_some()).await;
+            return if is_member.unwrap_or(true) {
+                (known, Err(Trouble::GatewayAway))
+            } else {
+                (None, Err(Trouble::NoGateway))
+            };
+        }
+    };
+    if known.as_ref() != Some(&welcome) {
+        let (store, kept) = (Arc::clone(&network.engine.store), (gateway.to_string(), welcome.clone()));
+        if let Err(error) = blocking(move || store.keep_document(WELCOME, &kept)).await {
+            tracing::debug!(%error, "the gateway's address is not remembered yet");
+        }
+    }
+    (Some(welcome), Ok(()))
+}
+
+/// Cuts off the clients that came through a gateway, and tells it. If it does not hear, it misses the offers.
+pub async fn leave(network: &Network, behind: &Behind) {
+    behind.left.cancel();
+    let _ = ask(network, behind.gateway, Question::Leave).await;
+}
+
+/// Answers the client at the other end of a passage.
+pub async fn receive(network: &Arc<Network>, behind: &Behind, passage: Passage, ip: IpAddr, seat: Seat) {
+    let (inner, outer) = tokio::io::duplex(BUFFER);
+    let work = |wire| async {
+        let (answered, carried) = tokio::join!(answer(network, behind, wire, ip), passage.carry(outer));
+        answered.and(carried)
+    };
+    behind.left.run_until_cancelled(seat.hold(wire::watched(inner), work)).await;
+}
+
+async fn answer(network: &Arc<Network>, behind: &Behind, wire: Wire, ip: IpAddr) -> io::Result<()> {
+    let (Some(hello), wire) = wire::peek(wire).await? else { return Ok(()) };
+    let certificate = if hello.is_challenge { network.proof() } else { behind.certificate.clone() };
+    wire::answer_securely(wire, certificate, &behind.left, |request| page(Arc::clone(network), request, ip))
+        .await
+}
+
+async fn page(network: Arc<Network>, request: Request, ip: IpAddr) -> Response {
+    let state = network.state();
+    let welcome = state.behind.as_ref().and_then(|behind| behind.welcome.as_ref());
+    let own = welcome.map(|welcome| &welcome.through.host);
+    if pages::asked(&request).is_none_or(|asked| Some(&asked.host) != own) {
+        return pages::other_host();
+    }
+    if ![pages::LINKS, pages::ASSETS].iter().any(|open| request.uri().path().starts_with(open)) {
+        return pages::not_found();
+    }
+    network.route(request, Caller { ip, via: Via::Gateway }).await
+}

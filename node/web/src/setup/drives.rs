@@ -1,0 +1,108 @@
+//! The drives in the form of a new computer. Those that a container's settings name keep their limit and kind.
+
+use std::path::Path;
+
+use maud::{Markup, html};
+use safelight_common::container;
+use safelight_common::runtime::blocking;
+use safelight_common::units::bytes;
+
+use super::choices::drives;
+use crate::fields::{Fields, wrong};
+use crate::forms::{checkbox, drive_options, input};
+use crate::frame::Refusal;
+use crate::widgets::item;
+
+/// The options that the form has fields for.
+const IN_FORM: [&str; 2] = ["media", "capacity"];
+
+/// A drive as the container's settings spell it. It is parsed with the form, so that a mistake in it is reported, not dropped.
+#[derive(Clone, Default)]
+struct Preset {
+    folder: String,
+    /// Each `key=value`.
+    options: Vec<String>,
+}
+
+impl Preset {
+    /// The first, which fills the form's fields, and the others.
+    fn all() -> (Self, Vec<Self>) {
+        let mut all = container::drives(std::env::vars_os()).into_iter().map(|text| {
+            let mut parts = text.split(',').map(|part| part.trim().to_owned());
+            Self { folder: parts.next().unwrap_or_default(), options: parts.collect() }
+        });
+        (all.next().unwrap_or_default(), all.collect())
+    }
+
+    fn option(&self, key: &str) -> Option<&str> {
+        self.options.iter().find_map(|option| value_of(option, key))
+    }
+
+    /// The drive at `folder` as commands take it, with the options that `typed` gives in place of its own.
+    fn at(&self, folder: String, typed: impl Fn(&str) -> Option<String>) -> String {
+        let mut options = self.options.clone();
+        for (key, value) in IN_FORM.into_iter().filter_map(|key| Some((key, typed(key)?))) {
+            options.retain(|option| value_of(option, key).is_none());
+            options.push(format!("{key}={value}"));
+        }
+        // Options can be typed behind the folder, too.
+        let mut parts: Vec<String> = folder.split(',').map(String::from).collect();
+        for (key, _) in parts[1..].iter().filter_map(|part| part.split_once('=')) {
+            options.retain(|option| value_of(option, key.trim()).is_none());
+        }
+        parts.extend(options);
+        parts.join(",")
+    }
+}
+
+fn value_of<'a>(option: &'a str, key: &str) -> Option<&'a str> {
+    option.split_once('=').filter(|(name, _)| name.trim() == key).map(|(_, value)| value.trim())
+}
+
+/// The fields: as they were `typed`, or as they are proposed before the form was first sent.
+pub async fn fieldset(home: &Path, typed: &Fields) -> Markup {
+    let (first, others) = Preset::all();
+    let mut found = blocking(|| drives(&std::env::home_dir().unwrap_or_default())).await;
+    // A second folder on a preset drive would get around its limit.
+    let is_preset =
+        |mount: &Path| others.iter().chain([&first]).any(|one| Path::new(&one.folder).starts_with(mount));
+    found.retain(|drive| !drive.folder.starts_with(home) && !drive.folder.parent().is_some_and(is_preset));
+    let proposed = form_urlencoded::Serializer::new(String::new())
+        .append_pair("folder", &first.folder)
+        .extend_pairs(IN_FORM.map(|key| (key, first.option(key).unwrap_or_default())))
+        .extend_pairs(others.iter().map(|one| ("drive", &one.folder)))
+        .finish();
+    let shown = if typed.has("name") { typed.clone() } else { Fields::parse(proposed.as_bytes()) };
+    let tick = |folder: &String, about: String| {
+        checkbox(item(folder, about), "drive", folder, shown.all("drive").contains(folder))
+    };
+    html! {
+        fieldset.stack {
+            legend { "Drives that keep the photos" }
+            @for one in &others { (tick(&one.folder, format!("From this container's settings. {}", one.options.join(", ")))) }
+            @for drive in found { (tick(&drive.folder.display().to_string(), format!("{} free", bytes(drive.space.free)))) }
+            (input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else."))
+            (drive_options(&shown))
+            @if let Some(limit) = first.option("capacity") {
+                small { "This container's settings allow " (limit) ". That holds unless you type another limit." }
+            }
+        }
+    }
+}
+
+/// The drives that the form asks for, as commands take them.
+pub fn chosen(fields: &Fields) -> Result<Vec<String>, Refusal> {
+    let (first, others) = Preset::all();
+    let ticked = |folder: String| match others.iter().find(|one| one.folder == folder) {
+        // What was proposed for the first drive says nothing about this one.
+        Some(own) => own.at(folder, |key| {
+            fields.text(key).filter(|typed| own.option(key).is_none() && first.option(key) != Some(typed))
+        }),
+        None => folder + &fields.drive_options(),
+    };
+    let mut drives: Vec<_> = fields.all("drive").into_iter().map(ticked).collect();
+    if fields.has("folder") {
+        drives.push(first.at(fields.path("folder")?.as_path().display().to_string(), |key| fields.text(key)));
+    }
+    if drives.is_empty() { Err(wrong("drives", "tick one, or type a folder")) } else { Ok(drives) }
+}

@@ -1,0 +1,237 @@
+//! The first pages of a computer that has no library: create one, join one, or recover one.
+//!
+//! One browser gets in, with a one-time code. When the home stands, this server makes way for the node, on the same port, and
+//! that browser is signed in there.
+
+pub mod choices;
+mod drives;
+mod pages;
+mod steps;
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::extract::{Request, State};
+use axum::http::HeaderMap;
+use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::get;
+use axum::{Extension, Router};
+use data_encoding::HEXLOWER;
+use safelight_commands::accounts::{People, new_secret};
+use safelight_common::clock::wall_millis;
+use safelight_common::failure::Failure;
+use safelight_common::random::{Token, random};
+use safelight_common::runtime::blocking;
+use safelight_common::screen::tell;
+use safelight_engine::settings::web::keep_setup;
+use safelight_store::Store;
+use safelight_store::home::Home;
+use tokio::net::TcpListener;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use self::steps::{Draft, Wishes};
+use crate::access::attempts::Attempts;
+use crate::access::{cookie, shield, sign_in};
+use crate::caller::Caller;
+use crate::error::WebError;
+use crate::fields::Fields;
+use crate::frame::Refusal;
+use crate::http::connections::{self, Limits};
+use crate::job::Job;
+use crate::{assets, network};
+
+/// Between two looks whether the home stands.
+const LOOK: Duration = Duration::from_millis(250);
+/// A browser without a script loads the page again this often.
+const RELOAD_SECONDS: u32 = 8;
+/// The pages that show the work. On the node that follows they lead on.
+const WORKING: &str = "/setup/working";
+const RECOVERING: &str = "/setup/recovering";
+/// Under this the store has what a recovery said. It is shown for a week.
+const NOTES: &str = "recovery-notes";
+const NOTES_MILLIS: u64 = 7 * 86_400_000;
+
+pub struct Setup {
+    dir: PathBuf,
+    /// Safelight could start by itself here.
+    can_start: bool,
+    pub code: String,
+    cookie: Token,
+    attempts: Attempts,
+    stop: CancellationToken,
+    course: Mutex<Course>,
+    /// The browser has just loaded the page that shows the work.
+    looked: Notify,
+}
+
+#[derive(Default)]
+struct Course {
+    is_code_used: bool,
+    /// What the browser that has the code calls this computer.
+    host: Option<String>,
+    /// The last form, so that one wrong word does not cost all 24.
+    typed: Fields,
+    draft: Option<Draft>,
+    job: Option<Job>,
+    wishes: Wishes,
+}
+
+/// For the node: where a browser goes that has set it up.
+pub fn afterwards() -> Router {
+    Router::new()
+        .route(WORKING, get(Redirect::to("/")))
+        .route(RECOVERING, get(Redirect::to("/recover/photos")))
+}
+
+/// For the node: what was said on the page that the browser was led away from.
+pub fn notes(store: &Store) -> Vec<String> {
+    let (at_ms, notes): (u64, _) = store.document(NOTES);
+    if wall_millis() < at_ms + NOTES_MILLIS { notes } else { Vec::new() }
+}
+
+impl Setup {
+    pub fn new(dir: &Path, can_start: bool) -> Result<Arc<Self>, Failure> {
+        let (code, cookie, (attempts, stop, course, looked)) =
+            (HEXLOWER.encode(&random::<8>()?), new_secret()?, Default::default());
+        Ok(Arc::new(Self { dir: dir.to_owned(), can_start, code, cookie, attempts, stop, course, looked }))
+    }
+
+    /// Serves a browser on this computer until there is a home. Gives whether Safelight is to start by itself.
+    pub async fn here(self: Arc<Self>, listener: TcpListener) -> Result<bool, Failure> {
+        let routes = self.routes().layer(Extension(Caller::LOOPBACK));
+        self.until_made(connections::answer(listener, routes, Limits::default(), self.stop.clone()), None)
+            .await?;
+        Ok(self.course().wishes.starts_by_itself)
+    }
+
+    /// The same for a browser on another computer, which has the code from the log.
+    pub async fn remotely(self: Arc<Self>, address: &str) -> Result<(), Failure> {
+        let unusable = |error| Failure::new(format!("the setup page cannot listen on {address}: {error}"));
+        let listener = TcpListener::bind(address).await.map_err(unusable)?;
+        let address = listener.local_addr().map_err(unusable)?;
+        let (fingerprint, serving) = network::serve_setup(listener, self.routes(), self.stop.clone())?;
+        tell(&format!(
+            "Or set it up in a browser: https://THIS-MACHINE:{}\nThe browser will warn you. Go on if the certificate has this SHA-256 \
+             fingerprint: {fingerprint}\nOne-time code: {} (a restart makes a new one)",
+            address.port(),
+            self.code
+        ));
+        self.until_made(serving, Some(address)).await
+    }
+
+    async fn until_made(
+        &self,
+        serving: impl Future<Output = ()>,
+        listen: Option<SocketAddr>,
+    ) -> Result<(), Failure> {
+        let _stop = self.stop.drop_guard_ref();
+        let made = async {
+            while Home::open(&self.dir).is_err() || self.course().is_working() {
+                tokio::time::sleep(LOOK).await;
+            }
+            // For a moment nobody listens. Right after a look, the browser does not run into that.
+            if self.course().wishes.has_made_home {
+                let _ = tokio::time::timeout(Duration::from_secs(2) * RELOAD_SECONDS, self.looked.notified())
+                    .await;
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        tokio::select! {
+            () = made => {}
+            () = serving => {}
+        }
+        // A home that somebody made by hand meanwhile is not this browser's.
+        let is_ours = self.course().wishes.has_made_home;
+        if is_ours { self.hand_over(listen).await } else { Ok(()) }
+    }
+
+    async fn hand_over(&self, listen: Option<SocketAddr>) -> Result<(), Failure> {
+        let (database, owner) = (Home::open(&self.dir)?.database(), self.course().wishes.owner.take());
+        let notes = self.course().notes();
+        let host = self.course().host.clone();
+        let store = blocking(move || {
+            let store = Store::open(&database)?;
+            store.keep_document(NOTES, &(wall_millis(), notes))?;
+            listen.map_or(Ok(()), |address| keep_setup(&store, address, host.as_deref())).map(|()| store)
+        });
+        let people = People::new(Arc::new(store.await?));
+        let signed_in = people.change(|roster| {
+            roster.sign_in(self.cookie.as_str(), owner.as_ref().map(|owner| owner.name.clone()));
+            roster.people.extend(owner);
+            Ok(())
+        });
+        signed_in.await
+    }
+
+    fn routes(self: &Arc<Self>) -> Router {
+        Router::new()
+            .route("/", get(pages::first))
+            .route("/setup/create", get(pages::create).post(steps::draft))
+            .route("/setup/words", get(pages::words))
+            .route("/setup/check", get(pages::check).post(steps::create))
+            .route("/setup/join", get(pages::join).post(steps::join))
+            .route("/setup/recover", get(pages::recover).post(steps::recover))
+            .route(WORKING, get(pages::working).post(steps::give_up))
+            .route(RECOVERING, get(pages::working))
+            .layer(from_fn_with_state(Arc::clone(self), admit))
+            .route("/enter", get(sign_in::code_page).post(enter))
+            .with_state(Arc::clone(self))
+            .merge(assets::routes())
+            .layer(from_fn(shield::shield))
+    }
+
+    fn course(&self) -> MutexGuard<'_, Course> {
+        self.course.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn csrf(&self) -> String {
+        cookie::csrf_token(self.cookie.as_str())
+    }
+}
+
+impl Course {
+    /// What a recovery said, but for who is silent: pages tell that as it is by then.
+    fn notes(&self) -> Vec<String> {
+        let job = self.job.as_ref().filter(|_| self.wishes.is_recovery).map(Job::now).unwrap_or_default();
+        let broke_off = job
+            .failure()
+            .map(|failure| format!("It broke off, so shoots and computers may be missing here: {failure}"));
+        job.notices.into_iter().filter(|notice| !notice.contains("safelight lost")).chain(broke_off).collect()
+    }
+
+    fn is_working(&self) -> bool {
+        self.job.as_ref().is_some_and(|job| job.exit().is_none())
+    }
+}
+
+async fn admit(
+    State(setup): State<Arc<Setup>>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, Refusal> {
+    if !cookie::read(request.headers()).is_some_and(|given| setup.cookie.accepts(&given)) {
+        return Ok(Redirect::to("/enter").into_response());
+    }
+    cookie::check_csrf(&mut request, &setup.csrf()).await?;
+    setup.course().host = crate::network::pages::asked(&request).map(|origin| origin.host);
+    Ok(next.run(request).await)
+}
+
+async fn enter(
+    State(setup): State<Arc<Setup>>,
+    Extension(caller): Extension<Caller>,
+    headers: HeaderMap,
+    fields: Fields,
+) -> Result<Response, Refusal> {
+    setup.attempts.begin(caller.ip)?;
+    let is_right = blake3::hash(fields.exact("code").trim().to_lowercase().as_bytes())
+        == blake3::hash(setup.code.as_bytes());
+    if !is_right || std::mem::replace(&mut setup.course().is_code_used, true) {
+        return Err(WebError::WrongEntryCode.into());
+    }
+    Ok((cookie::set(&headers, caller.via, setup.cookie.as_str()), Redirect::to("/")).into_response())
+}

@@ -1,0 +1,143 @@
+//! What the first pages show.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::State;
+use maud::{Markup, html};
+use safelight_commands::people::MIN_PASSWORD_CHARS;
+use safelight_common::container;
+
+use super::{RELOAD_SECONDS, Setup, WORKING, drives};
+use crate::caller::{Caller, Via};
+use crate::error::WebError;
+use crate::forms::{checkbox, form, input, phrase};
+use crate::frame::{Refusal, failed, plain, plain_with};
+use crate::widgets::{self, heading, how_far, reloading};
+
+pub async fn first() -> Markup {
+    let ways = [
+        ("create", "Create a library", "This is your first computer with Safelight."),
+        ("join", "Join a library", "You have a code from a computer of that library."),
+        ("recover", "Recover a library", "The studio is gone, and you have your 24 words."),
+    ];
+    let body = html! {
+        section.verdict.large {
+            h1 { "Keep every shoot " em { "safe" } "." }
+            p { "Safelight spreads your photos over several places, so that any one of them can be lost." }
+        }
+        section.cards { @for (way, title, about) in ways { a.card.stack href={ "/setup/" (way) } { h2 { (title) } small { (about) } } } }
+    };
+    plain("Welcome", body)
+}
+
+fn step(title: &str, about: &str, body: Markup) -> Markup {
+    plain(title, html! { div.parts.narrow { (heading(title, about)) section.card.stack { (body) } } })
+}
+
+/// The questions that all three ways ask.
+async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
+    let typed = setup.course().typed.clone();
+    let drives = drives::fieldset(&setup.dir, &typed).await;
+    let preset = |variable, usual: &str| {
+        std::env::var(variable)
+            .ok()
+            .filter(|value| !value.trim().is_empty())
+            .unwrap_or_else(|| usual.to_owned())
+    };
+    let name = preset(container::NAME, &rustix::system::uname().nodename().to_string_lossy());
+    html! {
+        (input("Name of this computer", "name").value(name).typed(&typed))
+        (input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)
+            .hint("Such as studio, home or a friend's name. One building is one place."))
+        (drives)
+        @if setup.can_start { (checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
+        @if caller.via != Via::Loopback {
+            (input("Your name, to sign in with", "owner").typed(&typed))
+            (input("Your password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
+        }
+    }
+}
+
+pub async fn create(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let fields = html! { (this_computer(&setup, caller, "studio").await) button.button.main { "Continue" } };
+    step(
+        "Create a library",
+        "This computer becomes its first studio.",
+        form(&setup.csrf(), "/setup/create", fields),
+    )
+}
+
+pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
+    let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
+    let about = "If this computer is gone, they unlock the photos that your other places keep. Nothing can replace them. Keep them on paper, at another place.";
+    let body = html! { (widgets::words(&draft.phrase)) a.button.main href="/setup/check" { "I have them on paper" } };
+    Ok(step("Write down these 24 words", about, body))
+}
+
+pub async fn check(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
+    let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
+    let fields = html! {
+        @for at in draft.asked { (input(&format!("Word {}", at + 1), &format!("word_{}", at + 1))) }
+        @for limit in draft.plan.limits() { p.soft { (limit) } }
+        div.row { button.button.main { "Create the library" } a.button href="/setup/words" { "Show the words again" } }
+    };
+    Ok(step("Check your sheet", "Type three of the words.", form(&setup.csrf(), "/setup/check", fields)))
+}
+
+pub async fn join(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let typed = setup.course().typed.clone();
+    let fields = html! {
+        (input("Code", "code").typed(&typed).hint("It begins with SAFELIGHT-"))
+        (this_computer(&setup, caller, "").await)
+        (checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", typed.has("seeding")))
+        button.button.main { "Join" }
+    };
+    step(
+        "Join a library",
+        "The code comes from “Add a place” on a studio.",
+        form(&setup.csrf(), "/setup/join", fields),
+    )
+}
+
+pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let typed = setup.course().typed.clone();
+    let fields = html! {
+        (phrase(typed.exact("phrase")))
+        (input("Address of a computer that is left", "address").typed(&typed).optional()
+            .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
+        (this_computer(&setup, caller, "studio").await)
+        button.button.main { "Find my library" }
+        small { "No computer is left, but drives are? " code { "safelight salvage --help" } " shows the way." }
+    };
+    let about = "Your words and one computer's address are the way in. The photos come from all places that survive, so have \
+                 those switched on. Next you choose what comes back first.";
+    step("Recover a library", about, form(&setup.csrf(), "/setup/recover", fields))
+}
+
+pub async fn working(
+    State(setup): State<Arc<Setup>>,
+    Extension(caller): Extension<Caller>,
+) -> Result<Markup, Refusal> {
+    setup.looked.notify_waiters();
+    let now = setup.course().job.as_ref().ok_or(WebError::NoSuchPage)?.now();
+    if let Some(failure) = now.failure().filter(|_| !setup.course().wishes.has_made_home) {
+        return Ok(plain("That did not work", failed(&failure)));
+    }
+    let body = html! {
+        // From another computer a script would not get past the node's new certificate, so the browser reloads.
+        div #working .parts.narrow data-live[caller.via == Via::Loopback] data-events="" {
+            (heading("Setting this computer up", html! {
+                "The dashboard opens when it is done."
+                @if caller.via != Via::Loopback { " It has another certificate, so your browser will warn you once more." }
+            }))
+            section.card.stack { @for notice in &now.notices { p { strong { (notice) } } } (how_far(&now)) }
+            (form(&setup.csrf(), WORKING, html! { button.button { "Stop" } }))
+        }
+    };
+    let head = match caller.via {
+        Via::Loopback => reloading(RELOAD_SECONDS),
+        _ => html! { meta http-equiv="refresh" content=(RELOAD_SECONDS); },
+    };
+    Ok(plain_with("Setting up", head, body))
+}
