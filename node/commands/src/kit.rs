@@ -1,10 +1,13 @@
-//! `kit`: what the page for the drawer answers with.
+//! `kit`: the recovery kit. The command line and the dashboard print the same text.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use safelight_net::is_local_network;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::overview::nodes::NodeDoc;
 
 /// `kit`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -25,11 +28,65 @@ place may be lost, but one place alone may not be enough. With three places, rul
 3-2-2 makes each enough by itself. It takes 3 times the space of the photos and
 must be set before the loss.";
 
+/// Stands above the phrase.
+pub const WARNING: &str = "\
+Keep this page where the photos are not: with a friend, in a bank box. Whoever has
+it can read every photo of this library and own it. Nothing can replace it.";
+
+/// One part of the instructions. Lines fit on paper.
+pub enum Block {
+    Heading(&'static str),
+    Text(&'static str),
+    Command(&'static str),
+}
+
+/// How to recover, by the pages and by commands.
+pub const INSTRUCTIONS: [Block; 12] = [
+    Block::Heading("If the studio is gone and other computers still run"),
+    Block::Text(WHAT_MUST_SURVIVE),
+    Block::Text(
+        "Open Safelight on a new computer and choose “Recover a library”. Give it the words\n\
+         and one of the addresses. Or write the 24 words into a file, phrase.txt, and run\n\
+         this. Leave out --peer ADDRESS if a computer is in the same home or office:",
+    ),
+    Block::Command(
+        "safelight recover --phrase-file phrase.txt --peer ADDRESS \\\n    \
+         --name NAME --site PLACE --volume FOLDER --to FOLDER-FOR-THE-PHOTOS",
+    ),
+    Block::Text(
+        "The photos come back into the last folder, one folder for each shoot, and every\n\
+         file is checked against what it was when you took it in. Then start Safelight to\n\
+         keep the library protected, and say which place is gone, so that repairs begin:",
+    ),
+    Block::Command("safelight run\nsafelight lost --site PLACE"),
+    Block::Heading("If no computer runs any more, but drives are left"),
+    Block::Text(
+        "Every drive has plain files that explain themselves. Any set of drives that held\n\
+         enough of a shoot brings it back, with no network and no database:",
+    ),
+    Block::Command("safelight salvage DRIVE-1 DRIVE-2 --phrase-file phrase.txt --to FOLDER"),
+    Block::Text("Copies of drives will do, and so will damaged ones: what can be read is used."),
+    Block::Heading("Afterwards"),
+    Block::Text("Delete phrase.txt, if you made it."),
+];
+
+/// Marks an address that works only on its own network.
+pub const ONLY_LOCAL: &str = "(only in its own home or office)";
+
+/// The addresses of `node` as people type them, each with whether it is local only. Those that work anywhere come first.
+pub fn addresses(node: &NodeDoc) -> Vec<(String, bool)> {
+    let mut typed: Vec<_> = node.addresses.iter().filter_map(|address| typable_address(address)).collect();
+    typed.sort_by_key(|(_, is_local)| *is_local);
+    let mut seen = BTreeSet::new();
+    typed.retain(|(address, _)| seen.insert(address.clone()));
+    typed
+}
+
 /// It need not be typed.
 const USUAL_PORT: &str = "3210";
 
 /// An address as people type it, with the port where it is not the usual one, and whether it means something near by only.
-pub fn typable_address(address: &str) -> Option<(String, bool)> {
+fn typable_address(address: &str) -> Option<(String, bool)> {
     let parts: Vec<&str> = address.split('/').collect();
     let [_, _, host, "tcp" | "udp", port, ..] = parts[..] else { return None };
     if address.contains("/p2p-circuit") {
@@ -43,4 +100,23 @@ pub fn typable_address(address: &str) -> Option<(String, bool)> {
         Err(_) => (host.to_owned(), false),
     };
     Some((if port == USUAL_PORT { host } else { format!("{host}:{port}") }, is_near))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_short_enough_to_be_typed() {
+        let typed = |address: &str| typable_address(address);
+        assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3"), Some(("203.0.113.7".into(), false)));
+        assert_eq!(
+            typed("/ip6/2001:db8::1/udp/99/quic-v1/p2p/12D3"),
+            Some(("[2001:db8::1]:99".into(), false))
+        );
+        assert_eq!(typed("/dns/nas.example.org/tcp/3210/p2p/12D3"), Some(("nas.example.org".into(), false)));
+        assert_eq!(typed("/ip4/192.168.1.2/tcp/3210/p2p/12D3"), Some(("192.168.1.2".into(), true)));
+        assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3/p2p-circuit/p2p/12D4"), None);
+        assert_eq!(typed("nonsense"), None);
+    }
 }

@@ -1,3 +1,9 @@
+//! The commands of a node. Each has a module with its request, its document and its errors.
+//!
+//! A request to a running node implements [`Action`] and is listed in [`Command`], from which the HTTP API follows. Actions
+//! get the [`App`]. [`overview`] describes the library for `status` and others, [`alerts`] sends messages to people, and
+//! [`accounts`] holds the dashboard's users.
+
 pub mod accounts;
 mod action;
 mod alerting;

@@ -1,3 +1,10 @@
+//! Types and helpers that all layers of the node share.
+//!
+//! - How a command ends: [`outcome`], [`failure`], [`verdict`]. How it reports meanwhile: [`reporter`], [`progress`].
+//! - Text for people: [`units`], [`screen`], [`telemetry`]. Input from people: [`typed`], [`hours`], [`container`].
+//! - Files: [`content`], [`check`], [`places`], [`clutter`], [`synced`].
+//! - The runtime: [`runtime`], [`clock`], [`random`], [`flow`].
+
 pub mod check;
 pub mod clock;
 pub mod clutter;

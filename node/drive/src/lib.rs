@@ -1,3 +1,8 @@
+//! Shard storage on drives: durable writes, verified reads, and quarantine for damaged shards.
+//!
+//! [`FsVolume`] is one open volume, a folder on a drive; [`folder`] describes its layout. [`volumes`] tracks all volumes of a
+//! node and whether they answer. Shards travel as bao streams, which [`verify_stream`] checks group by group.
+
 pub mod arg;
 mod bao;
 mod error;

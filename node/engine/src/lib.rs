@@ -1,3 +1,9 @@
+//! Runs the pure core against the real network, store and drives. It moves shards and knows nothing of photos.
+//!
+//! [`provision`] creates a node and [`startup`] starts it. [`driver`] is the event loop that owns the core; its effects
+//! become shard transfers and jobs for the [`workers`]. Upper layers hold an [`Engine`], write shards through [`writer`]
+//! and read them through [`fetch`].
+
 mod context;
 pub mod driver;
 mod effect;

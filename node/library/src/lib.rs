@@ -1,3 +1,12 @@
+//! Work with photos, on top of the engine.
+//!
+//! - In: [`ingest`], fed by [`cards`], [`watches`] and [`landing`]. [`backlog`] lists the files that are not in yet.
+//! - Contents: [`shoots`], [`catalogs`], [`listing`], [`lookup`], and [`browse`] for search indexes and thumbnails.
+//! - Changes: [`deletions`], [`rewrite`].
+//! - Out: [`restore`], [`salvage`], [`drill`], and plain copies in the [`working`] folder.
+//!
+//! Functions take the engine if that is all they need, else the [`Library`].
+
 pub mod backlog;
 pub mod browse;
 pub mod cache;

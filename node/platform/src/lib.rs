@@ -1,3 +1,5 @@
+//! The operating system behind one interface. No other crate of the node names it.
+
 pub mod device;
 pub mod fs;
 pub mod keyring;

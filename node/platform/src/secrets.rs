@@ -63,6 +63,12 @@ impl Write for SecretBytes {
     }
 }
 
+impl AsRef<[u8]> for SecretBytes {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl Deref for SecretBytes {
     type Target = [u8];
 

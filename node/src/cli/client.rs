@@ -8,8 +8,11 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
+use reqwest::blocking::{self, Response};
+use safelight_commands::alerts::send::tls;
 use safelight_commands::{Command, Request};
-use safelight_common::failure::Failure;
+use safelight_common::failure::{Failure, NodeError};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Report;
 use safelight_platform::secrets::SecretBytes;
@@ -18,7 +21,6 @@ use safelight_web::api::server::HEARTBEAT;
 use safelight_web::http::address::ApiFile;
 use safelight_web::http::line::Line;
 use serde::de::DeserializeOwned;
-use ureq::{Agent, BodyReader};
 
 use super::output::not_understood;
 
@@ -39,7 +41,7 @@ const MAX_LINE: u64 = 512 << 20;
 /// The node that runs on one home.
 #[derive(Debug)]
 pub struct Client {
-    agent: Agent,
+    http: blocking::Client,
     api: ApiFile,
     home: Home,
     timeout: Duration,
@@ -49,7 +51,7 @@ impl Client {
     /// Finds the node that runs on the home in `dir`; waits up to `timeout` for one that is just starting.
     pub fn find(dir: &Path, timeout: Duration) -> Result<Self, Failure> {
         let home = Home::open(dir)?;
-        let agent = agent();
+        let http = http_client().map_err(|reason| NodeError::System { reason })?;
         let (deadline, launched) = (Instant::now() + timeout, Instant::now() + LAUNCH.min(timeout));
         loop {
             // The lock first: a node that is killed leaves its address behind, but never its lock.
@@ -59,7 +61,7 @@ impl Client {
             match api {
                 _ if !locked && Instant::now() >= launched => return Err(not_running(dir)),
                 _ if !locked => thread::sleep(START_PAUSE),
-                Some(api) if is_up(&agent, &api) => return Ok(Self { agent, api, home, timeout }),
+                Some(api) if is_up(&http, &api) => return Ok(Self { http, api, home, timeout }),
                 _ if Instant::now() >= deadline => {
                     let message =
                         format!("Safelight on {} is still starting, or does not answer", dir.display());
@@ -112,15 +114,14 @@ impl Client {
     }
 
     /// Sends `command`; gives the answer as it comes.
-    fn send(&self, command: Command) -> Result<BodyReader<'static>, Failure> {
+    fn send(&self, command: Command) -> Result<Response, Failure> {
         let request = Request { command, timeout_seconds: self.timeout.as_secs().max(1) };
         let mut body = SecretBytes::default();
         serde_json::to_writer(&mut body, &request).expect("a command is plain JSON");
         let url = format!("http://{}/api/v1/command", self.api.address);
-        let post = self.agent.post(url).header("Authorization", self.api.token.bearer());
-        let sent = post.header("Content-Type", "application/json").send(&*body);
-        let answer = sent.map_err(|error| self.silent(&error.to_string()))?;
-        Ok(answer.into_body().into_reader())
+        let post = self.http.post(url).header("Authorization", self.api.token.bearer());
+        let sent = post.header("Content-Type", "application/json").body(Bytes::from_owner(body)).send();
+        sent.map_err(|error| self.silent(&error.to_string()))
     }
 
     fn silent(&self, why: &str) -> Failure {
@@ -130,18 +131,15 @@ impl Client {
     }
 }
 
-fn agent() -> Agent {
-    let config = Agent::config_builder()
-        .proxy(None)
-        .max_redirects(0)
-        .http_status_as_error(false)
-        .timeout_connect(Some(CONNECT_TIMEOUT))
-        .timeout_per_read(Some(SILENCE));
-    config.build().new_agent()
+fn http_client() -> Result<blocking::Client, String> {
+    let client = blocking::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
+    // The blocking client's timeout applies to each read, not to the whole answer.
+    let client = client.connect_timeout(CONNECT_TIMEOUT).timeout(SILENCE);
+    client.tls_backend_preconfigured(tls::config(None)?).build().map_err(|error| error.to_string())
 }
 
-fn is_up(agent: &Agent, api: &ApiFile) -> bool {
-    let health = agent.get(format!("http://{}/health", api.address)).call();
+fn is_up(http: &blocking::Client, api: &ApiFile) -> bool {
+    let health = http.get(format!("http://{}/health", api.address)).send();
     health.is_ok_and(|answer| answer.status().is_success())
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use safelight_commands::kit::{KitDoc, WHAT_MUST_SURVIVE, typable_address};
+use safelight_commands::kit::{self, Block, INSTRUCTIONS, KitDoc, ONLY_LOCAL, WARNING};
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::status::Status;
@@ -127,8 +127,7 @@ SAFELIGHT RECOVERY KIT
 
 Library {library}
 
-Keep this page where the photos are not: with a friend, in a bank box. Whoever has
-it can read every photo of this library and own it. Nothing can replace it.
+{WARNING}
 
 THE PHRASE (24 words, in this order)
 
@@ -139,35 +138,15 @@ The same words for a phone's camera, so that nobody has to type them:
 
 YOUR COMPUTERS when this page was made
 
-{nodes}
-IF THE STUDIO IS GONE and other computers still run
-
-{WHAT_MUST_SURVIVE}
-
-1. On a new computer, install safelight. Write the 24 words into a file, phrase.txt.
-2. Run, with the address of a computer that still runs. Leave out --peer ADDRESS if
-   one is in the same home or office:
-
-   safelight recover --phrase-file phrase.txt --peer ADDRESS \\
-       --name NAME --site PLACE --volume FOLDER --to FOLDER-FOR-THE-PHOTOS
-
-   The photos come back into the last folder, one folder for each shoot, and every
-   file is checked against what it was when you took it in.
-3. Run `safelight run` to keep the library protected from here on, and then
-   `safelight lost --site PLACE` for the place that is gone, so that repairs begin.
-
-IF NO COMPUTER RUNS ANY MORE, but drives are left
-
-Every drive has plain files that explain themselves. Any set of drives that held
-enough of a shoot brings it back, with no network and no database:
-
-   safelight salvage DRIVE-1 DRIVE-2 --phrase-file phrase.txt --to FOLDER
-
-   Copies of drives will do, and so will damaged ones: what can be read is used.
-
-AFTERWARDS delete phrase.txt.
-"
+{nodes}"
     );
+    for block in INSTRUCTIONS {
+        let _ = match block {
+            Block::Heading(text) => writeln!(page, "\n{}", text.to_uppercase()),
+            Block::Text(text) => writeln!(page, "\n{text}"),
+            Block::Command(text) => writeln!(page, "\n   {}", text.replace('\n', "\n   ")),
+        };
+    }
     page
 }
 
@@ -185,12 +164,9 @@ fn addresses(nodes: &[NodeDoc]) -> String {
     let (mut text, mut from_elsewhere) = (String::new(), Vec::new());
     for node in nodes {
         text.push_str(&format!("   {} at {} ({})\n", plain(&node.name), plain(&node.site), node.role));
-        let mut typed: Vec<_> =
-            node.addresses.iter().filter_map(|address| typable_address(address)).collect();
-        typed.sort_by_key(|(_, is_near)| *is_near);
-        typed.dedup();
+        let typed = kit::addresses(node);
         for (address, is_near) in &typed {
-            let only = if *is_near { "   (only in its own home or office)" } else { "" };
+            let only = if *is_near { format!("   {ONLY_LOCAL}") } else { String::new() };
             text.push_str(&format!("      {}{only}\n", plain(address)));
         }
         if typed.iter().all(|(_, is_near)| *is_near) {
@@ -254,20 +230,6 @@ mod tests {
         }
         assert!(page.lines().all(|line| line.chars().count() <= 84), "it is printed on paper\n{page}");
         assert_eq!(page.matches("a phone's camera").count(), 2, "{page}");
-    }
-
-    #[test]
-    fn addresses_are_short_enough_to_be_typed() {
-        let typed = |address: &str| typable_address(address);
-        assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3"), Some(("203.0.113.7".into(), false)));
-        assert_eq!(
-            typed("/ip6/2001:db8::1/udp/99/quic-v1/p2p/12D3"),
-            Some(("[2001:db8::1]:99".into(), false))
-        );
-        assert_eq!(typed("/dns/nas.example.org/tcp/3210/p2p/12D3"), Some(("nas.example.org".into(), false)));
-        assert_eq!(typed("/ip4/192.168.1.2/tcp/3210/p2p/12D3"), Some(("192.168.1.2".into(), true)));
-        assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3/p2p-circuit/p2p/12D4"), None);
-        assert_eq!(typed("nonsense"), None);
     }
 
     #[test]

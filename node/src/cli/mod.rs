@@ -1,7 +1,7 @@
 //! The command line: from words to a command, from its outcome to lines and an exit code.
 //!
 //! Each command has a file here, with its arguments and the text that people are shown; what it does stands in
-//! [`crate::commands`]. `args` lists them all. `home` finds the node that is asked and `client` asks it, `here` does what needs
+//! `safelight_commands`. `args` lists them all, `help` groups them. `home` finds the node that is asked and `client` asks it, `here` does what needs
 //! none, `question` asks people, `output`, `table` and `progress` show things.
 
 mod args;
@@ -14,6 +14,7 @@ mod drill;
 mod eject;
 mod files;
 mod find;
+mod help;
 mod here;
 mod home;
 mod inbox;
@@ -86,7 +87,10 @@ pub fn run(args: Vec<OsString>) -> ExitCode {
     complete::answer_shell();
     let exit = match Cli::try_parse_from(&args) {
         Ok(cli) => perform(cli),
-        Err(error) => misunderstood(&error, &args),
+        // The grouped help takes a while to make, so it is made only when it may be shown.
+        Err(error) => {
+            misunderstood(&help::grouped().try_get_matches_from(&args).err().unwrap_or(error), &args)
+        }
     };
     ExitCode::from(u8::from(exit))
 }

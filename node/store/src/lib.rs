@@ -1,3 +1,8 @@
+//! A node's data folder.
+//!
+//! [`home`] lays it out and locks it. [`Store`] is its database, in which every commit is fsynced. [`keys`] and
+//! [`catalogs`] are files beside the database.
+
 pub mod catalogs;
 pub mod db;
 pub mod home;

@@ -1,11 +1,9 @@
 //! Recovery phrase: the check that people still have it, and the kit for the drawer.
 
-use std::collections::BTreeSet;
-
 use axum::Router;
 use axum::routing::{get, post};
 use maud::html;
-use safelight_commands::kit::{WHAT_MUST_SURVIVE, typable_address};
+use safelight_commands::kit::{Block, INSTRUCTIONS, ONLY_LOCAL, WARNING, addresses};
 use safelight_commands::nodes::Nodes;
 use safelight_commands::phrase::phrase_of;
 use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion};
@@ -51,19 +49,19 @@ async fn kit(page: Page, fields: Fields) -> Shown {
     phrase_of(&fields.secret("phrase"), page.app())?;
     let computers = page.ask(Nodes {}).await?.nodes;
     let body = html! {
-        (heading("Safelight recovery kit", "Keep this page where the photos are not. Whoever has it can see every photo."))
+        (heading("Safelight recovery kit", WARNING))
         section.card.stack { (words(&fields.secret("phrase"))) }
         (list("Your computers", &computers, |node| item(format!("{} at {}", node.name, node.site), html! {
-            @for (address, is_near) in node.addresses.iter().filter_map(|address| typable_address(address)).collect::<BTreeSet<_>>() {
-                (address) @if is_near { " (only in its own home or office)" } br;
+            @for (address, is_near) in addresses(node) {
+                (address) @if is_near { " " (ONLY_LOCAL) } br;
             }
         })))
         section.stack {
-            h2 { "If the studio is gone" }
-            p { "Open Safelight on a new computer and choose “Recover a library”. Give it the words and one of the addresses." }
-            p { (WHAT_MUST_SURVIVE) }
-            h2 { "If only drives are left" }
-            p { code { "safelight salvage DRIVE-1 DRIVE-2 --phrase-file - --to FOLDER" } }
+            @for block in INSTRUCTIONS { @match block {
+                Block::Heading(text) => h2 { (text) },
+                Block::Text(text) => p { (text) },
+                Block::Command(text) => @for line in text.replace("\\\n", "").lines() { p { code { (line) } } },
+            } }
         }
     };
     page.show("Recovery kit", body)
