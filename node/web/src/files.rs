@@ -20,7 +20,7 @@ use safelight_common::failure::Failure;
 use safelight_core::shown::is_unseen;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, AlbumFile};
-use safelight_library::target::names::tame_name;
+use safelight_library::destination::names::tame_name;
 use safelight_proto::id::Hash;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 

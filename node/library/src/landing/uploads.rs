@@ -13,7 +13,7 @@ use super::Landing;
 use super::draft::{Draft, next_piece};
 use super::error::ReceiveError;
 use super::folders::MAX_PATH_BYTES;
-use crate::target::names::SafePath;
+use crate::destination::names::SafePath;
 
 /// An unfinished upload is kept for so long after its last bytes.
 pub const EXPIRY: Duration = Duration::from_secs(2 * 24 * 3600);

@@ -12,8 +12,8 @@ use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::destination::names::tame_name;
 use crate::listing::date::Date;
-use crate::target::names::tame_name;
 
 /// A folder for each year, and in it one for each day and shoot.
 pub const DEFAULT: &str = "{date:%Y}/{date:%Y-%m-%d} {shoot}/{stem}{ext}";

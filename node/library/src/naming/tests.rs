@@ -3,9 +3,9 @@ use safelight_proto::catalog::{Catalog, Entry, Taken};
 use safelight_proto::id::{RollId, ShootId};
 
 use super::*;
+use crate::destination::names::SafePath;
 use crate::listing::Listing;
 use crate::restore::tests::entry;
-use crate::target::names::SafePath;
 
 /// 2026-11-21 14:30:05.250
 const VOWS_MS: i64 = 1_795_271_405_250;

@@ -10,10 +10,10 @@ use safelight_proto::catalog::Entry;
 use safelight_proto::id::RollId;
 
 use super::filter::Filter;
+use crate::destination::names::tame_name;
 use crate::listing::Listed;
 use crate::naming::Rules;
 use crate::naming::template::Template;
-use crate::target::names::tame_name;
 
 /// A run of a file's bytes in the data part of a roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use super::files::WantedFile;
 use super::passes::Job;
 use super::work::Work;
 use super::writer::{Results, Writer};
-use crate::target::Restored;
+use crate::destination::Restored;
 
 /// Counts a file that is back, and where; nowhere when it was only checked.
 pub fn count(doc: &mut RestoreDoc, file: &WantedFile, restored: Option<Restored>) {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use safelight_common::check::{Check, Wanted};
 
 use super::together::NamedFile;
-use crate::target::{Place, RestoreError, RestoreFile, RestoreTarget, Restored};
+use crate::destination::{Place, RestoreError, RestoreFile, RestoreTarget, Restored};
 
 #[derive(Debug)]
 pub enum Target {

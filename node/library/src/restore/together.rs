@@ -7,7 +7,7 @@ use safelight_common::check::Wanted;
 use safelight_core::restore::names::{is_photo, split};
 
 use super::files::WantedFile;
-use crate::target::{Place, Restored};
+use crate::destination::{Place, Restored};
 
 /// A path and the file that belongs there.
 pub type NamedFile<'a> = (&'a [u8], &'a Wanted);

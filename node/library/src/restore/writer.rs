@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 use super::files::WantedFile;
 use super::tally::Tally;
 use super::target::{Target, TargetFile};
-use crate::target::{RestoreError, Restored};
+use crate::destination::{RestoreError, Restored};
 
 /// Pieces that wait to be written, of a segment at most.
 const WAITING: usize = 8;

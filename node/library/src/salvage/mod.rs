@@ -23,6 +23,7 @@ use serde::Serialize;
 use walkdir::WalkDir;
 
 use self::files::{Reads, ShardFile};
+use crate::destination::{RestoreError, RestoreTarget, Restored};
 use crate::listing::{Listing, Place};
 use crate::naming::template::Template;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
@@ -31,7 +32,6 @@ use crate::restore::filter::Filter;
 use crate::restore::outcome::count;
 use crate::restore::tally::Tally;
 use crate::restore::together::find_places;
-use crate::target::{RestoreError, RestoreTarget, Restored};
 
 /// Rebuilds every file that the shard files below `dirs` and the phrase can give, each shoot in a folder of its own
 /// below `to`. Blocks.

@@ -30,6 +30,7 @@ use super::staging::{PATIENCE, Staging, is_marked};
 use super::{WorkingError, as_path};
 use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
+use crate::destination::rename_new;
 use crate::listing::{Listing, shown};
 use crate::restore::files::{WantedFile, system_time, wanted_files};
 use crate::restore::filter::Filter;
@@ -37,7 +38,6 @@ use crate::restore::tally::Tally;
 use crate::restore::target::Target;
 use crate::restore::work::Work;
 use crate::shoots::{ShootView, shoot_called, title};
-use crate::target::rename_new;
 
 /// So much of the folder's drive stays free; a fiftieth of a small one.
 const LEFT_FREE_BYTES: u64 = 2_000_000_000;

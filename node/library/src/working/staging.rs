@@ -15,7 +15,7 @@ use safelight_proto::id::Hash;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use crate::target::random_name;
+use crate::destination::random_name;
 
 /// A working folder that takes nothing for this long does not hold up the backup any longer.
 pub const PATIENCE: Duration = Duration::from_secs(30);

@@ -16,9 +16,9 @@ use safelight_common::runtime::blocking;
 use safelight_core::restore::names::{split, with_mark};
 use safelight_library::browse::album;
 use safelight_library::cache::albums::{Album, AlbumFile};
+use safelight_library::destination::names::tame_name;
 use safelight_library::landing::error::ReceiveError;
 use safelight_library::shoots::list_shoots;
-use safelight_library::target::names::tame_name;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 use super::folders;

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use safelight_core::restore::names::{split, with_mark};
 use safelight_core::shown::is_unseen;
-use safelight_library::target::names::SafePath;
+use safelight_library::destination::names::SafePath;
 use unicode_normalization::UnicodeNormalization;
 
 /// A name for each of these paths, in their order. Of two that would be one, the second is `NAME (2).JPG`.

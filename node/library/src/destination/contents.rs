@@ -1,0 +1,79 @@
+//! What is in the files of a target folder, so that none is read for each of a thousand versions of its name.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::sync::{Mutex, PoisonError};
+
+use safelight_proto::id::Hash;
+
+/// A file as it was at some moment: one that was written to since has other times.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+struct Identity {
+    file: (u64, u64),
+    len: u64,
+    modified: (i64, i64),
+    changed: (i64, i64),
+}
+
+/// The hashes of files that were in the way of others, or stand beside them.
+#[derive(Debug, Default)]
+pub struct Contents(Mutex<HashMap<Identity, Hash>>);
+
+impl Contents {
+    /// The hash of a file, which is read at most once.
+    pub fn hash(&self, file: &mut File) -> io::Result<Hash> {
+        let before = identity(file)?;
+        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&before).copied();
+        if let Some(hash) = known {
+            return Ok(hash);
+        }
+        let hash = blake3::Hasher::new().update_reader(&mut *file)?.finalize().into();
+        if identity(file)? == before {
+            self.enter(before, hash);
+        }
+        Ok(hash)
+    }
+
+    /// Notes a file that was just written.
+    pub fn note(&self, file: &File, hash: Hash) {
+        if let Ok(identity) = identity(file) {
+            self.enter(identity, hash);
+        }
+    }
+
+    fn enter(&self, identity: Identity, hash: Hash) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(identity, hash);
+    }
+}
+
+fn identity(file: &File) -> io::Result<Identity> {
+    let meta = file.metadata()?;
+    Ok(Identity {
+        file: (meta.dev(), meta.ino()),
+        len: meta.len(),
+        modified: (meta.mtime(), meta.mtime_nsec()),
+        changed: (meta.ctime(), meta.ctime_nsec()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_read_once_until_it_changes() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let path = dir.path().join("a");
+        fs::write(&path, "old").expect("written");
+        let (contents, open) = (Contents::default(), || File::open(&path).expect("it is there"));
+        // What was noted is believed, so the file was not read.
+        contents.note(&open(), Hash::of(b"noted"));
+        assert_eq!(contents.hash(&mut open()).expect("known"), Hash::of(b"noted"));
+        fs::write(&path, "new!").expect("written");
+        assert_eq!(contents.hash(&mut open()).expect("read"), Hash::of(b"new!"));
+    }
+}
