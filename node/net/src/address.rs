@@ -60,7 +60,7 @@ impl Address {
     }
 
     /// Whether it is within this home or office, as far as it shows.
-    pub(super) fn is_local_network(&self) -> bool {
+    pub(super) fn is_near(&self) -> bool {
         ip_of(&self.place).is_some_and(is_local_network)
     }
 

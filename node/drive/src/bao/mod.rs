@@ -4,4 +4,4 @@ pub(crate) mod stream;
 pub(crate) mod tree;
 
 /// Longest shard, in bytes: a roll of 4 GiB at k = 1, with room to grow.
-const MAX_SHARD: u64 = 64 << 30;
+pub(crate) const MAX_SHARD: u64 = 64 << 30;

@@ -24,12 +24,12 @@ const HEADER: u64 = 8;
 pub const MAX_PROOF_GROUPS: u64 = 64;
 
 /// The geometry of a shard of `len` bytes.
-pub(super) fn tree(len: u64) -> BaoTree {
+pub(crate) fn tree(len: u64) -> BaoTree {
     BaoTree::new(len, BLOCK)
 }
 
 /// Groups as bao knows ranges.
-pub(super) fn chunk_ranges(groups: &Groups) -> ChunkRanges {
+pub(crate) fn chunk_ranges(groups: &Groups) -> ChunkRanges {
     let mut ranges = ChunkRanges::empty();
     for range in groups.ranges() {
         ranges |=
@@ -82,7 +82,7 @@ pub fn verify_stream(
 }
 
 /// A piece of a stream, already verified.
-pub(super) enum Piece<'a> {
+pub(crate) enum Piece<'a> {
     /// A pair of hashes and its place in the outboard, in bytes.
     Pair(u64, [u8; 64]),
     /// A group and its place in the shard.
@@ -90,7 +90,7 @@ pub(super) enum Piece<'a> {
 }
 
 /// Why a stream ended early.
-pub(super) enum Broken {
+pub(crate) enum Broken {
     /// It does not verify.
     Bad(String),
     /// It broke off.
@@ -100,7 +100,7 @@ pub(super) enum Broken {
 }
 
 /// Reads `groups` of a shard from `reader`, handing each piece on once it is verified.
-pub(super) fn decode(
+pub(crate) fn decode(
     hash: Hash,
     len: u64,
     groups: &Groups,

@@ -23,13 +23,13 @@ use crate::groups::{GROUP, Groups, count};
 const PAIR: u64 = 64;
 
 /// Length of the outboard of a shard of `len` bytes; zero where the shard is one group.
-pub(super) fn outboard_len(len: u64) -> u64 {
+pub(crate) fn outboard_len(len: u64) -> u64 {
     count(len).saturating_sub(1) * PAIR
 }
 
 /// A shard's data and outboard, to be read with every group checked.
 #[derive(Debug)]
-pub(super) struct Tree<'a> {
+pub(crate) struct Tree<'a> {
     pub(super) hash: Hash,
     pub(super) len: u64,
     pub(super) data: &'a File,
@@ -96,7 +96,7 @@ impl Tree<'_> {
 }
 
 /// BLAKE3 of a whole file and its tree, from its bytes alone, as they are on the medium.
-pub(super) fn read_tree(path: &Path) -> io::Result<HashedTree> {
+pub(crate) fn read_tree(path: &Path) -> io::Result<HashedTree> {
     let mut hasher = TreeHasher::new();
     read_through(&File::open(path)?, |bytes| hasher.update(bytes))?;
     Ok(hasher.finish())

@@ -211,7 +211,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Progress<S> {
 
 /// Opens shard streams.
 #[derive(Clone)]
-pub(super) struct Streams(pub Control);
+pub(crate) struct Streams(pub Control);
 
 impl Streams {
     /// Opens a stream and waits until the other side admitted it. The caller bounds the time.
@@ -256,7 +256,7 @@ impl Streams {
 }
 
 /// Without a connection libp2p-stream would dial, and wait for good.
-pub(super) fn is_member_connected(node: NodeId, views: &Views) -> Result<(), OpenError> {
+pub(crate) fn is_member_connected(node: NodeId, views: &Views) -> Result<(), OpenError> {
     if !views.members.borrow().contains(&node) {
         return Err(OpenError::NotMember);
     }
@@ -273,7 +273,7 @@ async fn answer(stream: &mut Stream) -> Option<u8> {
 }
 
 /// Takes inbound streams the moment they come, and admits them beside each other.
-pub(super) async fn accept(
+pub(crate) async fn accept(
     mut incoming: IncomingStreams,
     members: watch::Receiver<Arc<BTreeSet<NodeId>>>,
     signs: HeardPeers,
@@ -294,7 +294,7 @@ pub(super) async fn accept(
     }
 }
 
-pub(super) fn member(peer: &PeerId, members: &watch::Receiver<Arc<BTreeSet<NodeId>>>) -> Option<NodeId> {
+pub(crate) fn member(peer: &PeerId, members: &watch::Receiver<Arc<BTreeSet<NodeId>>>) -> Option<NodeId> {
     // The handlers of strangers do not know the protocol; a member may be removed meanwhile.
     let node = node_id(peer).ok()?;
     members.borrow().contains(&node).then_some(node)
