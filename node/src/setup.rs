@@ -1,6 +1,5 @@
 //! `setup`: a computer joins in and starts by itself, in one go.
 
-use rustix::fs::{Access, access};
 use safelight_engine::provision::MemberDoc;
 use safelight_proto::vocabulary::Media;
 use schemars::JsonSchema;

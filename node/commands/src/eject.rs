@@ -1,9 +1,9 @@
 //! `eject`: a memory card is unmounted. That works for the user who mounted it, so the command line does it without the node.
 
 use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 
+use safelight_platform::device;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -45,16 +45,9 @@ impl Action for CardEject {
 /// Unmounts a card, and nothing that is none.
 pub fn unmount(card: &Path) -> Ejected {
     let folder = real(card);
-    // `umount` hands what a desktop has mounted over to that desktop's service.
-    let problem = match plugged_in()
-        .iter()
-        .any(|(at, _)| *at == folder)
-        .then(|| Command::new("umount").arg(&folder).output())
-    {
-        None => Some("no memory card is mounted there".into()),
-        Some(Ok(done)) if done.status.success() => None,
-        Some(Ok(done)) => Some(String::from_utf8_lossy(&done.stderr).trim().to_owned()),
-        Some(Err(error)) => Some(format!("umount cannot be started: {error}")),
+    let problem = match plugged_in().iter().any(|(at, _)| *at == folder) {
+        true => device::unmount(&folder).err(),
+        false => Some("no memory card is mounted there".into()),
     };
     Ejected { path: card.display().to_string(), problem }
 }

@@ -2,7 +2,6 @@
 
 use std::io;
 use std::io::{Read, Write};
-use std::os::unix::fs::OpenOptionsExt;
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};

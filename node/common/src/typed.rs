@@ -2,9 +2,9 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fmt;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
+use safelight_platform::path;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
@@ -45,7 +45,7 @@ impl Serialize for RawPath {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let form = match self.0.to_str() {
             Some(text) => PathForm::Text(text.to_owned()),
-            None => PathForm::Bytes { hex: HEXLOWER_PERMISSIVE.encode(self.0.as_os_str().as_bytes()) },
+            None => PathForm::Bytes { hex: HEXLOWER_PERMISSIVE.encode(self.0.as_os_str().as_encoded_bytes()) },
         };
         form.serialize(serializer)
     }
@@ -62,10 +62,10 @@ impl<'de> Deserialize<'de> for RawPath {
         if bytes.contains(&0) {
             return Err(de::Error::custom("a path has a NUL byte"));
         }
-        if !Path::new(OsStr::from_bytes(&bytes)).is_absolute() {
+        if !Path::new(path::from_bytes(&bytes)).is_absolute() {
             return Err(de::Error::custom("a path is not absolute"));
         }
-        Ok(Self(OsString::from_vec(bytes).into()))
+        Ok(Self(path::from_vec(bytes).into()))
     }
 }
 

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
 
-use rustix::fs::{Mode, OFlags};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use safelight_platform::fs::file::open_without_waiting;
+use safelight_platform::process;
+
 
 use crate::span::Span;
 use crate::{Want, formats, thumbnail, wire};
@@ -17,7 +18,8 @@ const ADDRESS_SPACE_BYTES_MAX: u64 = 768 << 20;
 ///
 /// Call it before any thread is started, since their stacks and heaps count against the limit on memory.
 pub fn serve() -> io::Result<()> {
-    limit_self()?;
+    // If the parent has died already, the closed pipes end this process.
+    process::confine(ADDRESS_SPACE_BYTES_MAX)?;
     let (mut requests, mut answers) = (io::stdin().lock(), io::stdout().lock());
     loop {
         let request = match wire::read_frame(&mut requests) {
@@ -29,22 +31,6 @@ pub fn serve() -> io::Result<()> {
     }
 }
 
-fn limit_self() -> io::Result<()> {
-    // If the parent has died already, the closed pipes end this process.
-    #[cfg(target_os = "linux")]
-    rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
-    for (resource, limit) in [
-        (Resource::As, ADDRESS_SPACE_BYTES_MAX),
-        (Resource::Fsize, 0),
-        (Resource::Core, 0),
-        (Resource::Nproc, 0),
-    ] {
-        let limit = Some(getrlimit(resource).current.map_or(limit, |inherited| inherited.min(limit)));
-        setrlimit(resource, Rlimit { current: limit, maximum: limit })?;
-    }
-    Ok(())
-}
-
 fn answer(path: &Path, want: Want, answers: &mut impl Write) -> io::Result<()> {
     let file = open_regular(path);
     let found =
@@ -54,10 +40,9 @@ fn answer(path: &Path, want: Want, answers: &mut impl Write) -> io::Result<()> {
     wire::write_frame(answers, &thumbnail.unwrap_or_default())
 }
 
-/// The file and its length. Opening a named pipe would wait for a writer without `NONBLOCK`.
+/// The file and its length.
 fn open_regular(path: &Path) -> Option<(File, u64)> {
-    let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-    let file = File::from(rustix::fs::open(path, flags, Mode::empty()).ok()?);
+    let file = open_without_waiting(path).ok()?;
     let metadata = file.metadata().ok()?;
     metadata.is_file().then_some((file, metadata.len()))
 }

@@ -7,6 +7,8 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use safelight_platform::process;
+
 use crate::{Examined, Want, wire};
 
 /// With `EXIT_WAIT`, less than the 8 s that `finish` promises.
@@ -107,7 +109,7 @@ impl Worker {
     fn send(&mut self, request: &[u8]) -> Option<()> {
         let requests = self.child.stdin.as_mut()?;
         // A child that does not read must not hold up its parent.
-        rustix::io::ioctl_fionbio(&*requests, true).ok()?;
+        process::set_nonblocking(requests).ok()?;
         wire::write_frame(requests, request).ok()
     }
 

@@ -2,7 +2,8 @@
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
-use std::os::unix::fs::FileExt;
+
+use safelight_platform::fs::file::PositionedIo;
 
 /// No length that a file claims makes us allocate more at once.
 const READ_BYTES_MAX: u64 = 64 << 20;

@@ -5,9 +5,9 @@
 
 use std::ffi::OsStr;
 use std::io::{self, Read, Write};
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
+use safelight_platform::path::from_bytes;
 use prost::Message;
 
 use crate::date::{LOCAL_MS_RANGE, OFFSET_MINUTES_MAX};
@@ -34,12 +34,12 @@ pub fn read_frame(from: &mut impl Read) -> io::Result<Vec<u8>> {
 }
 
 pub fn encode_request(path: &Path, want: Want) -> Vec<u8> {
-    [&[u8::from(want == Want::FactsAndThumbnail)], path.as_os_str().as_bytes()].concat()
+    [&[u8::from(want == Want::FactsAndThumbnail)], path.as_os_str().as_encoded_bytes()].concat()
 }
 
 pub fn decode_request(frame: &[u8]) -> Option<(&Path, Want)> {
     let (want, path) = frame.split_first()?;
-    Some((Path::new(OsStr::from_bytes(path)), if *want == 0 { Want::Facts } else { Want::FactsAndThumbnail }))
+    Some((Path::new(from_bytes(path)), if *want == 0 { Want::Facts } else { Want::FactsAndThumbnail }))
 }
 
 /// Zero or empty means unknown, except where a field is optional.

@@ -12,11 +12,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use safelight_platform::host::uptime_ms;
 use futures::io::{AsyncRead, AsyncWrite};
 use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
 use libp2p::core::upgrade::{InboundConnectionUpgrade, OutboundConnectionUpgrade, UpgradeInfo};
 use libp2p::yamux;
-use rustix::time::{ClockId, clock_gettime};
 use tokio::time::{Instant, Sleep};
 
 use crate::limits::Patience;
@@ -38,26 +38,19 @@ impl Watch {
     /// This machine lost an address: connections that led from there are dead, and nothing tells which ones did. Those
     /// on which something is heard soon go on.
     pub fn doubt(&self) {
-        self.doubted.store(clock(), Ordering::Relaxed);
+        self.doubted.store(uptime_ms(), Ordering::Relaxed);
     }
 
     fn is_dead(&self, heard: u64) -> bool {
         let in_doubt = heard < self.doubted.load(Ordering::Relaxed);
         let most = if in_doubt { self.patience.doubt } else { self.patience.silence };
-        u128::from(clock().saturating_sub(heard)) >= most.as_millis()
+        u128::from(uptime_ms().saturating_sub(heard)) >= most.as_millis()
     }
 
     /// How often a connection is looked at: also soon after the machine was suspended, when its timers stood still.
     fn glance(&self) -> Duration {
         self.patience.doubt / 4
     }
-}
-
-/// Milliseconds since this machine was started, those included in which it was suspended.
-fn clock() -> u64 {
-    let now = clock_gettime(ClockId::Boottime);
-    // Neither is ever negative.
-    now.tv_sec.unsigned_abs() * 1000 + now.tv_nsec.unsigned_abs() / 1_000_000
 }
 
 /// Yamux over a connection that is watched.
@@ -147,7 +140,7 @@ pub struct WatchedStream<C> {
 impl<C> WatchedStream<C> {
     fn new(io: C, watch: Watch, sign: Option<Arc<HeardPeer>>) -> Self {
         let look = Box::pin(tokio::time::sleep(watch.glance()));
-        Self { io, watch, sign, heard: clock(), look }
+        Self { io, watch, sign, heard: uptime_ms(), look }
     }
 
     /// Passes on what came of reading or writing; a wait ends with the connection.
@@ -170,7 +163,7 @@ impl<C: AsyncRead + Unpin> AsyncRead for WatchedStream<C> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut [u8]) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.io).poll_read(cx, buf);
         if matches!(polled, Poll::Ready(Ok(1..))) {
-            self.heard = clock();
+            self.heard = uptime_ms();
             if let Some(sign) = &self.sign {
                 sign.heard();
             }

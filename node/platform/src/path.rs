@@ -1,6 +1,17 @@
-//! Paths to what may have to be made yet.
+//! Paths as bytes, and paths to what does not exist yet.
 
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
+
+/// The name with these bytes; the inverse of [`OsStr::as_encoded_bytes`].
+pub fn from_bytes(bytes: &[u8]) -> &OsStr {
+    OsStr::from_bytes(bytes)
+}
+
+pub fn from_vec(bytes: Vec<u8>) -> OsString {
+    OsString::from_vec(bytes)
+}
 
 /// What is at `path`, or the nearest folder above it that is there.
 pub fn existing(path: &Path) -> &Path {

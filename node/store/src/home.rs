@@ -3,15 +3,13 @@
 //! A home is complete when `node.redb` stands in it; that file is renamed into place last, so a home that
 //! broke off while it was made can simply be made again.
 
-use std::fs::{DirBuilder, File, OpenOptions};
+use std::fs::{TryLockError, DirBuilder, File, OpenOptions};
 use std::io::{Read, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use rustix::fs::FlockOperation;
-use rustix::io::Errno;
+use safelight_platform::fs::{dir,file,rights};
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::{Explain, as_display_path, as_text};
 use safelight_common::units::quoted;
@@ -135,8 +133,8 @@ impl Home {
     pub fn create(dir: &Path) -> Result<Self, HomeError> {
         Self::check_vacant(dir)?;
         let home = Self { dir: dir.to_owned() };
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(dir);
-        made.and_then(|()| fs::set_permissions(dir, fs::Permissions::from_mode(0o700)))
+        let made = dir::private().recursive(true).create(dir);
+        made.and_then(|()| rights::set_mode(dir, 0o700))
             .map_err(|e| home.io(e))?;
         Ok(home)
     }
@@ -164,13 +162,13 @@ impl Home {
     pub fn lock(&self) -> Result<HomeLock, HomeError> {
         let mut file = self.lock_file(true).map_err(|e| self.io(e))?;
         for attempt in 1.. {
-            match rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive) {
+            match file.try_lock() {
                 Ok(()) => break,
-                Err(Errno::WOULDBLOCK) if attempt < LOCK_ATTEMPTS => std::thread::sleep(LOCK_PAUSE),
-                Err(Errno::WOULDBLOCK) => {
+                Err(TryLockError::WouldBlock) if attempt < LOCK_ATTEMPTS => std::thread::sleep(LOCK_PAUSE),
+                Err(TryLockError::WouldBlock) => {
                     return Err(HomeError::HomeInUse { dir: self.dir.clone(), pid: read_pid(&mut file) });
                 }
-                Err(errno) => return Err(self.io(errno.into())),
+                Err(TryLockError::Error(error)) => return Err(self.io(error)),
             }
         }
         // A node starts on a full disk, too.
@@ -185,10 +183,10 @@ impl Home {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(false),
             Err(e) => return Err(self.io(e)),
         };
-        match rustix::fs::flock(&file, FlockOperation::NonBlockingLockShared) {
+        match file.try_lock_shared() {
             Ok(()) => Ok(false),
-            Err(Errno::WOULDBLOCK) => Ok(true),
-            Err(errno) => Err(self.io(errno.into())),
+            Err(TryLockError::WouldBlock) => Ok(true),
+            Err(TryLockError::Error(error)) => Err(self.io(error)),
         }
     }
 
@@ -260,7 +258,7 @@ impl Home {
 
     fn lock_file(&self, create: bool) -> io::Result<File> {
         let path = self.dir.join(LOCK);
-        let file = OpenOptions::new().read(true).write(true).create(create).mode(0o600).open(&path)?;
+        let file = file::private().read(true).create(create).open(&path)?;
         if create {
             access::hand_over(&path, &self.dir);
         }

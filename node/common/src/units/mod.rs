@@ -2,7 +2,6 @@
 
 pub mod understood;
 
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -127,7 +126,7 @@ pub fn rfc3339(millis: u64) -> String {
 
 /// `path` as one word of a command that a person is to copy; with a leading dash it is no option.
 pub fn quoted(path: &Path) -> String {
-    let bytes = path.as_os_str().as_bytes();
+    let bytes = path.as_os_str().as_encoded_bytes();
     match bytes.starts_with(b"-") {
         true => format!("./{}", shown::quoted(bytes)),
         false => shown::quoted(bytes),

@@ -9,9 +9,9 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 
+use safelight_platform::fs::file::PositionedIo;
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use safelight_core::code::{HashedTree, TreeHasher};
 use safelight_platform::fs::direct::read_through;

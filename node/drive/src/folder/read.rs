@@ -4,9 +4,9 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
+use safelight_platform::fs::file::PositionedIo;
 use safelight_platform::fs::durable::forget;
 use safelight_proto::id::Hash;
 use safelight_proto::shard::{BLOCK, ShardId};

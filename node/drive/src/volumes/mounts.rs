@@ -3,19 +3,18 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::device::MOUNT_FOLDERS;
 use safelight_proto::id::VolumeId;
 
 use crate::folder::marker::Marker;
 
-/// Folders with drives in them, and how many folders deeper the drives are at most: `/media/USER/DRIVE`.
-const PLACES: [(&str, usize); 4] = [("/media", 2), ("/run/media", 2), ("/mnt", 1), ("/Volumes", 1)];
 /// Folders that are looked at in one place at most.
 const MAX_FOLDERS: usize = 256;
 
 /// The folder of `volume` on a drive that is mounted in a usual place, when it was in `home` before. Looks at markers only.
 /// Blocks.
 pub fn find(volume: VolumeId, home: &Path) -> Option<PathBuf> {
-    PLACES.iter().find_map(|(place, depth)| find_in(Path::new(place), *depth, volume, home))
+    MOUNT_FOLDERS.iter().find_map(|(place, depth)| find_in(Path::new(place), *depth, volume, home))
 }
 
 fn find_in(place: &Path, depth: usize, volume: VolumeId, home: &Path) -> Option<PathBuf> {

@@ -2,10 +2,10 @@
 
 use std::fs::{File, Metadata, TryLockError};
 use std::io::ErrorKind;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use safelight_platform::fs::file::FileId;
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::Failure;
 use safelight_common::units::{bytes, quoted};
@@ -133,7 +133,7 @@ impl Place {
 
     /// Whether both are one folder, by whatever names or mounts.
     fn is(&self, other: &Self) -> bool {
-        let id = |meta: &Metadata| (meta.dev(), meta.ino());
+        let id = FileId::of;
         let (mine, others) = (self.folder.as_ref().map(id), other.folder.as_ref().map(id));
         self.real == other.real || (mine.is_some() && mine == others)
     }

@@ -2,7 +2,6 @@
 //! attempt must come as the same one.
 
 use std::io;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_common::failure::Failure;
@@ -65,7 +64,7 @@ fn files(home: &Path) -> Vec<PathBuf> {
 }
 
 fn files_beside(home: &Path, refuge: Option<&Path>) -> Vec<PathBuf> {
-    let name = || format!("joining-{}", Hash::of(real(home).as_os_str().as_bytes()));
+    let name = || format!("joining-{}", Hash::of(real(home).as_os_str().as_encoded_bytes()));
     let outside = refuge.map(|folder| folder.join(name()));
     outside.into_iter().chain([home.join(FILE)]).collect()
 }

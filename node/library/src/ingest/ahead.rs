@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::mpsc::sync_channel;
 
-use rustix::fs::{Advice, Mode, OFlags, fadvise, open};
+use safelight_platform::fs::file::prefetch;
+
 
 use super::survey::Found;
 
@@ -15,10 +16,7 @@ const SMALL_BYTES: u64 = 256 << 10;
 /// The same walk. All that this adds is a wish, so what fails of it is of no concern.
 pub fn read_ahead(walk: impl Iterator<Item = (usize, Found)>) -> impl Iterator<Item = (usize, Found)> {
     let (wishes, wished) = sync_channel::<PathBuf>(FILES_AHEAD);
-    let fetch = |path: PathBuf| {
-        let file = open(path, OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty());
-        file.and_then(|file| fadvise(file, 0, None, Advice::WillNeed)).ok();
-    };
+    let fetch = |path: PathBuf| drop(prefetch(&path));
     std::thread::Builder::new()
         .name("read ahead".into())
         .spawn(move || wished.into_iter().for_each(fetch))

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::process::OWN_PROGRAM;
 use safelight_media::{Examined, Examiner, Want};
 use safelight_proto::catalog::{Details, Position, Taken};
 
@@ -17,7 +18,7 @@ pub const CHILD: &str = "--examine-photos";
 
 pub fn examiner() -> Examiner {
     // Still this very program after an update has replaced its file.
-    Examiner::new("/proc/self/exe".into(), vec![CHILD.into()])
+    Examiner::new(OWN_PROGRAM.into(), vec![CHILD.into()])
 }
 
 /// Blocks.

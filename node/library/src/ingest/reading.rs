@@ -9,11 +9,11 @@ use std::hash::Hasher;
 use std::io;
 use std::io::{Read, Seek, SeekFrom};
 use std::num::NonZeroU64;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use rustix::fs::{Advice, fadvise};
+use safelight_platform::fs::durable;
+use safelight_platform::fs::file::{PositionedIo,open_without_waiting};
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::rights;
 use safelight_proto::catalog::{Details, Entry, Sums};
@@ -120,8 +120,7 @@ impl Reading {
     /// Opens a file, and finds out how long it is; that may take a while, unless `ended` says that it has no use any more.
     pub fn open(path: &Path, ended: impl Fn() -> bool) -> Result<Self, ReadError> {
         // Should a pipe have taken the file's place since the walk, opening it must not wait for a writer.
-        let flags = rustix::fs::OFlags::NONBLOCK.bits() as i32;
-        let file = OpenOptions::new().read(true).custom_flags(flags).open(path)?;
+        let file = open_without_waiting(path)?;
         let meta = file.metadata()?;
         if !meta.is_file() {
             return Err(ReadError::Io(io::Error::other("it is no longer a regular file")));
@@ -225,7 +224,7 @@ impl Reading {
     /// Reads all of the file once more, from its card and not from memory, and compares it with what was read before.
     pub fn check_again(&mut self, before: Hash, ended: impl Fn() -> bool) -> Result<(), ReadError> {
         // Where the system keeps its copy all the same, as that of a file in use, this is a weaker proof.
-        let _ = fadvise(&self.file, 0, None, Advice::DontNeed);
+        let _ = durable::drop_cache(&self.file);
         self.at = 0;
         self.file.seek(SeekFrom::Start(0))?;
         match self.hash_rest(Hashers::default(), ended)?.0 == before {
@@ -279,7 +278,7 @@ impl Reading {
     pub fn let_go(&mut self) {
         if self.at >= self.let_go + CACHED || self.at == self.len {
             // It is only a wish. What the system read ahead stays.
-            let _ = fadvise(&self.file, 0, NonZeroU64::new(self.at), Advice::DontNeed);
+            durable::forget(&self.file, 0..self.at);
             self.let_go = self.at;
         }
     }

@@ -3,7 +3,6 @@
 //! The folders are walked twice, so that a card with a million files takes no more memory than one with ten.
 
 use std::collections::BTreeSet;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_proto::limit::{PATH_MAX, THUMBNAIL_BYTES};
@@ -99,7 +98,7 @@ fn found(entry: Entry) -> Found {
 
 /// The name as text, with its own bytes where those are no UTF-8; `None` when it is too long for a catalog.
 fn named(name: &Path) -> Option<(String, Option<Vec<u8>>)> {
-    let bytes = name.as_os_str().as_bytes();
+    let bytes = name.as_os_str().as_encoded_bytes();
     let text = name.to_string_lossy();
     let raw = (text.as_bytes() != bytes).then(|| bytes.to_vec());
     (bytes.len() <= PATH_MAX && text.len() <= PATH_MAX).then(|| (text.into_owned(), raw))

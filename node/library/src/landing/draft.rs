@@ -2,10 +2,11 @@
 
 use std::fs::{DirBuilder, File};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use safelight_platform::fs::dir;
+use safelight_platform::fs::file::PositionedIo;
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
 use safelight_common::clock::wall_millis;
@@ -62,7 +63,7 @@ impl Draft {
         let id = u128::from_le_bytes(random::random()?);
         Self::open(landing, id, length, move |landing| {
             let claim = landing.room.admit(length.unwrap_or(0))?;
-            let made = DirBuilder::new().recursive(true).mode(0o700).create(&landing.dir);
+            let made = dir::private().recursive(true).create(&landing.dir);
             Ok((made.and_then(|()| File::create_new(landing.path(id))).map_err(unwritten)?, Some(claim)))
         })
         .await

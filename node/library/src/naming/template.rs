@@ -3,7 +3,6 @@
 use std::ffi::OsStr;
 use std::fmt;
 use std::fmt::Write;
-use std::os::unix::ffi::OsStringExt;
 use std::str::FromStr;
 
 use chrono::{NaiveDateTime, Timelike};
@@ -102,7 +101,7 @@ impl Template {
 
 /// A name that Macs and Windows computers can open, too.
 fn tame(name: &str) -> Vec<u8> {
-    tame_name(OsStr::new(name)).into_vec()
+    tame_name(OsStr::new(name)).into_encoded_bytes()
 }
 
 /// Shoots are often called "2026-11-21 Smith". Behind that very date it is not written twice.

@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use safelight_platform::fs::file::PositionedIo;
 use safelight_core::restore::salvage::{ShardBytes, Unreadable};
 
 use crate::restore::document::SourceDoc;

@@ -152,6 +152,19 @@ fn has_rights(kind: u64, on_disk: bool) -> bool {
     !made_up
 }
 
+/// Folders in which drives are usually mounted, and how many levels deep: `/media/USER/DRIVE`.
+pub const MOUNT_FOLDERS: [(&str, usize); 4] = [("/media", 2), ("/run/media", 2), ("/mnt", 1), ("/Volumes", 1)];
+
+/// Unmounts the drive at `folder`. The error is the system's own text.
+pub fn unmount(folder: &Path) -> Result<(), String> {
+    // `umount` hands what a desktop has mounted over to that desktop's service.
+    match std::process::Command::new("umount").arg(folder).output() {
+        Ok(done) if done.status.success() => Ok(()),
+        Ok(done) => Err(String::from_utf8_lossy(&done.stderr).trim().to_owned()),
+        Err(error) => Err(format!("umount cannot be started: {error}")),
+    }
+}
+
 /// Whether what is written at `path`, which may have to be made, outlives a restart of the machine. Nothing in a container does
 /// for certain: whoever makes it anew may keep only some of its folders.
 pub fn is_persistent(path: &Path) -> bool {

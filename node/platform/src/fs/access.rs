@@ -41,6 +41,11 @@ pub fn owner(path: &Path) -> Option<u32> {
     Some(fs::metadata(existing(path)).ok()?.uid())
 }
 
+/// The number of the user who owns a file.
+pub fn owner_of(file: &fs::Metadata) -> u32 {
+    file.uid()
+}
+
 /// The other user whose file `path` is.
 pub fn other_owner(path: &Path) -> Option<String> {
     owner(path).filter(|owner| *owner != geteuid().as_raw()).map(name_of)

@@ -1,7 +1,9 @@
 //! Who may read and write a file: taken when it comes in, given back when it comes out.
 
-use std::fs::{File, Permissions};
+use std::fs::{self, File, Metadata, Permissions};
+use std::io;
 use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
 
 use safelight_proto::catalog::RIGHTS;
 
@@ -9,6 +11,15 @@ use crate::device::keeps_rights;
 
 /// What a file that comes back gives its owner in any case: who cannot read a photo does not have it back.
 const OWNER_READS: u32 = 0o400;
+
+/// The Unix permission bits of a file or folder.
+pub fn mode(file: &Metadata) -> u32 {
+    file.permissions().mode()
+}
+
+pub fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
+    fs::set_permissions(path, Permissions::from_mode(mode))
+}
 
 /// The rights of an open file; nothing where nobody chose them, as on a memory card.
 pub fn of(file: &File) -> Option<u32> {

@@ -5,9 +5,9 @@
 //! is overwritten after that. Earlier programs refuse such a home, as one of another version, and change nothing in it.
 
 use std::ffi::OsString;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
+use safelight_platform::path;
 use redb::WriteTransaction;
 use safelight_core::event::Step;
 use safelight_proto::id::{LibraryId, NodeId};
@@ -84,7 +84,7 @@ fn point_to(write: &WriteTransaction, node: &NodeId, outside: Option<&Path>) -> 
     meta.insert("version", [VERSION].as_slice())?;
     meta.insert(NODE, node.0.as_slice())?;
     match outside {
-        Some(folder) => drop(meta.insert(OUTSIDE, folder.as_os_str().as_bytes())?),
+        Some(folder) => drop(meta.insert(OUTSIDE, folder.as_os_str().as_encoded_bytes())?),
         None => drop(meta.remove(OUTSIDE)?),
     }
     Ok(())
@@ -195,7 +195,7 @@ impl Store {
     }
 
     fn outside(&self) -> Result<Option<PathBuf>> {
-        Ok(self.maybe_meta(OUTSIDE)?.map(|folder| OsString::from_vec(folder).into()))
+        Ok(self.maybe_meta(OUTSIDE)?.map(|folder| path::from_vec(folder).into()))
     }
 
     fn meta(&self, key: &str) -> Result<Vec<u8>> {

@@ -236,8 +236,7 @@ impl Store {
 
     /// The node's volumes and where they were when they were added.
     pub fn volumes(&self) -> Result<BTreeMap<VolumeId, PathBuf>> {
-        use std::os::unix::ffi::OsStrExt;
-        let path = |bytes: &[u8]| PathBuf::from(std::ffi::OsStr::from_bytes(bytes));
+        let path = |bytes: &[u8]| PathBuf::from(safelight_platform::path::from_bytes(bytes));
         self.db.read(|read| {
             let table = read.open_table(VOLUMES)?;
             let rows = table.iter()?.map(|row| {

@@ -21,10 +21,10 @@ pub mod place;
 mod tests;
 
 use std::fs::DirBuilder;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use safelight_platform::fs::dir;
 use ed25519_dalek::SigningKey;
 use safelight_platform::fs::{access, durable};
 use safelight_platform::keyring;
@@ -161,7 +161,7 @@ pub fn put(home: &Path, path: &Path, secret: &[u8]) -> io::Result<()> {
     let new: Vec<&Path> = folder.ancestors().take_while(|above| !above.exists()).collect();
     let is_there = || fs::read(path).map(Zeroizing::new).is_ok_and(|found| *found == *secret);
     if !is_there() {
-        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+        dir::private().recursive(true).create(folder)?;
         durable::replace_secret(path, secret)?;
         // The names of new folders, too. Those further up mostly are not, and may be closed to this user.
         for above in folder.ancestors().skip(1).take(MADE) {

@@ -4,9 +4,9 @@
 //! service may not find it by its own environment.
 
 use std::env;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::fs::file::FileId;
 use safelight_common::synced::{Synced, synced};
 use safelight_platform::fs::access::owner;
 use safelight_platform::path::real;
@@ -152,7 +152,7 @@ impl Places {
 
 /// Whether two paths lead to the same folder, by whatever links and mounts.
 fn is_one(one: &Path, other: &Path) -> bool {
-    let id = |path: &Path| path.metadata().map(|folder| (folder.dev(), folder.ino())).ok();
+    let id = |path: &Path| path.metadata().map(|folder| FileId::of(&folder)).ok();
     one == other || id(one).is_some_and(|one| Some(one) == id(other))
 }
 

@@ -1,11 +1,12 @@
 //! Carries one message in one way. Each attempt ends within [`PATIENCE`], whatever the other side does.
 
-mod desktop;
 mod mail;
 pub mod tls;
 pub mod web;
 
 use std::time::Duration;
+
+use safelight_platform::desktop;
 
 use super::message::Message;
 use super::ways::How;
@@ -17,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub async fn send(how: &How, message: &Message) -> Result<(), String> {
     let sent = async {
         match how {
-            How::Desktop => desktop::send(message).await,
+            How::Desktop => desktop::notify(&message.title, &message.text, message.urgent).await,
             How::Mail { .. } => mail::send(how, message).await,
             How::Ntfy { .. } | How::Webhook { .. } | How::Ping { .. } => web::send(how, message).await,
         }

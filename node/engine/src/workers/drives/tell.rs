@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use data_encoding::HEXLOWER;
 use safelight_common::clock::wall_millis;
 use safelight_core::event::Event;
 use safelight_core::node::Node;
@@ -102,16 +103,9 @@ pub(super) async fn volume(
 
 /// Identity of this machine: two sites with one identity burn together. Hashed, for it is nobody's business.
 fn host() -> String {
-    let id = std::fs::read("/etc/machine-id").unwrap_or_default();
-    let boot = std::fs::read("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    match (id.is_empty(), boot.is_empty()) {
-        (true, true) => String::new(),
-        // Containers share an empty or copied machine id, but not their kernel's boot.
-        _ => blake3::derive_key("safelight host identity v1", &[id, boot].concat())
-            .iter()
-            .take(8)
-            .map(|byte| format!("{byte:02x}"))
-            .collect(),
+    match &safelight_platform::host::identity()[..] {
+        [] => String::new(),
+        identity => HEXLOWER.encode(&blake3::derive_key("safelight host identity v1", identity)[..8]),
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_platform::watch::ChangeHints;
 use safelight_common::failure::Failure;
 use safelight_common::runtime::blocking;
 use safelight_engine::settings::working_folder;
@@ -15,7 +16,6 @@ use safelight_store::db::working::{Presence, WorkingFile};
 
 use super::account::Account;
 use super::edits;
-use super::events::Events;
 use super::look::{Look, Scope, look};
 use super::round::{Round, adopt};
 use super::settling::{SETTLED, Settling};
@@ -74,7 +74,7 @@ pub async fn keep(
         next_check: Instant::now(),
     };
     let (events, scope) =
-        (Arc::new(Events::new()), Scope::with_folders_of(&watcher.records().await.unwrap_or_default()));
+        (Arc::new(ChangeHints::default()), Scope::with_folders_of(&watcher.records().await.unwrap_or_default()));
     // How the folder looked when all was done, and when to try again where that failed.
     let (mut done, mut again, mut backoff, mut patience) = (None, None, RESCAN, LONGEST);
     while let Ok(version) = library.core.ask(|node| node.manifest().version()).await {
@@ -113,7 +113,7 @@ pub async fn keep(
 }
 
 impl<'a> Watcher<'a> {
-    async fn look(&self, events: &Arc<Events>, mut scope: Scope, patience: Duration) -> Result<Look, String> {
+    async fn look(&self, events: &Arc<ChangeHints>, mut scope: Scope, patience: Duration) -> Result<Look, String> {
         let (folder, events, is_working) =
             (self.folder.to_owned(), Arc::clone(events), self.watched.is_none());
         let working = working_folder(&self.library.store).filter(|_| !is_working);
@@ -125,7 +125,7 @@ impl<'a> Watcher<'a> {
                 folder.canonicalize().ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
             scope.working = working.as_deref().map(real);
             let look = look(&folder, &scope);
-            events.listen(&folder, &look.files);
+            events.listen(&folder, look.files.iter().map(|file| file.source.path.as_path()));
             Ok(look)
         }));
         if let Ok(look) = tokio::time::timeout(patience, &mut looking).await {

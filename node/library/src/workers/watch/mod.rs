@@ -5,7 +5,6 @@
 mod account;
 mod cards;
 mod edits;
-mod events;
 mod folder;
 mod look;
 mod recent;

@@ -1,26 +1,33 @@
-//! A notice on the screen, by `notify-send`, which every Linux desktop has.
+//! The desktop: notifications and the browser.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::process::Stdio;
 
 use tokio::process::Command;
 
-use crate::alerts::message::Message;
+use crate::process::detach;
 
 /// The program that shows notices.
 const PROGRAM: &str = "notify-send";
 
-pub async fn send(message: &Message) -> Result<(), String> {
-    show(Path::new(PROGRAM), message).await
+/// Opens `url` in the user's browser, without waiting for it.
+pub fn open_browser(url: &str) -> io::Result<()> {
+    let mut opener = std::process::Command::new("xdg-open");
+    detach(opener.arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null())).spawn().map(drop)
 }
 
-async fn show(program: &Path, message: &Message) -> Result<(), String> {
-    let urgency = if message.urgent { "critical" } else { "normal" };
+/// Shows a notification. The error is a sentence for people.
+pub async fn notify(title: &str, text: &str, is_urgent: bool) -> Result<(), String> {
+    show(Path::new(PROGRAM), title, text, is_urgent).await
+}
+
+async fn show(program: &Path, title: &str, text: &str, is_urgent: bool) -> Result<(), String> {
+    let urgency = if is_urgent { "critical" } else { "normal" };
     let mut command = Command::new(program);
     command.args(["--app-name=Safelight", "--icon=camera-photo", "--urgency", urgency, "--"]);
     // Some desktops take marks in the text for formats.
-    command.arg(&message.title).arg(escaped(&message.text));
+    command.arg(title).arg(escaped(text));
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true);
     let done = command.output().await.map_err(|error| match error.kind() {
         ErrorKind::NotFound => format!("there is no program {PROGRAM} on this computer; install libnotify"),
@@ -53,14 +60,14 @@ mod tests {
         let script = format!("#!/bin/sh\nprintf '%s\\n' \"$@\" > '{}'\n", shown.display());
         fs::write(&program, script).expect("written");
         fs::set_permissions(&program, fs::Permissions::from_mode(0o700)).expect("ours");
-        let message = Message { text: "--help & <b>".into(), ..Message::test(1, 0, "nas") };
-        show(&program, &message).await.expect("shown");
+        let show = async |program: &Path| show(program, "Safelight: this is a test", "--help & <b>", false).await;
+        show(&program).await.expect("shown");
         let shown = fs::read_to_string(&shown).expect("written by the program");
         assert!(shown.ends_with("--\nSafelight: this is a test\n--help &amp; &lt;b&gt;\n"), "{shown}");
 
         fs::write(&program, "#!/bin/sh\necho no screen >&2; exit 1\n").expect("written");
-        assert!(show(&program, &message).await.is_err_and(|why| why.contains("no screen")));
-        let missing = show(&temp.path().join("none"), &message).await;
+        assert!(show(&program).await.is_err_and(|why| why.contains("no screen")));
+        let missing = show(&temp.path().join("none")).await;
         assert!(missing.is_err_and(|why| why.contains("install libnotify")));
     }
 }

@@ -1,5 +1,5 @@
-//! The system's word that something has changed in a folder. It only brings the next look forward: shares tell nothing, and
-//! the system watches only so many folders.
+//! Hints that something changed in a folder. They only bring the next scan forward: network shares give none, and the
+//! system watches only so many folders.
 
 use std::collections::BTreeSet;
 use std::os::fd::OwnedFd;
@@ -8,24 +8,24 @@ use std::time::Duration;
 
 use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
 
-use super::look::Seen;
-
 /// Folders that are listened to below one that is watched. Other programs of the same user need some, too.
 const MAX_FOLDERS: usize = 2048;
 /// Between two looks at what the system has told. Files have to settle for longer anyway.
-const GLANCE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-pub struct Events(Option<OwnedFd>);
+pub struct ChangeHints(Option<OwnedFd>);
 
-impl Events {
-    pub fn new() -> Self {
+impl Default for ChangeHints {
+    fn default() -> Self {
         Self(init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok())
     }
+}
 
+impl ChangeHints {
     /// Listens to `top` and the folders of its files; of too many to those that come last, as recent years do. Blocks.
-    pub fn listen(&self, top: &Path, files: &[Seen]) {
+    pub fn listen<'a>(&self, top: &'a Path, files: impl Iterator<Item = &'a Path>) {
         let Some(queue) = &self.0 else { return };
-        let mut inner: Vec<&Path> = files.iter().filter_map(|file| file.source.path.parent()).collect();
+        let mut inner: Vec<&Path> = files.filter_map(Path::parent).collect();
         inner.dedup();
         let folders: BTreeSet<&Path> =
             inner.iter().flat_map(|folder| folder.ancestors().take_while(|above| *above != top)).collect();
@@ -41,7 +41,7 @@ impl Events {
     pub async fn changed(&self) {
         let read = || self.0.as_ref().is_some_and(|queue| rustix::io::read(queue, &mut [0; 4096]).is_ok());
         while !read() {
-            tokio::time::sleep(GLANCE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         while read() {}
     }
