@@ -17,7 +17,7 @@ fn plain(cluster: &Cluster, args: &[&str]) -> Reply {
 /// The commands that `--help` lists.
 fn verbs(cluster: &Cluster) -> Vec<String> {
     let help = plain(cluster, &["--help"]);
-    let list = help.out.split("Commands:").nth(1).and_then(|rest| rest.split("\n\n").next());
+    let list = help.out.split("Every day:").nth(1).and_then(|rest| rest.split("Options:").next());
     let verbs = list.expect("a list of commands").lines().filter_map(|line| {
         let indented = line.strip_prefix("  ").filter(|line| !line.starts_with(' '))?;
         indented.split_whitespace().next().map(str::to_owned)

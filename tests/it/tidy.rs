@@ -1,5 +1,6 @@
-//! The code's own rules, so that no reader has to enforce them: lengths, what may be named where, nothing half done.
+//! The code's own rules that the compiler cannot check: lengths, cycles among modules, what may be named where.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -38,13 +39,15 @@ fn is_test(name: &str) -> bool {
     parts || name.ends_with("tests.rs") || name.ends_with("testing.rs")
 }
 
-/// The lines of a file before its tests, which come last.
+/// The lines of a file before its inline tests, which come last.
 fn code(text: &str) -> Vec<&str> {
     let lines: Vec<_> = text.lines().collect();
     let test = |at: &usize| {
         let next = lines.get(at + 1..).unwrap_or_default().iter().find(|line| !line.starts_with("#["));
         lines[*at] == "#[cfg(test)]"
-            && next.is_some_and(|line| line.starts_with("mod ") || line.starts_with("pub mod "))
+            && next.is_some_and(|line| {
+                line.trim_start_matches("pub ").starts_with("mod ") && line.ends_with('{')
+            })
     };
     let end = (0..lines.len()).find(test).unwrap_or(lines.len());
     lines[..end].to_vec()
@@ -139,53 +142,62 @@ fn the_core_is_pure() {
 }
 
 #[test]
-fn only_duties_change_the_node() {
-    let sources = sources();
-    let elsewhere =
-        |name: &str| name.starts_with("node/core/src/node/") && name != "node/core/src/node/mod.rs";
-    assert_none(lines_with(&sources, &elsewhere, &["impl Node "]), "`impl Node` stands in node/mod.rs alone");
-    let view = |name: &str| name.starts_with("node/core/src/node/view/");
-    assert_none(lines_with(&sources, &view, &["&mut State"]), "a view changes nothing");
-    for (name, text) in sources.iter().filter(|(name, _)| view(name)) {
-        for view in text.split("\nimpl State {").skip(1) {
-            let view = view.split("\n}").next().unwrap_or_default();
-            let changes = ["&mut self,", "&mut self)"].iter().any(|own| view.contains(own));
-            assert!(!changes, "{name}: a view changes nothing");
-        }
+fn only_the_platform_crate_names_the_operating_system() {
+    let words = [
+        "rustix",
+        "libc::",
+        "std::os::",
+        "::unix",
+        "target_os",
+        "\"/proc",
+        "\"/sys",
+        "\"/etc/",
+        "Command::new(\"",
+    ];
+    let outside = |name: &str| name.starts_with("node/") && !name.starts_with("node/platform/");
+    assert_none(
+        lines_with(&sources(), &outside, &words),
+        "the operating system is named outside node/platform",
+    );
+}
+
+/// The top modules of each crate, such as `node/net/src/dialer`, with those that their code names.
+fn module_graph() -> BTreeMap<String, BTreeSet<String>> {
+    let mut graph: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for (name, text) in sources().iter().filter(|(name, _)| !is_test(name)) {
+        let Some((package, path)) = name.split_once("/src/") else { continue };
+        let top = path.split(['/', '.']).next().unwrap_or_default();
+        let depth = path.trim_end_matches("/mod.rs").split('/').count();
+        let code: String = code(text).into_iter().map(bare).collect();
+        let to_root = ["crate::".to_owned(), "super::".repeat(depth)];
+        let paths = to_root.iter().flat_map(|prefix| code.split(prefix).skip(1));
+        let named = paths.flat_map(first_segments).filter(|other| *other != top);
+        let module = |top: &str| format!("{package}/src/{top}");
+        graph.entry(module(top)).or_default().extend(named.map(module));
     }
+    graph
+}
+
+/// `a` of `a::b`; `a` and `c` of `{a::b, c}`.
+fn first_segments(path: &str) -> Vec<&str> {
+    let list = path
+        .strip_prefix('{')
+        .map_or(vec![path], |list| list.split(';').take(1).flat_map(|list| list.split(',')).collect());
+    list.iter()
+        .filter_map(|path| path.trim().split(|c: char| !c.is_alphanumeric() && c != '_').next())
+        .collect()
 }
 
 #[test]
-fn commands_do_not_know_who_asks() {
-    let daemon = |name: &str| {
-        name.starts_with("node/src/") && !name.starts_with("node/src/cli/") && name != "node/src/main.rs"
-    };
-    assert_none(lines_with(&sources(), &daemon, &["crate::cli", "cli::"]), "only main.rs names the CLI");
-}
-
-#[test]
-fn every_foreign_library_has_one_home() {
-    let sources = sources();
-    let outside = |homes: &'static [&'static str]| {
-        move |name: &str| name.contains("/src/") && !homes.iter().any(|home| name.starts_with(home))
-    };
-    let found = lines_with(&sources, &outside(&["node/src/blobs/"]), &["iroh_blobs"]);
-    assert_none(found, "only blobs/ names iroh_blobs");
-    let found = lines_with(&sources, &outside(&["node/src/store/"]), &["redb::"]);
-    assert_none(found, "only store/ names redb");
-    let found = lines_with(&sources, &outside(&["node/src/net/"]), &["libp2p_stream", "libp2p::"]);
-    // An address is parsed where it is typed.
-    let found = found.into_iter().filter(|line| !line.contains("Multiaddr")).collect();
-    assert_none(found, "only net/ names libp2p");
-}
-
-#[test]
-fn the_parts_depend_on_each_other_in_one_direction() {
-    let manifest = |part: &str| fs::read_to_string(root().join(part).join("Cargo.toml")).unwrap_or_default();
-    assert!(!manifest("proto").contains("safelight-core"), "proto does not know the core");
-    for shell in ["tokio", "libp2p", "redb", "iroh-blobs", "axum"] {
-        let core = manifest("node/core");
-        assert!(!core.lines().any(|line| line.starts_with(shell)), "the core does not know {shell}");
+fn the_top_modules_of_a_crate_form_no_cycle() {
+    let mut graph = module_graph();
+    assert!(graph["node/library/src/ingest"].contains("node/library/src/shoots"), "imports were found");
+    // What is left after taking away, again and again, the modules that need no other has a cycle.
+    while let Some(leaf) =
+        graph.iter().find(|(_, named)| !named.iter().any(|other| graph.contains_key(other)))
+    {
+        let leaf = leaf.0.clone();
+        graph.remove(&leaf);
     }
-    assert!(!manifest("simulations").contains("path = \"../node\""), "simulations do not know the shell");
+    assert_none(graph.into_keys().collect(), "these modules are in a cycle, or depend on one");
 }

@@ -4,8 +4,8 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use safelight_platform::path;
 use data_encoding::HEXLOWER_PERMISSIVE;
+use safelight_platform::path;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use zeroize::Zeroizing;
@@ -45,7 +45,9 @@ impl Serialize for RawPath {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let form = match self.0.to_str() {
             Some(text) => PathForm::Text(text.to_owned()),
-            None => PathForm::Bytes { hex: HEXLOWER_PERMISSIVE.encode(self.0.as_os_str().as_encoded_bytes()) },
+            None => {
+                PathForm::Bytes { hex: HEXLOWER_PERMISSIVE.encode(self.0.as_os_str().as_encoded_bytes()) }
+            }
         };
         form.serialize(serializer)
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fs::Metadata;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_common::clutter::litter;
@@ -231,7 +230,7 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
         || path == home.cache()
         || path == home.landing()
         || path == home.dir().join(place::FOLDER)
-        || path.as_os_str().as_bytes().starts_with(database.as_os_str().as_bytes())
+        || path.as_os_str().as_encoded_bytes().starts_with(database.as_os_str().as_encoded_bytes())
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use std::path::Path;
 use safelight_platform::fs::file::open_without_waiting;
 use safelight_platform::process;
 
-
 use crate::span::Span;
 use crate::{Want, formats, thumbnail, wire};
 

@@ -7,8 +7,8 @@ use std::ffi::OsStr;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
-use safelight_platform::path::from_bytes;
 use prost::Message;
+use safelight_platform::path::from_bytes;
 
 use crate::date::{LOCAL_MS_RANGE, OFFSET_MINUTES_MAX};
 use crate::findings::{PREVIEW_BYTES_MAX, tidy};

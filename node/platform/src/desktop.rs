@@ -60,7 +60,8 @@ mod tests {
         let script = format!("#!/bin/sh\nprintf '%s\\n' \"$@\" > '{}'\n", shown.display());
         fs::write(&program, script).expect("written");
         fs::set_permissions(&program, fs::Permissions::from_mode(0o700)).expect("ours");
-        let show = async |program: &Path| show(program, "Safelight: this is a test", "--help & <b>", false).await;
+        let show =
+            async |program: &Path| show(program, "Safelight: this is a test", "--help & <b>", false).await;
         show(&program).await.expect("shown");
         let shown = fs::read_to_string(&shown).expect("written by the program");
         assert!(shown.ends_with("--\nSafelight: this is a test\n--help &amp; &lt;b&gt;\n"), "{shown}");

@@ -25,7 +25,7 @@ pub fn grouped() -> Command {
     let mut page = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (heading, names) in GROUPS {
         let commands = names.split(' ').filter_map(|name| program.find_subcommand(name)).cloned();
-        let mut list = Command::new("group")
+        let mut list = Command::default()
             .subcommands(commands.enumerate().map(|(order, command)| command.display_order(order)))
             .disable_help_subcommand(true)
             .max_term_width(100)

@@ -90,5 +90,5 @@ fn ask_folder() -> Result<String, Failure> {
 
 /// What the system calls this computer, if that is a name.
 fn host() -> Option<String> {
-    values::name(rustix::system::uname().nodename().to_str().ok()?).ok()
+    values::name(&safelight_platform::host::name()).ok()
 }

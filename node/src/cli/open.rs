@@ -1,6 +1,5 @@
 //! `open`: the dashboard in a browser.
 
-use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
 use clap::Args;
@@ -8,6 +7,7 @@ use safelight_commands::open::{Open, OpenDoc};
 use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
+use safelight_platform::desktop::open_browser;
 use safelight_store::home::{Home, HomeError};
 use safelight_web::api::server::Server;
 use safelight_web::http::address::Loopback;
@@ -83,10 +83,7 @@ fn set_up(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 /// The link is printed too, for computers without a browser.
 fn start_browser(url: &str) {
-    let mut opener = Command::new(if cfg!(target_os = "macos") { "open" } else { "xdg-open" });
-    opener.arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    // Ctrl-C is not meant for the browser.
-    if let Err(error) = opener.process_group(0).spawn() {
+    if let Err(error) = open_browser(url) {
         tracing::debug!(%error, "no browser was started");
     }
 }

@@ -3,9 +3,9 @@
 use std::io;
 use std::io::{BufRead, IsTerminal, Read, Write};
 
-use rustix::termios::{QueueSelector, tcflush};
 use safelight_common::failure::Failure;
 use safelight_core::shown::lines;
+use safelight_platform::terminal::discard_input;
 
 use super::args::GlobalArgs;
 
@@ -22,7 +22,7 @@ impl GlobalArgs {
 /// Asks for a yes; anything else is no.
 pub fn ask(situation: &str, question: &str) -> Result<bool, Failure> {
     // What was typed before the question was there is no answer to it. Where it cannot be thrown away it is one.
-    let _ = tcflush(io::stdin(), QueueSelector::IFlush);
+    let _ = discard_input();
     put(&format!("\n{situation}\n{question} [y/N] "))?;
     Ok(is_yes(&answer()?))
 }

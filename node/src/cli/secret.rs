@@ -3,16 +3,15 @@
 use std::fs::File;
 use std::io;
 use std::io::{IsTerminal, Read};
-use std::os::fd::AsFd;
 use std::path::Path;
 
-use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 use safelight_commands::alerts::ways::Secret;
 use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
 use safelight_common::typed::PhraseText;
 use safelight_core::shown::is_unseen;
 use safelight_platform::secrets::decode_text;
+use safelight_platform::terminal::{HiddenInput, INTERRUPT, unbuffered_stdin};
 use zeroize::Zeroizing;
 
 /// Longest file that is read for a secret, in bytes.
@@ -20,9 +19,6 @@ pub const MAX_FILE: u64 = 64 << 10;
 
 /// Longest line that a terminal gives, in bytes.
 pub const LINE: usize = 4096;
-
-/// Ctrl-C, as a terminal sends it.
-pub const INTERRUPT: u8 = 3;
 
 const SAVE_AS_TEXT: &str = "save it as plain text (UTF-8), and name that file";
 
@@ -60,8 +56,7 @@ pub fn is_typed(source: &Path) -> bool {
 /// The text of any secret file, or of standard input where `source` is `-`. `opened` is shown a file before it is read.
 pub fn text(source: &Path, what: &str, opened: impl FnOnce(&File)) -> Result<Zeroizing<String>, Failure> {
     let file = match source.as_os_str() == "-" {
-        // Past the buffer of the standard library, which is never wiped.
-        true => io::stdin().as_fd().try_clone_to_owned().map(File::from),
+        true => unbuffered_stdin(),
         false => File::open(source).inspect(opened),
     };
     // Room for all of it, so that no copy stays behind.
@@ -90,35 +85,12 @@ fn no_plain_text(bytes: &[u8]) -> Option<&'static str> {
 /// One line that does not show on the screen.
 fn ask(what: &str) -> Result<Zeroizing<String>, Failure> {
     let broke = |error: io::Error| Failure::new(format!("{what} cannot be read: {error}")).next(SAVE_AS_TEXT);
-    let _silence = Silence::begin().map_err(broke)?;
+    let _silence = HiddenInput::begin().map_err(broke)?;
     tell(&format!("Type or paste {what}. It does not show on the screen."));
     let mut line = Zeroizing::new([0; LINE]);
-    let read = rustix::io::read(io::stdin(), &mut line[..]).map_err(|error| broke(error.into()))?;
+    let read = unbuffered_stdin().and_then(|mut input| input.read(&mut line[..])).map_err(broke)?;
     match line[..read].contains(&INTERRUPT) {
         true => Err(Failure::new("nothing was changed")),
         false => Ok(decode_text(&line[..read])),
-    }
-}
-
-/// A terminal that does not show what is typed, until this is dropped.
-pub struct Silence(Termios);
-
-impl Silence {
-    pub fn begin() -> io::Result<Self> {
-        let input = io::stdin();
-        let before = tcgetattr(&input)?;
-        let mut silent = before.clone();
-        // Ctrl-C comes as a line of its own: a signal would end this program and leave the terminal silent.
-        silent.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-        silent.special_codes[SpecialCodeIndex::VEOL] = INTERRUPT;
-        tcsetattr(&input, OptionalActions::Now, &silent)?;
-        Ok(Self(before))
-    }
-}
-
-impl Drop for Silence {
-    fn drop(&mut self) {
-        // It fails only on a terminal that is gone.
-        let _ = tcsetattr(io::stdin(), OptionalActions::Now, &self.0);
     }
 }

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use rustix::process::geteuid;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::units::plain;
+use safelight_platform::process::is_root;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -37,7 +37,7 @@ pub struct ScopeArgs {
 impl ScopeArgs {
     /// For whom: as told, else by who asks.
     pub fn scope(self) -> Scope {
-        match self.machine || (geteuid().is_root() && !self.session) {
+        match self.machine || (is_root() && !self.session) {
             true => Scope::Machine,
             false => Scope::Session,
         }

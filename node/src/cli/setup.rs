@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum, ValueHint};
-use rustix::process::geteuid;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::screen::tell;
 use safelight_common::units::bytes;
+use safelight_platform::process::is_root;
 use safelight_store::home::Home;
 use safelight_web::setup::choices::{DriveChoice, drives};
 
@@ -72,7 +72,7 @@ pub fn setup(args: SetupArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
     let SetupArgs { new, join, mut node, phrase_out, start } = args;
     // A computer that is set up already is told so before anybody answers questions.
-    let usual = if geteuid().is_root() { Start::Machine } else { Start::Session };
+    let usual = if is_root() { Start::Machine } else { Start::Session };
     let place = home(start.unwrap_or(usual), global)?;
     Home::check_vacant(&place)
         .map_err(|error| Failure::from(error).next("start it with: safelight service install"))?;

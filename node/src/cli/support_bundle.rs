@@ -3,7 +3,6 @@
 use std::fs::OpenOptions;
 use std::io;
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
@@ -12,6 +11,7 @@ use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::screen::json_line;
 use safelight_common::units::plain;
+use safelight_platform::fs::file;
 use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
@@ -58,7 +58,7 @@ pub fn bundle(args: BundleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 fn write(path: &Path, text: &str) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
+    let mut file = file::private().create_new(true).open(path)?;
     file.write_all(text.as_bytes()).and_then(|()| file.sync_all())
 }
 

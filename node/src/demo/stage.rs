@@ -3,8 +3,6 @@
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom};
-use std::os::unix::fs::DirBuilderExt;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -12,11 +10,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
-use rustix::process::{Pid, Signal, kill_process};
 use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
+use safelight_platform::device::Space;
+use safelight_platform::fs::dir;
+use safelight_platform::process::{StopSignals, detach, terminate};
 use serde_json::Value;
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Pause between two looks at a process.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
@@ -40,14 +39,11 @@ impl Interrupt {
         let came = Arc::new(AtomicBool::new(false));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let context = runtime.enter();
-        let (mut int, mut term) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-        let mut hangup = signal(SignalKind::hangup())?;
+        let mut signals = StopSignals::new()?.with_hangup()?;
         drop(context);
         let seen = Arc::clone(&came);
         thread::Builder::new().name("interrupt".into()).spawn(move || {
-            runtime.block_on(async {
-                tokio::select! { _ = int.recv() => {} _ = term.recv() => {} _ = hangup.recv() => {} }
-            });
+            runtime.block_on(signals.next());
             seen.store(true, Ordering::SeqCst);
         })?;
         Ok(Self(came))
@@ -104,7 +100,7 @@ impl Stage {
 
     /// A stage in the new folder `dir`, where `program` plays.
     pub fn of(dir: PathBuf, program: PathBuf, interrupt: Interrupt, quiet: bool) -> io::Result<Self> {
-        DirBuilder::new().mode(0o700).create(&dir)?;
+        dir::private().create(&dir)?;
         let stage = Self { dir, program, nodes: Vec::new(), interrupt, quiet, asked: 0 };
         fs::create_dir(stage.logs())?;
         Ok(stage)
@@ -121,9 +117,9 @@ impl Stage {
 
     /// Refuses when the drive has less free room than `bytes`.
     pub fn need_room(&self, bytes: u64) -> Result<(), Failure> {
-        let free = rustix::fs::statvfs(&self.dir)
+        let free = Space::of(&self.dir)
             .map_err(|error| Failure::new(format!("the free room cannot be told: {error}")))?;
-        let free = free.f_bavail.saturating_mul(free.f_frsize);
+        let free = free.free;
         match free >= bytes {
             true => Ok(()),
             false => {
@@ -236,7 +232,7 @@ impl Stage {
     pub fn clear(&mut self) -> Result<(), Failure> {
         for node in &self.nodes {
             // A node that has ended already cannot be asked to, and need not be.
-            if let Err(error) = kill_process(Pid::from_child(&node.child), Signal::TERM) {
+            if let Err(error) = terminate(&node.child) {
                 tracing::debug!(%error, "a node had ended already");
             }
         }
@@ -279,7 +275,7 @@ impl Stage {
         let mut command = Command::new(&self.program);
         command.args(args).arg("--home").arg(self.place(home));
         // A group of its own: Ctrl-C at the terminal reaches us, and we end the others in order.
-        command.stdin(Stdio::null()).env("SAFELIGHT_TRUST_DECLARED", "1").process_group(0);
+        detach(&mut command).stdin(Stdio::null()).env("SAFELIGHT_TRUST_DECLARED", "1");
         command.env_remove("SAFELIGHT_HOME");
         command
     }
@@ -354,7 +350,8 @@ mod tests {
     fn a_signal_is_seen_and_survived() {
         let interrupt = Interrupt::watch().expect("watching");
         interrupt.check().expect("nothing came yet");
-        kill_process(rustix::process::getpid(), Signal::TERM).expect("ourselves");
+        rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::TERM)
+            .expect("ourselves");
         let deadline = Instant::now() + Duration::from_secs(10);
         while interrupt.check().is_ok() {
             assert!(Instant::now() < deadline, "the signal was not seen");

@@ -13,12 +13,12 @@ use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::reporter::Reporter;
 use safelight_common::screen::tell;
 use safelight_engine::provision::make::NodePlan;
+use safelight_platform::process::StopSignals;
 use safelight_proto::vocabulary::Site;
 use safelight_store::home::{Home, HomeError};
 use safelight_web::setup::Setup;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 /// Between two looks whether somebody made a home by hand.
@@ -29,8 +29,7 @@ const LOOKS: u32 = 20;
 /// The home in `dir`, made first where there is none. Nothing when the container is stopped before.
 pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failure> {
     let refused = |error: io::Error| Failure::from(NodeError::System { reason: error.to_string() });
-    let mut terminate = signal(SignalKind::terminate()).map_err(refused)?;
-    let mut interrupt = signal(SignalKind::interrupt()).map_err(refused)?;
+    let mut signals = StopSignals::new().map_err(refused)?;
     if let Some(zone) = unknown_zone() {
         tell(&format!(
             "TZ={} is no time zone, so hours of the day are those of UTC here. Write one such as Europe/Berlin.",
@@ -49,7 +48,7 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
                     }
                     Err(failure) => failure,
                 },
-                () = stopped(&mut terminate, &mut interrupt) => return Ok(None),
+                () = signals.next() => return Ok(None),
             },
             Err(error) => error.into(),
         };
@@ -70,7 +69,7 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
                     Ok(()) => continue,
                     Err(failure) => tell(&failure.told()),
                 },
-                () = stopped(&mut terminate, &mut interrupt) => return Ok(None),
+                () = signals.next() => return Ok(None),
             }
         }
         // A code that was refused stays refused. A computer that is off may come back.
@@ -78,19 +77,12 @@ pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failur
         for look in 0.. {
             tokio::select! {
                 () = sleep(LOOK) => {}
-                () = stopped(&mut terminate, &mut interrupt) => return Ok(None),
+                () = signals.next() => return Ok(None),
             }
             if Home::open(dir).is_ok() || (is_off && look >= LOOKS) {
                 break;
             }
         }
-    }
-}
-
-async fn stopped(terminate: &mut Signal, interrupt: &mut Signal) {
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
     }
 }
 

@@ -14,6 +14,7 @@ use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::tell;
 use safelight_engine::startup::{End, StartError};
 use safelight_net::{Endpoint, NetError, behind_name, everywhere};
+use safelight_platform::process::StopSignals;
 use safelight_store::StoreError;
 use safelight_store::home::Home;
 use safelight_store::keys::KeysError;
@@ -23,7 +24,6 @@ use safelight_web::http::address::Loopback;
 use safelight_web::network::{self, Network};
 use schemars::JsonSchema;
 use serde::Serialize;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -35,8 +35,7 @@ pub async fn serve(
     dashboard: Option<Loopback>,
 ) -> Result<Outcome, Failure> {
     let refused = |error: std::io::Error| Failure::from(NodeError::System { reason: error.to_string() });
-    let mut terminate = signal(SignalKind::terminate()).map_err(refused)?;
-    let mut interrupt = signal(SignalKind::interrupt()).map_err(refused)?;
+    let mut signals = StopSignals::new().map_err(refused)?;
     let server = bind(dashboard).await?;
     let listen = match listen {
         Some(addresses) if name.is_some() => behind_name(addresses),
@@ -62,8 +61,7 @@ pub async fn serve(
     let ended = tokio::select! {
         served = &mut serving => served.map_err(|error| Failure::from(RunError::Api { reason: error.to_string() })),
         end = running.ends() => Err(reason(end, running.app.reading_key.is_some())),
-        _ = terminate.recv() => Ok(()),
-        _ = interrupt.recv() => Ok(()),
+        () = signals.next() => Ok(()),
     };
     stop.cancel();
     jobs.close();
@@ -84,10 +82,7 @@ pub async fn serve(
         // A container that ends is started again, and would disturb the other computer each time.
         tell(&failure.told());
         tell("Until you have decided, this container stays up and does nothing. Stop it as always.");
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
+        signals.next().await;
     }
     ended.map(|()| Outcome::done(serde_json::json!({})))
 }

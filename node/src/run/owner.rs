@@ -1,24 +1,22 @@
 //! `PUID` and `PGID`, by which people on a NAS say whose files a container writes. It starts as root, hands that user what is
 //! Safelight's, and goes on as that user, with no more rights than that.
 
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, fs, io};
 
-use rustix::process::geteuid;
 use safelight_common::clutter::is_clutter;
 use safelight_common::container::{self, is_container};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Exit;
 use safelight_platform::fs::access::{Account, give};
+use safelight_platform::process::{is_root, restart_as};
 use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 /// In a container that runs as root and names a user: begins this program anew as that user. Else it changes nothing.
 pub fn become_owner(home: &Path) -> Result<(), Failure> {
-    if !is_container() || !geteuid().is_root() {
+    if !is_container() || !is_root() {
         return Ok(());
     }
     let Some(user) = number("PUID")?.filter(|user| *user != 0) else { return Ok(()) };
@@ -30,14 +28,7 @@ pub fn become_owner(home: &Path) -> Result<(), Failure> {
     for drive in drives() {
         hand_over_drive(&drive, account).map_err(failed)?;
     }
-    // It comes back only when it fails.
-    let error = Command::new("/proc/self/exe")
-        .arg0("safelight")
-        .args(env::args_os().skip(1))
-        .uid(user)
-        .gid(account.group)
-        .exec();
-    Err(failed(error).into())
+    Err(failed(restart_as(account)).into())
 }
 
 /// The folders that the variables name.

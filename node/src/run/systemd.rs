@@ -2,9 +2,6 @@
 //! alive, and that it is stopping. Without such a socket nothing is told.
 
 use std::ffi::OsString;
-use std::os::linux::net::SocketAddrExt;
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +9,9 @@ use std::{env, io, process};
 
 use safelight_commands::App;
 use safelight_commands::status::{no_shoots, snapshot};
+use safelight_common::runtime::blocking;
 use safelight_common::verdict::Verdict;
+use safelight_platform::service::notify;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
 /// How often it is told how the node stands, where it does not want to hear more often that it is alive.
@@ -80,20 +79,9 @@ fn watchdog(micros: Option<String>, pid: Option<String>) -> Option<Duration> {
 /// A socket whose reader is slow must hold up nothing here.
 async fn tell(socket: &OsString, text: String) {
     let socket = socket.clone();
-    let told = tokio::task::spawn_blocking(move || send(&socket, &text)).await;
-    if let Ok(Err(error)) = told {
+    if let Err(error) = blocking(move || notify(&socket, &text)).await {
         tracing::debug!("systemd cannot be told how the node stands: {error}");
     }
-}
-
-fn send(socket: &OsString, text: &str) -> io::Result<()> {
-    let address = match socket.as_bytes() {
-        [b'@', name @ ..] => SocketAddr::from_abstract_name(name)?,
-        _ => SocketAddr::from_pathname(socket)?,
-    };
-    let sender = UnixDatagram::unbound()?;
-    sender.set_write_timeout(Some(Duration::from_secs(1)))?;
-    sender.send_to_addr(text.as_bytes(), &address).map(drop)
 }
 
 #[cfg(test)]

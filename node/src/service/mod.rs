@@ -3,16 +3,16 @@
 mod systemctl;
 mod unit;
 
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, fs, io};
 
-use rustix::process::geteuid;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Exit;
 use safelight_platform::fs::access::{Account, account_named, give, user};
 use safelight_platform::fs::durable;
+use safelight_platform::fs::rights::set_mode;
+use safelight_platform::process::{OWN_PROGRAM, is_root};
+use safelight_platform::service::{LOCAL_UNITS, PACKAGED_UNITS, add_system_user, runs_without_login};
 use safelight_store::Store;
 use safelight_store::home::Home;
 use schemars::JsonSchema;
@@ -25,10 +25,6 @@ use crate::run::owner::hand_over_drive;
 const UNIT: &str = "safelight.service";
 /// The user that the machine's service runs as.
 const USER: &str = "safelight";
-/// Where the machine's own units stand, and where packages put theirs.
-const UNITS: &str = "/etc/systemd/system";
-const PACKAGED: [&str; 2] =
-    ["/usr/lib/systemd/system/safelight.service", "/lib/systemd/system/safelight.service"];
 /// A folder for pieces that the machine's service may write to without more ado.
 const DRIVE: &str = "/srv/safelight";
 /// Where the data folder of the machine's service is.
@@ -147,7 +143,6 @@ impl Service {
 
     fn document(&self, standing: &Standing) -> ServiceDoc {
         let said = |property: &str| Some(standing.get(property).to_owned()).filter(|text| !text.is_empty());
-        let lingers = || Path::new("/var/lib/systemd/linger").join(user()).exists();
         ServiceDoc {
             scope: self.scope,
             installed: standing.get("LoadState") == "loaded",
@@ -157,12 +152,12 @@ impl Service {
             unit: said("FragmentPath"),
             home: self.home.display().to_string(),
             has_library: Home::open(&self.home).is_ok(),
-            runs_without_login: self.scope == Scope::Machine || lingers(),
+            runs_without_login: self.scope == Scope::Machine || runs_without_login(),
         }
     }
 
     fn check_rights(&self) -> Result<(), ServiceError> {
-        match self.scope == Scope::Machine && !geteuid().is_root() {
+        match self.scope == Scope::Machine && !is_root() {
             true => Err(ServiceError::NeedsRoot),
             false => Ok(()),
         }
@@ -170,7 +165,7 @@ impl Service {
 
     fn unit_file(&self) -> Result<PathBuf, ServiceError> {
         if self.scope == Scope::Machine {
-            return Ok(Path::new(UNITS).join(UNIT));
+            return Ok(Path::new(LOCAL_UNITS).join(UNIT));
         }
         let told = env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
         let folder =
@@ -180,7 +175,7 @@ impl Service {
 
     /// What the machine's service needs for drives in unusual places.
     fn drop_in(&self) -> PathBuf {
-        Path::new(UNITS).join("safelight.service.d/drives.conf")
+        Path::new(LOCAL_UNITS).join("safelight.service.d/drives.conf")
     }
 
     fn write_session_unit(&self) -> Result<(), Failure> {
@@ -193,7 +188,8 @@ impl Service {
     /// The unit, its user, its folders and its drives.
     fn prepare_machine(&self, has_library: bool) -> Result<(), Failure> {
         let program = program()?;
-        let is_packaged = program == unit::PROGRAM && PACKAGED.iter().any(|unit| Path::new(unit).exists());
+        let is_packaged = program == unit::PROGRAM
+            && PACKAGED_UNITS.iter().any(|folder| Path::new(folder).join(UNIT).exists());
         match is_packaged {
             // One of an earlier installation by hand would hide the package's, also after updates.
             true => remove(&self.unit_file()?)?,
@@ -202,7 +198,7 @@ impl Service {
         let account = machine_account()?;
         for (folder, mode) in [(&*self.home, 0o700), (Path::new(DRIVE), 0o700)] {
             let made = fs::create_dir_all(folder)
-                .and_then(|()| fs::set_permissions(folder, fs::Permissions::from_mode(mode)))
+                .and_then(|()| set_mode(folder, mode))
                 .and_then(|()| give(folder, account));
             made.map_err(|error| file_error(folder, &error))?;
         }
@@ -223,7 +219,7 @@ impl Service {
 
 /// This program's own path, as a unit can name it.
 fn program() -> Result<String, ServiceError> {
-    let path = env::current_exe().map_err(|error| file_error(Path::new("/proc/self/exe"), &error))?;
+    let path = env::current_exe().map_err(|error| file_error(Path::new(OWN_PROGRAM), &error))?;
     let text = path.to_str().filter(|path| unit::is_fit(path)).map(str::to_owned);
     text.ok_or_else(|| ServiceError::NotForUnits { path: path.display().to_string() })
 }
@@ -233,14 +229,8 @@ fn machine_account() -> Result<Account, ServiceError> {
     if let Some(account) = account_named(USER) {
         return Ok(account);
     }
-    let words =
-        ["--system", "--user-group", "--home-dir", MACHINE_HOME, "--shell", "/usr/sbin/nologin", USER];
-    let made = Command::new("useradd").args(words).output();
-    let reason = match made {
-        Ok(output) if output.status.success() => "it is still missing".to_owned(),
-        Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
-        Err(error) => format!("useradd cannot be started: {error}"),
-    };
+    let reason =
+        add_system_user(USER, MACHINE_HOME).err().unwrap_or_else(|| "it is still missing".to_owned());
     account_named(USER).ok_or(ServiceError::NoUser { reason })
 }
 
@@ -248,7 +238,7 @@ fn write(path: &Path, text: &str) -> Result<(), ServiceError> {
     let folder = path.parent().unwrap_or(Path::new("/"));
     let written = fs::create_dir_all(folder).and_then(|()| durable::replace(path, text.as_bytes()));
     // systemd wants everybody to be able to read it, and no secret is in it.
-    let written = written.and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o644)));
+    let written = written.and_then(|()| set_mode(path, 0o644));
     written.map_err(|error| file_error(path, &error))
 }
 

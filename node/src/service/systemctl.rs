@@ -1,11 +1,8 @@
 //! systemd, asked by its own command.
 
 use std::collections::BTreeMap;
-use std::env;
-use std::path::Path;
-use std::process::{Command, Stdio};
 
-use rustix::process::getuid;
+use safelight_platform::service::systemctl;
 
 use super::{Scope, ServiceError, UNIT};
 
@@ -49,23 +46,6 @@ impl Manager {
     }
 
     fn call(self, words: &[&str]) -> Result<String, String> {
-        let mut command = Command::new("systemctl");
-        if self.0 == Scope::Session {
-            command.arg("--user");
-            let folder = format!("/run/user/{}", getuid().as_raw());
-            if env::var_os("XDG_RUNTIME_DIR").is_none() && Path::new(&folder).is_dir() {
-                command.env("XDG_RUNTIME_DIR", folder);
-            }
-        }
-        let output = command.args(words).stdin(Stdio::null()).output();
-        let output = output.map_err(|error| format!("systemctl cannot be started: {error}"))?;
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
-        match output.status.success() {
-            true => Ok(text(&output.stdout)),
-            false => {
-                let said = text(&output.stderr);
-                Err(said.lines().next().unwrap_or("it did not say why").trim_end_matches('.').to_owned())
-            }
-        }
+        systemctl(self.0 == Scope::Session, words)
     }
 }

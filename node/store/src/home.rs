@@ -3,18 +3,18 @@
 //! A home is complete when `node.redb` stands in it; that file is renamed into place last, so a home that
 //! broke off while it was made can simply be made again.
 
-use std::fs::{TryLockError, DirBuilder, File, OpenOptions};
+use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use safelight_platform::fs::{dir,file,rights};
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::{Explain, as_display_path, as_text};
 use safelight_common::units::quoted;
 use safelight_platform::fs::access;
 use safelight_platform::fs::reserve::Reserve;
+use safelight_platform::fs::{dir, file, rights};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -134,8 +134,7 @@ impl Home {
         Self::check_vacant(dir)?;
         let home = Self { dir: dir.to_owned() };
         let made = dir::private().recursive(true).create(dir);
-        made.and_then(|()| rights::set_mode(dir, 0o700))
-            .map_err(|e| home.io(e))?;
+        made.and_then(|()| rights::set_mode(dir, 0o700)).map_err(|e| home.io(e))?;
         Ok(home)
     }
 

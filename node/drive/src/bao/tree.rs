@@ -11,10 +11,10 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use safelight_platform::fs::file::PositionedIo;
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use safelight_core::code::{HashedTree, TreeHasher};
 use safelight_platform::fs::direct::read_through;
+use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
 
 use crate::groups::{GROUP, Groups, count};

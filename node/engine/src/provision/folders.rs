@@ -5,7 +5,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use safelight_platform::fs::file::FileId;
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::Failure;
 use safelight_common::units::{bytes, quoted};
@@ -14,6 +13,7 @@ use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
 use safelight_platform::device::Space;
 use safelight_platform::fs::access::user;
+use safelight_platform::fs::file::FileId;
 use safelight_platform::path::{existing, real};
 use safelight_proto::id::LibraryId;
 use safelight_store::home::Home;

@@ -3,18 +3,18 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::sync::{Mutex, PoisonError};
 
+use safelight_platform::fs::file::FileId;
+use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 
 /// A file as it was at some moment: one that was written to since has other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Identity {
-    file: (u64, u64),
+    file: FileId,
     len: u64,
-    modified: (i64, i64),
-    changed: (i64, i64),
+    times: Times,
 }
 
 /// The hashes of files that were in the way of others, or stand beside them.
@@ -50,12 +50,7 @@ impl Contents {
 
 fn identity(file: &File) -> io::Result<Identity> {
     let meta = file.metadata()?;
-    Ok(Identity {
-        file: (meta.dev(), meta.ino()),
-        len: meta.len(),
-        modified: (meta.mtime(), meta.mtime_nsec()),
-        changed: (meta.ctime(), meta.ctime_nsec()),
-    })
+    Ok(Identity { file: FileId::of(&meta), len: meta.len(), times: Times::of(&meta) })
 }
 
 #[cfg(test)]

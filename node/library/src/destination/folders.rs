@@ -4,23 +4,17 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::{OsStr, OsString};
-use std::fs::{DirBuilder, File};
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::{fs, io};
 
-use rustix::fs::{AtFlags, Mode, OFlags};
-use rustix::io::Errno;
+use safelight_platform::fs::dir::{self, Dir, is_bad_name};
 
 use super::names::{beside, tame_name};
 use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError};
 
 /// Folders kept open at a time; beyond it they are opened again.
 const MAX_OPEN: usize = 64;
-/// Rights of a folder that is for its owner alone.
-const PRIVATE: u32 = 0o700;
 /// Of a file's rights, those of others to read it.
 const READERS: u32 = 0o044;
 
@@ -28,7 +22,7 @@ const READERS: u32 = 0o044;
 #[derive(Debug, Clone)]
 pub struct Folder {
     /// The folder itself, whatever its name is by now.
-    pub handle: Arc<OwnedFd>,
+    pub handle: Arc<Dir>,
     /// Below the target.
     pub path: PathBuf,
     /// Files may be made in it: what killed restores left there was removed, and others have these rights to it.
@@ -55,11 +49,11 @@ impl Folders {
         if let Some(parent) = target.parent() {
             fs::create_dir_all(parent)?;
         }
-        let is_made = match DirBuilder::new().mode(PRIVATE).create(target) {
+        let is_made = match dir::private().create(target) {
             Err(_) if target.is_dir() => false,
             made => made.map(|()| true)?,
         };
-        let handle = rustix::fs::open(target, OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?;
+        let handle = Dir::open(target)?;
         let made = is_made.then(PathBuf::new).into_iter().collect();
         Ok(Self {
             target: Folder { handle: Arc::new(handle), path: PathBuf::new(), ready: None },
@@ -68,7 +62,7 @@ impl Folders {
     }
 
     /// The target itself.
-    pub fn target(&self) -> &OwnedFd {
+    pub fn target(&self) -> &Dir {
         &self.target.handle
     }
 
@@ -124,12 +118,8 @@ impl Known {
         let Some(others) = others.filter(|others| *others != 0 && self.made.contains(&folder.path)) else {
             return;
         };
-        let given = rustix::fs::fstat(&folder.handle).and_then(|stat| {
-            let rights = Mode::from_raw_mode(stat.st_mode) | Mode::from_raw_mode(others);
-            rustix::fs::fchmod(&folder.handle, rights)
-        });
         // Many a drive and share has no rights; that is not worth a photograph.
-        if let Err(error) = given {
+        if let Err(error) = folder.handle.add_mode(others) {
             tracing::debug!(%error, "the rights of a restored folder were not set");
         }
     }
@@ -141,49 +131,42 @@ fn step(
     name: &OsStr,
     mut made: Option<&mut BTreeSet<PathBuf>>,
 ) -> Result<Folder, RestoreError> {
-    let flags = OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    let fail = |error: Errno| RestoreError::io(&here.path.join(name), error);
+    let fail = |error| RestoreError::io(&here.path.join(name), error);
     let (mut base, mut attempt) = (name.to_owned(), 0);
     while attempt < MAX_ATTEMPTS {
         let name = beside(&base, attempt);
         if let Some(made) = &mut made {
-            match rustix::fs::mkdirat(&*here.handle, &name, Mode::from_raw_mode(PRIVATE)) {
+            match here.handle.create_dir(&name) {
                 Ok(()) => {
                     made.insert(here.path.join(&name));
                 }
-                Err(Errno::EXIST) => {}
-                Err(Errno::INVAL | Errno::ILSEQ | Errno::NAMETOOLONG) if tame_name(&base) != base => {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     continue;
                 }
                 Err(error) => return Err(fail(error)),
             }
         }
-        match rustix::fs::openat(&*here.handle, &name, flags, Mode::empty()) {
-            Ok(handle) => {
+        match here.handle.open_dir(&name).map_err(fail)? {
+            Some(handle) => {
                 return Ok(Folder { handle: Arc::new(handle), path: here.path.join(name), ready: None });
             }
-            Err(Errno::NOTDIR | Errno::LOOP) => attempt += 1,
-            Err(error) => return Err(fail(error)),
+            None => attempt += 1,
         }
     }
     Err(RestoreError::NoName(here.path.join(name)))
 }
 
 /// Removes what restores that were killed have left in a folder. A file that one still writes is locked.
-fn sweep(folder: &OwnedFd) {
-    let Ok(entries) = rustix::fs::Dir::read_from(folder) else { return };
-    for entry in entries.flatten() {
-        let name = entry.file_name();
-        let between = name.to_bytes().strip_prefix(PART_START.as_bytes());
+fn sweep(folder: &Dir) {
+    for name in folder.names() {
+        let between = name.as_encoded_bytes().strip_prefix(PART_START.as_bytes());
         if between.and_then(|rest| rest.strip_suffix(PART_END.as_bytes())).is_none_or(|id| id.len() != 16) {
             continue;
         }
-        let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let abandoned = rustix::fs::openat(folder, name, flags, Mode::empty())
-            .is_ok_and(|file| File::from(file).try_lock().is_ok());
-        if abandoned {
-            let _ = rustix::fs::unlinkat(folder, name, AtFlags::empty());
+        if folder.open_to_write(&name).is_ok_and(|file| file.try_lock().is_ok()) {
+            let _ = folder.remove_file(&name);
         }
     }
 }

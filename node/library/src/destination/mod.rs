@@ -14,15 +14,13 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
 use std::io::Write;
-use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustix::fs::{AtFlags, Mode, OFlags, RenameFlags};
-use rustix::io::Errno;
 use safelight_common::check::{Check, Wanted};
 use safelight_core::restore::names::{is_photo, split};
 use safelight_platform::device::Device;
+use safelight_platform::fs::dir::{Dir, is_bad_name};
 use safelight_platform::fs::rights;
 
 use self::contents::Contents;
@@ -34,8 +32,6 @@ const MAX_ATTEMPTS: u32 = 10_000;
 /// How the temporary names of files on their way back begin and end.
 const PART_START: &str = ".safelight-";
 const PART_END: &str = ".part";
-/// Rights of a file that is for its owner alone.
-const PRIVATE: u32 = 0o600;
 
 /// Why a file was not written back.
 #[derive(Debug, thiserror::Error)]
@@ -65,8 +61,7 @@ pub enum RestoreError {
 }
 
 impl RestoreError {
-    fn io(path: &Path, error: impl Into<io::Error>) -> Self {
-        let source = error.into();
+    fn io(path: &Path, source: io::Error) -> Self {
         match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Self::Full(path.to_owned()),
             _ => Self::Io { path: path.to_owned(), source },
@@ -168,10 +163,7 @@ impl RestoreTarget {
         let folder = self.folders.make(&safe.folders, wanted.rights)?;
         let moved = safe.changed || folder.path != safe.folders.iter().collect::<PathBuf>();
         let temporary = OsString::from(format!("{PART_START}{}{PART_END}", random_name()));
-        let flags = OFlags::CREATE | OFlags::EXCL | OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-        let file = rustix::fs::openat(&*folder.handle, &temporary, flags, Mode::from_raw_mode(PRIVATE))
-            .map_err(|e| RestoreError::io(&safe.to_path(), e))?;
-        let file = File::from(file);
+        let file = folder.handle.create_file(&temporary).map_err(|e| RestoreError::io(&safe.to_path(), e))?;
         // For others to see that it is being written; where there are no locks, it is never swept away either.
         let _ = file.try_lock();
         Ok(RestoreFile {
@@ -188,7 +180,7 @@ impl RestoreTarget {
 
     /// Makes all names durable; call it once, when the last file is finished.
     pub fn finish(&self) -> io::Result<()> {
-        rustix::fs::syncfs(self.folders.target()).map_err(io::Error::from)
+        self.folders.target().sync_file_system()
     }
 }
 
@@ -232,7 +224,7 @@ impl RestoreFile {
         let mut attempt = self.first;
         while attempt < MAX_ATTEMPTS {
             let name = beside(&base, attempt);
-            match rename_new(handle, &self.temporary.name, &name) {
+            match handle.rename_new(&self.temporary.name, &name) {
                 Ok(()) => {
                     // Not before: what a killed restore leaves under a temporary name has to be open to the sweep.
                     rights::give(&self.file, self.wanted.rights);
@@ -243,12 +235,14 @@ impl RestoreFile {
                     let as_asked = attempt == 0 && !moved;
                     return Ok(if as_asked { Restored::Written(path) } else { Restored::Renamed(path) });
                 }
-                Err(Errno::EXIST) if equal(&self.contents, handle, &name, &self.wanted) == Some(true) => {
-                    return Ok(Restored::Kept(path.join(name)));
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                    if equal(&self.contents, handle, &name, &self.wanted) == Some(true) {
+                        return Ok(Restored::Kept(path.join(name)));
+                    }
+                    attempt += 1;
                 }
-                Err(Errno::EXIST) => attempt += 1,
                 // The file system refuses this name: try the one that every file system takes.
-                Err(Errno::INVAL | Errno::ILSEQ | Errno::NAMETOOLONG) if tame_name(&base) != base => {
+                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     moved = true;
                 }
@@ -276,37 +270,15 @@ struct Temporary {
 
 impl Drop for Temporary {
     fn drop(&mut self) {
-        let _ = rustix::fs::unlinkat(&*self.folder.handle, &self.name, AtFlags::empty());
-    }
-}
-
-/// Renames below a folder, never over anything.
-pub fn rename_new(folder: &OwnedFd, from: &OsStr, to: &OsStr) -> Result<(), Errno> {
-    match rustix::fs::renameat_with(folder, from, folder, to, RenameFlags::NOREPLACE) {
-        // Some network and FUSE file systems lack the flag, and say so with the words of a bad name.
-        Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => {}
-        other => return other,
-    }
-    match rustix::fs::linkat(folder, from, folder, to, AtFlags::empty()) {
-        Ok(()) => rustix::fs::unlinkat(folder, from, AtFlags::empty()),
-        Err(Errno::PERM | Errno::OPNOTSUPP | Errno::NOSYS) => {
-            // No hard links either. Nobody else names files like ours here, so looking first is what is left.
-            match rustix::fs::statat(folder, to, AtFlags::SYMLINK_NOFOLLOW) {
-                Ok(_) => Err(Errno::EXIST),
-                Err(Errno::NOENT) => rustix::fs::renameat(folder, from, folder, to),
-                Err(error) => Err(error),
-            }
-        }
-        Err(error) => Err(error),
+        let _ = self.folder.handle.remove_file(&self.name);
     }
 }
 
 /// Whether the file of that name has the wanted content; `None` where there is no such name.
-fn equal(contents: &Contents, folder: &OwnedFd, name: &OsStr, wanted: &Wanted) -> Option<bool> {
-    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-    let mut file = match rustix::fs::openat(folder, name, flags, Mode::empty()) {
-        Ok(handle) => File::from(handle),
-        Err(Errno::NOENT) => return None,
+fn equal(contents: &Contents, folder: &Dir, name: &OsStr, wanted: &Wanted) -> Option<bool> {
+    let mut file = match folder.open_to_read(name) {
+        Ok(file) => file,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
         Err(_) => return Some(false),
     };
     let same_size = file.metadata().is_ok_and(|meta| meta.is_file() && meta.len() == wanted.len);

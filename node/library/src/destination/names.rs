@@ -8,10 +8,10 @@
 //! name.
 
 use std::ffi::{OsStr, OsString};
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::PathBuf;
 
 use safelight_core::restore::names::split;
+use safelight_platform::path::from_vec;
 
 /// Longest name of one file or folder, in bytes, as all common file systems have it.
 pub const MAX_NAME: usize = 255;
@@ -41,11 +41,10 @@ impl SafePath {
             parts.push(b"unnamed".to_vec());
         }
         fold_deep(&mut parts);
-        let mut parts: Vec<OsString> = parts
-            .into_iter()
-            .map(|part| OsString::from_vec(fit(if windows { tame(&part) } else { part })))
-            .collect();
-        let changed = parts.len() != given.len() || parts.iter().zip(&given).any(|(p, g)| p.as_bytes() != *g);
+        let mut parts: Vec<OsString> =
+            parts.into_iter().map(|part| from_vec(fit(if windows { tame(&part) } else { part }))).collect();
+        let changed =
+            parts.len() != given.len() || parts.iter().zip(&given).any(|(p, g)| p.as_encoded_bytes() != *g);
         let name = parts.pop().unwrap_or_else(|| OsString::from("unnamed"));
         Self { folders: parts, name, changed }
     }
@@ -64,14 +63,14 @@ pub fn beside(name: &OsStr, attempt: u32) -> OsString {
         1 => " (restored)".to_owned(),
         n => format!(" (restored {n})"),
     };
-    let (stem, ending) = split(name.as_bytes());
+    let (stem, ending) = split(name.as_encoded_bytes());
     let room = MAX_NAME - mark.len() - ending.len();
-    OsString::from_vec([cut(stem, room), mark.as_bytes(), ending].concat())
+    from_vec([cut(stem, room), mark.as_bytes(), ending].concat())
 }
 
 /// A name as the strictest file systems take it.
 pub fn tame_name(name: &OsStr) -> OsString {
-    OsString::from_vec(fit(tame(name.as_bytes())))
+    from_vec(fit(tame(name.as_encoded_bytes())))
 }
 
 /// One component without what no file system can hold, and without a way up.
@@ -158,7 +157,7 @@ mod tests {
             assert_eq!(safe(path.as_bytes(), false), (path.to_owned(), false), "{path}");
         }
         let latin = SafePath::new(b"caf\xe9.jpg", false);
-        assert_eq!((latin.name.as_bytes(), latin.changed), (&b"caf\xe9.jpg"[..], false));
+        assert_eq!((latin.name.as_encoded_bytes(), latin.changed), (&b"caf\xe9.jpg"[..], false));
     }
 
     #[test]

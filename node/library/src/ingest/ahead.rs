@@ -6,7 +6,6 @@ use std::sync::mpsc::sync_channel;
 
 use safelight_platform::fs::file::prefetch;
 
-
 use super::survey::Found;
 
 const FILES_AHEAD: usize = 64;

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use safelight_platform::process::OWN_PROGRAM;
 use safelight_media::{Examined, Examiner, Want};
+use safelight_platform::process::OWN_PROGRAM;
 use safelight_proto::catalog::{Details, Position, Taken};
 
 use super::options::Options;

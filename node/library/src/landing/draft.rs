@@ -5,15 +5,15 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use safelight_platform::fs::dir;
-use safelight_platform::fs::file::PositionedIo;
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::Failure;
 use safelight_common::random;
 use safelight_common::runtime::blocking;
+use safelight_platform::fs::dir;
 use safelight_platform::fs::durable::sync_dir;
+use safelight_platform::fs::file::PositionedIo;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;

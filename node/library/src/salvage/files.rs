@@ -5,8 +5,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use safelight_platform::fs::file::PositionedIo;
 use safelight_core::restore::salvage::{ShardBytes, Unreadable};
+use safelight_platform::fs::file::PositionedIo;
 
 use crate::restore::document::SourceDoc;
 

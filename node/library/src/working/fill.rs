@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeSet, HashSet};
 use std::fs::{File, Permissions};
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
@@ -16,6 +14,7 @@ use safelight_common::units::bytes;
 use safelight_engine::Engine;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::Space;
+use safelight_platform::fs::dir::{Dir, check_writable};
 use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
@@ -30,7 +29,6 @@ use super::staging::{PATIENCE, Staging, is_marked};
 use super::{WorkingError, as_path};
 use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
-use crate::destination::rename_new;
 use crate::listing::{Listing, shown};
 use crate::restore::files::{WantedFile, system_time, wanted_files};
 use crate::restore::filter::Filter;
@@ -196,10 +194,9 @@ impl Job {
         if placings.is_empty() {
             return Ok(copied);
         }
-        let folder = File::open(&self.staging.folder).map_err(unwritable)?;
+        let folder = Dir::open(&self.staging.folder).map_err(unwritable)?;
         // Whoever may work in the folder may work with what comes into it.
-        let (mode, folder) =
-            (folder.metadata().map_err(unwritable)?.permissions().mode(), OwnedFd::from(folder));
+        let mode = rights::mode(&self.staging.folder.metadata().map_err(unwritable)?);
         let mut hashes = HashSet::new();
         let prepare = |(number, placing): (usize, &Placing<'_>)| {
             let file = placing.needs_copy().then(|| placing.file.entry())?;
@@ -208,7 +205,7 @@ impl Job {
         let mut staged: Vec<Staged> = placings.iter().enumerate().map(prepare).collect();
         let tally = Tally::new(self.reporter.clone(), "checking the working copy");
         tally.expect(placings.len() as u64, placings.iter().map(|placing| placing.file.entry().bytes).sum());
-        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        folder.sync_file_system().map_err(unwritable)?;
         self.read_back(&placings, &mut staged, &tally);
         for (placing, staged) in placings.iter().zip(staged) {
             let path = self.staging.folder.join(as_path(&placing.path));
@@ -235,7 +232,7 @@ impl Job {
                 Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
             }
         }
-        rustix::fs::syncfs(&folder).map_err(unwritable)?;
+        folder.sync_file_system().map_err(unwritable)?;
         self.engine.store.note_working_files(&noted, &[])?;
         Ok(copied)
     }
@@ -289,11 +286,11 @@ impl Job {
         }
     }
 
-    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &OwnedFd) -> io::Result<()> {
+    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &Dir) -> io::Result<()> {
         let path = self.staging.folder.join(as_path(&placing.path));
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
-            _ => rename_new(folder, staged.as_os_str(), path.as_os_str())?,
+            _ => folder.rename_new(staged.as_os_str(), path.as_os_str())?,
         }
         Ok(())
     }
@@ -308,13 +305,13 @@ impl Job {
                     return Err(io::Error::other("one of its folders is a link, and links are not followed"));
                 }
                 fs::create_dir(&folder)?;
-                let mode = self.staging.folder.metadata()?.permissions().mode();
-                if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(mode & 0o2777)) {
+                let mode = rights::mode(&self.staging.folder.metadata()?);
+                if let Err(error) = rights::set_mode(&folder, mode & 0o2777) {
                     tracing::debug!(%error, "the rights of a working folder were not set");
                 }
             }
         }
-        Ok(rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK)?)
+        check_writable(&folder)
     }
 }
 

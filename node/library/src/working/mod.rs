@@ -13,16 +13,16 @@ pub mod plan;
 pub mod staging;
 
 use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 use safelight_common::failure::Explain;
+use safelight_platform::path::from_bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 /// A path as catalogs and the store have it.
 pub fn as_path(bytes: &[u8]) -> &Path {
-    Path::new(OsStr::from_bytes(bytes))
+    Path::new(from_bytes(bytes))
 }
 
 /// Why the working folder cannot be used.

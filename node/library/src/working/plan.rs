@@ -2,7 +2,6 @@
 
 use std::collections::{HashMap, HashSet};
 use std::fs;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use safelight_common::content::Content;
@@ -164,7 +163,7 @@ impl TakenStems {
         let (Some(folder), Some(stem)) = (stem.parent(), stem.file_name()) else { return false };
         let stems = self.0.entry(folder.to_owned()).or_insert_with(|| {
             let files = fs::read_dir(folder).into_iter().flatten().flatten();
-            files.map(|file| caseless(split(file.file_name().as_bytes()).0)).collect()
+            files.map(|file| caseless(split(file.file_name().as_encoded_bytes()).0)).collect()
         });
         stems.contains(&caseless(stem.as_bytes()))
     }

@@ -2,7 +2,6 @@
 
 use std::fs::{DirBuilder, File};
 use std::io::{Read, Write};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,6 +10,7 @@ use std::{fs, io};
 
 use safelight_common::clutter::INCOMING;
 use safelight_platform::device::Space;
+use safelight_platform::fs::dir;
 use safelight_proto::id::Hash;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -55,7 +55,7 @@ impl Staging {
             |dir: &PathBuf| dir.is_dir() && File::open(dir).is_ok_and(|dir| dir.try_lock().is_ok());
         others.iter().map(|other| other.path()).filter(is_abandoned).for_each(|dir| remove(&dir));
         let dir = folder.join(INCOMING).join(random_name());
-        DirBuilder::new().mode(0o700).create(&dir)?;
+        dir::private().create(&dir)?;
         let lock = File::open(&dir)?;
         // Where there are no locks, nothing is taken for abandoned either.
         let _ = lock.try_lock();

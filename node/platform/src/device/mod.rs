@@ -153,7 +153,8 @@ fn has_rights(kind: u64, on_disk: bool) -> bool {
 }
 
 /// Folders in which drives are usually mounted, and how many levels deep: `/media/USER/DRIVE`.
-pub const MOUNT_FOLDERS: [(&str, usize); 4] = [("/media", 2), ("/run/media", 2), ("/mnt", 1), ("/Volumes", 1)];
+pub const MOUNT_FOLDERS: [(&str, usize); 4] =
+    [("/media", 2), ("/run/media", 2), ("/mnt", 1), ("/Volumes", 1)];
 
 /// Unmounts the drive at `folder`. The error is the system's own text.
 pub fn unmount(folder: &Path) -> Result<(), String> {

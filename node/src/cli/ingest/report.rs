@@ -56,7 +56,7 @@ fn text(ingest: &IngestDoc) -> String {
 
 fn hash_list(card: &IngestSourceDoc, left_out: &[String], now: DateTime<Utc>) -> String {
     let (now, version) = (now.to_rfc3339_opts(SecondsFormat::Secs, false), env!("CARGO_PKG_VERSION"));
-    let host = as_text(&rustix::system::uname().nodename().to_string_lossy());
+    let host = as_text(&safelight_platform::host::name());
     let ignored = ["ascmhl", "ascmhl/"].into_iter().chain(left_out.iter().map(String::as_str));
     let ignored: String =
         ignored.map(|name| format!("      <pattern>{}</pattern>\n", as_text(name))).collect();

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::fs::File;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use safelight_common::screen::tell;
@@ -10,6 +9,7 @@ use safelight_common::synced::{Synced, synced};
 use safelight_common::units::quoted;
 use safelight_core::shown::plain;
 use safelight_platform::device::keeps_rights;
+use safelight_platform::fs::rights::mode;
 
 /// Rights of anybody but the owner to read a file.
 const OTHERS_READ: u32 = 0o044;
@@ -38,7 +38,7 @@ fn warnings(path: &Path, file: &File) -> Vec<String> {
 
 fn open_to_others(path: &Path, file: &File) -> Option<String> {
     let meta = file.metadata().ok()?;
-    if !meta.is_file() || meta.permissions().mode() & OTHERS_READ == 0 {
+    if !meta.is_file() || mode(&meta) & OTHERS_READ == 0 {
         return None;
     }
     if keeps_rights(file).unwrap_or(true) {
@@ -60,8 +60,7 @@ fn open_to_others(path: &Path, file: &File) -> Option<String> {
 
 /// Whether everybody on this computer gets to `path`. A drive that a desktop has mounted is for one person.
 fn is_in_reach(path: &Path) -> bool {
-    let lets_pass =
-        |folder: &Path| fs::metadata(folder).is_ok_and(|meta| meta.permissions().mode() & ALL_PASS != 0);
+    let lets_pass = |folder: &Path| fs::metadata(folder).is_ok_and(|meta| mode(&meta) & ALL_PASS != 0);
     path.canonicalize().is_ok_and(|real| real.ancestors().skip(1).all(lets_pass))
 }
 

@@ -5,7 +5,6 @@ mod exposed;
 use std::fmt::Write as _;
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, Read, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::{fs, io};
 
@@ -14,9 +13,11 @@ use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
 use safelight_common::typed::PhraseText;
 use safelight_core::seal::phrase::{WORDS, phrase_words};
+use safelight_platform::fs::file;
+use safelight_platform::terminal::{HiddenInput, INTERRUPT, unbuffered_stdin};
 use zeroize::Zeroizing;
 
-use super::secret::{self, INTERRUPT, LINE, MAX_FILE, Silence};
+use super::secret::{self, LINE, MAX_FILE};
 
 /// Most that a word takes on the page beyond its letters, in bytes.
 const WIDTH: usize = 16;
@@ -39,13 +40,13 @@ pub fn ask() -> Result<PhraseText, Failure> {
         Failure::new(format!("the recovery phrase cannot be read: {error}; nothing was changed"))
             .next("write the 24 words into a text file, and name it with --phrase-file")
     };
-    let silence = Silence::begin().map_err(broke)?;
+    let silence = HiddenInput::begin().map_err(broke)?;
     tell("They do not show on the screen; Enter ends a line.");
     let mut text = Zeroizing::new(String::with_capacity(MAX_FILE as usize + 3 * LINE));
     let mut line = Zeroizing::new([0; LINE]);
     loop {
         // A terminal gives one line at a time. Past the buffer of the standard library, which is never wiped.
-        let read = rustix::io::read(io::stdin(), &mut line[..]).map_err(|error| broke(error.into()))?;
+        let read = unbuffered_stdin().and_then(|mut input| input.read(&mut line[..])).map_err(broke)?;
         if line[..read].ends_with(&[INTERRUPT]) {
             return Err(Failure::new("nothing was changed"));
         }
@@ -86,7 +87,7 @@ pub fn write(phrase: &PhraseText, file: &Path) -> Result<(), Failure> {
 
 /// Writes a new file with the phrase in it: of mode 0600, and there for good when this returns.
 pub fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
+    let mut file = file::private().create_new(true).open(path)?;
     let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| sync_parent(path));
     if written.is_err() {
         // Half a phrase is worse than none.

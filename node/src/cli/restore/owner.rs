@@ -1,20 +1,20 @@
 //! Who can open what came back. Files without rights of their own, as from a memory card, are for the user alone that wrote
 //! them: under `sudo`, and where the node is a service, that is not the person who asked.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::{env, fs};
 
-use rustix::process::geteuid;
 use safelight_common::units::quoted;
 use safelight_platform::fs::access::account;
+use safelight_platform::fs::access::owner_of;
+use safelight_platform::process::user_id;
 use serde_json::Value;
 
 /// Adds to the document of what came back into `to` how the files are handed over, where that is needed.
 pub fn hand_over(document: &mut Value, to: &Path) {
     let Some(file) = document["private_file"].as_str() else { return };
     // A folder that is closed does not show its files, and has their owner.
-    let owner = fs::symlink_metadata(to.join(file)).or_else(|_| fs::metadata(to)).map(|meta| meta.uid());
+    let owner = fs::symlink_metadata(to.join(file)).or_else(|_| fs::metadata(to)).map(|meta| owner_of(&meta));
     if let Some(text) = owner.ok().and_then(|owner| advice(owner, person(), to)) {
         document["hand_over"] = text.into();
     }
@@ -23,7 +23,7 @@ pub fn hand_over(document: &mut Value, to: &Path) {
 /// Who typed the command: `sudo` tells whom it stands in for.
 fn person() -> u32 {
     let behind_sudo = env::var("SUDO_UID").ok().and_then(|id| id.parse().ok());
-    behind_sudo.unwrap_or_else(|| geteuid().as_raw())
+    behind_sudo.unwrap_or_else(user_id)
 }
 
 /// What `person` does about files in `to` that belong to `owner`; nothing for root, who can open all.

@@ -7,9 +7,9 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use safelight_platform::path;
 use redb::WriteTransaction;
 use safelight_core::event::Step;
+use safelight_platform::path;
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::vocabulary::Site;
 use zeroize::{Zeroize, Zeroizing};

@@ -24,8 +24,8 @@ use std::fs::DirBuilder;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use safelight_platform::fs::dir;
 use ed25519_dalek::SigningKey;
+use safelight_platform::fs::dir;
 use safelight_platform::fs::{access, durable};
 use safelight_platform::keyring;
 use safelight_proto::id::NodeId;

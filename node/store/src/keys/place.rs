@@ -6,9 +6,9 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use safelight_platform::fs::file::FileId;
 use safelight_common::synced::{Synced, synced};
 use safelight_platform::fs::access::owner;
+use safelight_platform::fs::file::FileId;
 use safelight_platform::path::real;
 use safelight_platform::{device, keyring};
 use safelight_proto::id::NodeId;

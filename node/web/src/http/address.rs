@@ -3,13 +3,13 @@
 use std::fs::{File, OpenOptions};
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use data_encoding::HEXLOWER;
 use safelight_common::random::Token;
 use safelight_platform::fs::durable::replace_secret;
+use safelight_platform::fs::file;
 use safelight_store::home::Home;
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +68,7 @@ impl ApiFile {
         let path = home.api();
         let draft = path.with_extension("json.new");
         remove_if_there(&draft)?;
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft)?;
+        let mut file = file::private().create_new(true).open(&draft)?;
         file.write_all(&serde_json::to_vec(self)?)?;
         file.sync_all()?;
         fs::rename(&draft, &path)?;

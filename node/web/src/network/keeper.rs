@@ -264,7 +264,7 @@ fn hosts_of(bound: IpAddr) -> Vec<String> {
         });
         hosts = all.iter().take(MAX_ADDRESSES).map(|one| one.ip().to_string()).collect();
     }
-    let machine = rustix::system::uname().nodename().to_string_lossy().to_ascii_lowercase();
+    let machine = safelight_platform::host::name().to_ascii_lowercase();
     let local = format!("{}.local", machine.split('.').next().unwrap_or_default());
     hosts.extend(Some(local).filter(|name| rustls::pki_types::DnsName::try_from(name.as_str()).is_ok()));
     hosts.push("localhost".into());

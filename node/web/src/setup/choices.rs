@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{Access, access};
 use safelight_library::cards::may_be_card;
 use safelight_platform::device::{Device, Space, mounted};
+use safelight_platform::fs::dir::check_writable;
 use safelight_proto::vocabulary::Media;
 
 /// Less free room is not worth the question, in bytes.
@@ -40,8 +40,7 @@ fn choice(parent: &Path) -> Option<DriveChoice> {
     // A drive is typed with its options after a comma.
     let is_fit =
         folder.to_str().is_some_and(|path| !path.contains(',') && !path.chars().any(char::is_control));
-    let is_ours =
-        access(if folder.exists() { &folder } else { parent }, Access::WRITE_OK | Access::EXEC_OK).is_ok();
+    let is_ours = check_writable(if folder.exists() { &folder } else { parent }).is_ok();
     let space = Space::of(parent).ok().filter(|space| space.free >= LEAST_FREE)?;
     let device = Device::of(parent).ok().filter(|device| !device.volatile)?;
     (is_fit && is_ours).then_some(DriveChoice { folder, space, media: device.media })

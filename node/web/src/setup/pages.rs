@@ -45,7 +45,7 @@ async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
             .filter(|value| !value.trim().is_empty())
             .unwrap_or_else(|| usual.to_owned())
     };
-    let name = preset(container::NAME, &rustix::system::uname().nodename().to_string_lossy());
+    let name = preset(container::NAME, &safelight_platform::host::name());
     html! {
         (input("Name of this computer", "name").value(name).typed(&typed))
         (input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)

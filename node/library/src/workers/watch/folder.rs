@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_platform::watch::ChangeHints;
 use safelight_common::failure::Failure;
 use safelight_common::runtime::blocking;
 use safelight_engine::settings::working_folder;
 use safelight_platform::path::real;
+use safelight_platform::watch::ChangeHints;
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::working::{Presence, WorkingFile};
@@ -73,8 +73,10 @@ pub async fn keep(
         checked: None,
         next_check: Instant::now(),
     };
-    let (events, scope) =
-        (Arc::new(ChangeHints::default()), Scope::with_folders_of(&watcher.records().await.unwrap_or_default()));
+    let (events, scope) = (
+        Arc::new(ChangeHints::default()),
+        Scope::with_folders_of(&watcher.records().await.unwrap_or_default()),
+    );
     // How the folder looked when all was done, and when to try again where that failed.
     let (mut done, mut again, mut backoff, mut patience) = (None, None, RESCAN, LONGEST);
     while let Ok(version) = library.core.ask(|node| node.manifest().version()).await {
@@ -113,7 +115,12 @@ pub async fn keep(
 }
 
 impl<'a> Watcher<'a> {
-    async fn look(&self, events: &Arc<ChangeHints>, mut scope: Scope, patience: Duration) -> Result<Look, String> {
+    async fn look(
+        &self,
+        events: &Arc<ChangeHints>,
+        mut scope: Scope,
+        patience: Duration,
+    ) -> Result<Look, String> {
         let (folder, events, is_working) =
             (self.folder.to_owned(), Arc::clone(events), self.watched.is_none());
         let working = working_folder(&self.library.store).filter(|_| !is_working);
