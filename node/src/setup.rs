@@ -1,7 +1,6 @@
 //! `setup`: a computer joins in and starts by itself, in one go.
 
 use safelight_engine::provision::MemberDoc;
-use safelight_proto::vocabulary::Media;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -42,7 +42,7 @@ pub async fn run(app: Arc<App>) {
         }
         app.notifier.stay_awake(wall_millis(), &pace);
         // Others are told first what was told, so that they do not tell it again.
-        if housekeeping::publish_node_record(&app).await.is_err() {
+        if housekeeping::publish_node_record(&app.engine).await.is_err() {
             return;
         }
         if app.notifier.has_ways() {
@@ -110,7 +110,7 @@ async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
             Some(files) => files,
             None => files_of(app, card.shoot_ids(), card.taken_in).await?,
         };
-        if judge(app, &mut files).await?.may_format {
+        if judge(&app.engine, &mut files).await?.may_format {
             safe.push(card.number);
         }
     }

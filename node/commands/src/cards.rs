@@ -6,6 +6,7 @@ use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
 use safelight_common::runtime::blocking;
+use safelight_library::cards::plugged_in;
 use safelight_library::cards::{CardDoc, card_at};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,7 @@ impl Action for Cards {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<CardsDoc>, Failure> {
         let mut cards = Vec::new();
         for (folder, _) in blocking(plugged_in).await {
-            cards.extend(card_at(app, &folder, reporter).await);
+            cards.extend(card_at(&app.engine, &folder, reporter).await);
         }
         Ok(Outcome::done(CardsDoc { cards }))
     }

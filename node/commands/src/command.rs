@@ -1,12 +1,8 @@
-//! Everything that can be asked of Safelight. Each command has a module of its own here: its request, what is done, the document that
-//! comes of it. The command line (`cli/`) has its words and its text, `api/` carries it to a node that runs.
-//!
-//! What a running node performs is an [`Action`] and stands in the one list below; the HTTP API follows from that.
+//! The list of all requests that a running node takes. The HTTP API follows from it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
@@ -14,12 +10,15 @@ use safelight_engine::rights;
 use safelight_library::ingest::{self, preview};
 use safelight_library::{drill, restore};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
-use crate::{cards, shoots, status};
+use crate::{
+    archive, cards, config, doctor, eject, files, find, inbox, invite, landing, links, lost, moved, naming,
+    nodes, notify, open, people, phrase_check, plan, previews, remove, retire, rule, shoot, shoots, status,
+    support_bundle, trash, verify, volume, volumes, watch, working,
+};
 
 /// The one list of commands.
 macro_rules! commands {
@@ -43,7 +42,7 @@ macro_rules! commands {
                 match self {
                     $(Self::$name(request) => {
                         if <$request as Action>::MEMBERS_ONLY {
-                            rights::members_only(app).await?;
+                            rights::members_only(&app.engine).await?;
                         }
                         Ok(Box::pin(request.perform(app, reporter)).await?.encode())
                     })*

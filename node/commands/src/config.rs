@@ -192,7 +192,7 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     }
     if key != BRAKE || value != RELEASE {
         let text = if key == web::GATEWAY && value != NONE {
-            gateway_id(app, value).await?
+            gateway_id(&app.engine, value).await?
         } else {
             value.to_owned()
         };
@@ -215,7 +215,7 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     }
     if key == inbox::KEY {
         // Each volume's record says it.
-        drives::check_drives(app, drives::trust_declared()).await?;
+        drives::check_drives(&app.engine, drives::trust_declared()).await?;
     }
     // Whoever waits for the old span learns of the new one.
     app.notifier.bell.notify_one();

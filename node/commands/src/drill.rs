@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use rand_chacha::rand_core::{Rng, SeedableRng};
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -20,7 +19,7 @@ impl Action for Drill {
         let _busy = app.scrubs.busy();
         let without = sites(&[self.without])?.remove(0);
         let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
-        let document = rehearse(app, terms, reporter).await?;
+        let document = rehearse(&app.engine, terms, reporter).await?;
         Ok(Outcome::judged(document.passed, document))
     }
 }

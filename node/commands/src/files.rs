@@ -42,7 +42,7 @@ impl Action for Files {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<FilesDoc>, Failure> {
-        files(app, self, reporter).await
+        files(&app.engine, self, reporter).await
     }
 }
 

@@ -96,7 +96,7 @@ impl Action for Find {
         if app.reading_key.is_none() {
             return Err(RightsError::VaultCannotRead.into());
         }
-        let (mut shoots, app) = (list_shoots(app).await?, Arc::clone(app));
+        let (mut shoots, app) = (list_shoots(&app.engine).await?, Arc::clone(app));
         blocking(move || {
             shoots
                 .retain(|shoot| self.shoot.as_ref().is_none_or(|part| contains_loosely(&title(shoot), part)));
@@ -104,7 +104,7 @@ impl Action for Find {
                 |word: &String| spellings(word).iter().map(|word| Finder::new(word).into_owned()).collect();
             let (words, mut found): (Vec<Word>, _) =
                 (self.words.iter().map(finders).map(Word).collect(), FindDoc::default());
-            index::for_each_index(&app, &shoots, |shoot, index| match index {
+            index::for_each_index(&app.library, &shoots, |shoot, index| match index {
                 Some(index) => self.search(&words, &title(shoot), &index, &mut found),
                 None => found.not_searched.push(title(shoot)),
             })?;

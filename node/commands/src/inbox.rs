@@ -40,9 +40,13 @@ impl Action for Inbox {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<Decided>, Failure> {
         Ok(match self.decision {
-            None => list(app, Vec::new()).await?.map(Decided::Listed),
-            Some(Decision::Accept { what, from }) => accept(app, what, from).await?.map(Decided::Listed),
-            Some(Decision::Refuse { shoot, from }) => refuse(app, shoot, from).await?.map(Decided::Refused),
+            None => list(&app.engine, Vec::new()).await?.map(Decided::Listed),
+            Some(Decision::Accept { what, from }) => {
+                accept(&app.engine, what, from).await?.map(Decided::Listed)
+            }
+            Some(Decision::Refuse { shoot, from }) => {
+                refuse(&app.engine, shoot, from).await?.map(Decided::Refused)
+            }
         })
     }
 }

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use rand_chacha::rand_core::SeedableRng;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -22,7 +21,7 @@ impl Action for Ingest {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
         self.options.explain(reporter);
-        ingest(app, self, reporter).await
+        ingest(&app.library, self, reporter).await
     }
 }
 

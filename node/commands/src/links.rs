@@ -113,8 +113,8 @@ impl Action for LinkAdd {
             return Err(LinkError::TooManyLinks.into());
         }
         // The name is not guessed: a wrong guess would show photos to the wrong person.
-        let shoot = title(&shoot_of(app, self.shoot).await?);
-        let album = album::open(app, &shoot).await?;
+        let shoot = title(&shoot_of(&app.engine, self.shoot).await?);
+        let album = album::open(&app.library, &shoot).await?;
         let measured_at = index::name(&album.shoot);
         let (size, marks) =
             blocking(move || choose(&album, &self.files).map(|marks| (size(&album, &marks), marks))).await?;
@@ -171,7 +171,7 @@ impl Action for LinkList {
         let mut links = Vec::new();
         for link in working(app).await? {
             // A link has to be listed, so that it can be ended, also while its shoot cannot be.
-            let size = size_now(app, &link).await.unwrap_or(link.size);
+            let size = size_now(&app.library, &link).await.unwrap_or(link.size);
             links.push(document(app, &Link { size, ..link }));
         }
         Ok(Outcome::done(ClientLinksDoc { links }))
@@ -262,7 +262,7 @@ fn size(album: &Album, marks: &HashSet<FileMark>) -> (u64, u64) {
 }
 
 async fn size_now(library: &Arc<Library>, link: &Link) -> Result<(u64, u64), Failure> {
-    let Some(shoot) = shoot_called(library, &link.shoot).await? else { return Ok((0, 0)) };
+    let Some(shoot) = shoot_called(&library.engine, &link.shoot).await? else { return Ok((0, 0)) };
     if index::name(&shoot) == link.measured_at {
         return Ok(link.size);
     }

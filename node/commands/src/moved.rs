@@ -33,7 +33,7 @@ impl Action for Moved {
 
 /// A node that was filled elsewhere stands at its own site from now on.
 pub async fn moved(app: &Arc<App>, text: &str) -> Result<Outcome<NodesDoc>, Failure> {
-    let id = node_named(app, text).await?;
+    let id = node_named(&app.engine, text).await?;
     if app.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
         return Err(MovedError::IsAtItsPlace { node: text.to_owned() }.into());
     }

@@ -38,7 +38,7 @@ impl Action for NotifyAdd {
         self.how.check().map_err(|reason| NotifyError::NotAWay { reason })?;
         let adder = Arc::clone(app);
         let added = blocking(move || {
-            let target = self.how.target(&adder.library, &adder.me);
+            let target = self.how.target(&adder.library_id, &adder.me);
             adder.notifier.add(self.name.as_deref(), self.how, target)
         });
         let way = added.await.map_err(|error| match error {

@@ -3,25 +3,19 @@
 //! A studio does not keep the phrase. It keeps slow hashes of two sets of three words, and asks for one of them in turn. Whoever
 //! steals the studio and breaks both has 66 of 256 bits, which opens nothing.
 
-use std::num::NonZeroU32;
 use std::sync::Arc;
 
-use data_encoding::HEXLOWER;
-use ring::pbkdf2;
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
 use safelight_common::runtime::blocking;
 use safelight_common::typed::PhraseText;
-use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
 use safelight_engine::phrase_quiz::{CHECKED_KEY, PhraseDoc, QUIZ_KEY, WORDS_ASKED, sets, state, store_quiz};
 use safelight_engine::rights::studio_only;
-use safelight_proto::vocabulary::Role;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
 
 use crate::action::Action;
 use crate::app::App;
@@ -65,7 +59,7 @@ impl Action for PhraseCheck {
         blocking(move || check(&checker, &self.words)).await?;
         // The others are to know, and whoever waits for it.
         app.notifier.bell.notify_one();
-        Ok(Outcome::done(state(app).await?.unwrap_or_default()))
+        Ok(Outcome::done(state(&app.engine).await?.unwrap_or_default()))
     }
 }
 

@@ -54,20 +54,22 @@ impl Action for Previews {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<PreviewsDoc>, Failure> {
-        let (shoot, listing) = listing_of(app, &self.shoot, reporter).await?;
+        let (shoot, listing) = listing_of(&app.engine, &self.shoot, reporter).await?;
         let (large, small): (Vec<_>, Vec<_>) =
             listing.files(shown(&shoot)).partition(|file| self.large && embedded(file).is_some());
         let mut done = PreviewsDoc { without: (large.len() + small.len()) as u64, ..PreviewsDoc::default() };
         let target =
             Arc::new(blocking(move || RestoreTarget::new(self.to.as_path())).await.map_err(unwritten)?);
-        let mut work = Work::new(app, Target::Nowhere, Vec::new(), reporter, "previews");
+        let mut work = Work::new(&app.engine, Target::Nowhere, Vec::new(), reporter, "previews");
         let sheets = sheets(small.into_iter());
         work.tally.expect(
             (large.len() + sheets.iter().map(|sheet| sheet.thumbnails.len()).sum::<usize>()) as u64,
             0,
         );
         for sheet in sheets {
-            for (jpeg, (_, path)) in sheet.read(app, &mut work).await?.into_iter().zip(&sheet.thumbnails) {
+            for (jpeg, (_, path)) in
+                sheet.read(&app.library, &mut work).await?.into_iter().zip(&sheet.thumbnails)
+            {
                 write(&target, path, jpeg, &mut done).await?;
                 work.tally.file();
             }

@@ -16,6 +16,6 @@ impl Action for Restore {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
-        restore(app, self, reporter).await
+        restore(&app.engine, self, reporter).await
     }
 }

@@ -37,11 +37,11 @@ impl Action for Retire {
 
 /// Lets a node leave with all its volumes.
 async fn retire_node(app: &Arc<App>, text: &str) -> Result<Outcome<VolumesDoc>, Failure> {
-    let id = node_named(app, text).await?;
+    let id = node_named(&app.engine, text).await?;
     if app.reading_key.is_none() && id != app.me {
         return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
     }
-    say_retired(app, Leaver::Node(id), true).await?;
+    say_retired(&app.engine, Leaver::Node(id), true).await?;
     let all = app.core.ask(|node| node.manifest().volumes().into_iter().map(|(v, (n, _))| (v, n)).collect());
     let all: Vec<(VolumeId, NodeId)> = all.await?;
     chosen(app, &all.into_iter().filter(|(_, host)| *host == id).map(|(volume, _)| volume).collect()).await

@@ -33,7 +33,7 @@ impl Action for RuleShow {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RuleDoc>, Failure> {
-        show_rule(app, self.shoot).await
+        show_rule(&app.engine, self.shoot).await
     }
 }
 
@@ -55,7 +55,7 @@ impl Action for RuleSet {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RuleDoc>, Failure> {
         let rule = Rule { spend: self.spend_percent, ..self.rule };
-        set_rule(app, rule, self.shoot).await
+        set_rule(&app.engine, rule, self.shoot).await
     }
 }
 

@@ -74,7 +74,7 @@ pub async fn snapshot_of_stored(
 ) -> Result<StatusDoc, Failure> {
     // First, so that a received file which is stored meanwhile is warned of or judged.
     let landing = app.landing.warnings();
-    catalogs::measure_deleted(app).await?;
+    catalogs::measure_deleted(&app.engine).await?;
     let worker = Arc::clone(app);
     let local = local_state(app);
     let asked = app.core.ask(move |node| {
@@ -87,7 +87,7 @@ pub async fn snapshot_of_stored(
     document.warnings.extend(app.notice.clone());
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
-    document.phrase = phrase_quiz::state(app).await?;
+    document.phrase = phrase_quiz::state(&app.engine).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
     Ok(document)
 }

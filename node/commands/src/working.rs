@@ -81,13 +81,13 @@ impl Action for Working {
             }
             Some(WorkingStep::RestoreMissing) => {
                 let missing = files(app, Presence::Missing).await?;
-                for shoot in shoots_of(app, &missing).await? {
-                    copied.push(restore(app, &shoot, Some(&missing), reporter).await?);
+                for shoot in shoots_of(&app.engine, &missing).await? {
+                    copied.push(restore(&app.library, &shoot, Some(&missing), reporter).await?);
                 }
             }
             Some(WorkingStep::Shoot(text)) => {
-                let shoot = title(&guess_shoot(&list_shoots(app).await?, &text)?);
-                copied.push(restore(app, &shoot, None, reporter).await?);
+                let shoot = title(&guess_shoot(&list_shoots(&app.engine).await?, &text)?);
+                copied.push(restore(&app.library, &shoot, None, reporter).await?);
             }
         }
         let (there, missing) =

@@ -1,7 +1,6 @@
 //! Random bytes from the system, and secrets made of them.
 
 use std::io;
-use std::io::{Read, Write};
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};

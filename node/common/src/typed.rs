@@ -1,6 +1,5 @@
 //! What people typed, as it travels to the node: paths byte for byte, the phrase without a trace, words of the vocabulary as they are written.
 
-use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::path::{Path, PathBuf};
 

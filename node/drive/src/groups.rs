@@ -122,7 +122,7 @@ impl Groups {
     }
 
     /// Adds the range that follows the last one; a cheap union for sets built in order.
-    pub(super) fn push(&mut self, range: Range<u64>) {
+    pub(crate) fn push(&mut self, range: Range<u64>) {
         match self.0.last_mut() {
             Some(last) if last.end == range.start => last.end = range.end,
             Some(last) if range.start < last.end => *self = self.union(&Self::range(range)),

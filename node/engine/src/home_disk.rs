@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use safelight_common::failure::{Explain, Failure};
-use safelight_common::units::{self, bytes};
+use safelight_common::units::bytes;
 use safelight_drive::DriveError;
 use safelight_platform::device::Space;
 use safelight_platform::fs::reserve::Reserve;
@@ -24,7 +24,7 @@ const FULL_PART: u64 = 2 * LOW_PART;
 #[derive(Debug)]
 pub struct HomeDisk {
     home: PathBuf,
-    reserve: Arc<Reserve>,
+    pub(crate) reserve: Arc<Reserve>,
 }
 
 impl HomeDisk {
@@ -84,9 +84,9 @@ fn describe(home: &std::path::Path, space: Space, held_up: bool) -> HomeDoc {
 fn refusal(home: &HomeDoc) -> Failure {
     HomeDiskError::HomeFull {
         path: home.path.clone(),
-        free: units::bytes(home.free_bytes),
-        total: units::bytes(home.total_bytes),
-        needed: units::bytes(home.needed_bytes),
+        free: bytes(home.free_bytes),
+        total: bytes(home.total_bytes),
+        needed: bytes(home.needed_bytes),
     }
     .into()
 }

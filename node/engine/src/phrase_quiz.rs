@@ -39,15 +39,15 @@ const SINCE: &str = "phrase.since";
 
 /// Three words, by their hash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Set {
+pub struct WordSet {
     /// Which words, from 0.
-    places: Vec<usize>,
+    pub places: Vec<usize>,
     /// Hex.
     salt: String,
     hash: String,
 }
 
-impl Set {
+impl WordSet {
     fn hash(&self, words: &[&str]) -> Zeroizing<[u8; 32]> {
         let mut hash = Zeroizing::new([0; 32]);
         let text = Zeroizing::new(words.join(" ").to_lowercase());
@@ -55,7 +55,7 @@ impl Set {
         hash
     }
 
-    fn fits(&self, words: &[&str]) -> bool {
+    pub fn fits(&self, words: &[&str]) -> bool {
         // Hashes of hashes: the time it takes says nothing.
         blake3::hash(HEXLOWER.encode(&*self.hash(words)).as_bytes()) == blake3::hash(self.hash.as_bytes())
     }
@@ -76,9 +76,9 @@ pub fn store_quiz(store: &Store, phrase: &RecoveryPhrase) -> Result<(), Failure>
         places.sort_unstable();
         let mut salt = [0; 16];
         getrandom::fill(&mut salt).map_err(refused)?;
-        let set = Set { salt: HEXLOWER.encode(&salt), hash: String::new(), places };
+        let set = WordSet { salt: HEXLOWER.encode(&salt), hash: String::new(), places };
         let asked: Vec<&str> = set.places.iter().map(|place| words[*place]).collect();
-        sets.push(Set { hash: HEXLOWER.encode(&*set.hash(&asked)), ..set });
+        sets.push(WordSet { hash: HEXLOWER.encode(&*set.hash(&asked)), ..set });
     }
     let text = serde_json::to_string(&sets).map_err(|error| NodeError::broke_off("keeping hashes", error))?;
     Ok(store.set(QUIZ_KEY, &text)?)
@@ -93,7 +93,7 @@ pub async fn prepare(database: PathBuf, phrase: &RecoveryPhrase) {
     }
 }
 
-pub fn sets(store: &Store) -> Vec<Set> {
+pub fn sets(store: &Store) -> Vec<WordSet> {
     store.setting(QUIZ_KEY).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 

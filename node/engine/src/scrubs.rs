@@ -16,7 +16,7 @@ const PERIOD_LEAST: Duration = Duration::from_secs(1);
 /// How far each volume is, and who works with the drives meanwhile.
 #[derive(Debug)]
 pub struct Scrubs {
-    period: watch::Sender<Duration>,
+    pub(crate) period: watch::Sender<Duration>,
     busy: AtomicUsize,
     turns: Mutex<BTreeMap<VolumeId, Arc<Turn>>>,
 }
@@ -67,7 +67,7 @@ pub struct Turn {
     waiting: AtomicUsize,
     /// When somebody last asked for a proof, which wakes the drive, milliseconds since 1970.
     asked: AtomicU64,
-    round: tokio::sync::Mutex<Progress>,
+    pub(crate) round: tokio::sync::Mutex<Progress>,
 }
 
 /// The round of a volume, as far as it is known.
@@ -90,11 +90,11 @@ impl Turn {
         self.asked.store(wall_millis(), Ordering::Relaxed);
     }
 
-    fn asked(&self) -> u64 {
+    pub(crate) fn asked(&self) -> u64 {
         self.asked.load(Ordering::Relaxed)
     }
 
-    fn is_wanted(&self) -> bool {
+    pub(crate) fn is_wanted(&self) -> bool {
         self.waiting.load(Ordering::Relaxed) > 0
     }
 }

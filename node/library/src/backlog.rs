@@ -73,17 +73,15 @@ impl BacklogDoc {
     }
 }
 
-impl Gap {
-    /// One file that needs the owner.
-    pub fn new(reason: impl Into<String>, shoot: Option<&str>) -> Self {
-        let (reason, shoot) = (reason.into(), shoot.map(normal_name));
-        Self { files: 1, reason, shoot, is_under_way: false, is_left_out: false }
-    }
+/// A gap of one file that needs the owner.
+pub fn file_gap(reason: impl Into<String>, shoot: Option<&str>) -> Gap {
+    let (reason, shoot) = (reason.into(), shoot.map(normal_name));
+    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false }
 }
 
 /// The gaps that an ingest left.
 pub fn gaps_of(failed: &[FailedFileDoc], shoot: &str) -> Gaps {
-    failed.iter().map(|file| (file.path.clone(), Gap::new(&file.error, Some(shoot)))).collect()
+    failed.iter().map(|file| (file.path.clone(), file_gap(&file.error, Some(shoot)))).collect()
 }
 
 impl Backlog {

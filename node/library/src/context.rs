@@ -5,6 +5,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use safelight_common::places::Places;
+use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
 use safelight_store::StoreError;
@@ -49,7 +50,7 @@ impl Library {
         let (store, key) = (&engine.store, engine.reading_key.as_ref());
         Ok(Arc::new(Self {
             engine: Arc::clone(engine),
-            cache: Cache::new(home.cache(), key),
+            cache: Cache::new(home.cache(), key.map(ReadingKey::to_secret).as_deref()),
             watches: Watches::default(),
             backlog: Backlog::open(key.map(|_| Arc::clone(store))).await?,
             landing: Landing::open(home.landing(), Arc::clone(store)).await?,

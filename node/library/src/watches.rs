@@ -115,7 +115,7 @@ impl WatchState {
 
 impl WatchTarget {
     /// For a watched folder or the working folder.
-    fn inlet(&self) -> Inlet {
+    pub(crate) fn inlet(&self) -> Inlet {
         match self {
             Self::Folder(path) => Inlet::Watched(path.display().to_string()),
             _ => Inlet::Working,
@@ -133,11 +133,11 @@ pub struct Watches {
 }
 
 impl Watches {
-    fn courses(&self) -> MutexGuard<'_, BTreeMap<WatchTarget, WatchState>> {
+    pub(crate) fn courses(&self) -> MutexGuard<'_, BTreeMap<WatchTarget, WatchState>> {
         self.courses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn course(&self, subject: &WatchTarget) -> WatchState {
+    pub(crate) fn course(&self, subject: &WatchTarget) -> WatchState {
         self.courses().get(subject).cloned().unwrap_or_default()
     }
 
@@ -166,7 +166,7 @@ impl Watches {
         warnings
     }
 
-    fn note(&self, subject: WatchTarget, news: WatchState) {
+    pub(crate) fn note(&self, subject: WatchTarget, news: WatchState) {
         let mut courses = self.courses();
         let course = courses.entry(subject).or_default();
         *course = WatchState { taken: course.taken + news.taken, ..news };

@@ -3,7 +3,6 @@
 //! A request is one frame. It is answered by a frame of facts and then by a frame with the thumbnail, which may
 //! be empty. So the facts have arrived before a decoder can crash.
 
-use std::ffi::OsStr;
 use std::io::{self, Read, Write};
 use std::path::Path;
 

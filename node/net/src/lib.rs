@@ -43,10 +43,7 @@ mod task;
 mod tests;
 mod transport;
 
-use safelight_proto::id::LibraryId;
 use tokio::sync::mpsc;
-
-use crate::listen::ListenError;
 
 pub use crate::address::{Address, Endpoint, is_local_network};
 pub use crate::config::{NetConfig, NetError};

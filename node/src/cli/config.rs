@@ -1,6 +1,5 @@
 //! `config`: this computer's settings.
 
-use Align::Left;
 use clap::Args;
 use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
 use safelight_common::failure::Failure;
@@ -9,6 +8,7 @@ use safelight_engine::settings::{self, list};
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
+use super::table::Align::Left;
 use super::table::table;
 
 /// `config`

@@ -35,14 +35,12 @@ pub fn eject(EjectArgs { mut cards }: EjectArgs) -> Result<Shown, Failure> {
     }
     let cards: Vec<Ejected> = cards.iter().map(|card| unmount(card)).collect();
     let outcome = Outcome::judged(cards.iter().all(|card| card.problem.is_none()), EjectDoc { cards });
-    Ok(Shown::new(outcome.encode(), |done: &EjectDoc| done.cards.iter().map(Ejected::told).collect()))
+    Ok(Shown::new(outcome.encode(), |done: &EjectDoc| done.cards.iter().map(report).collect()))
 }
 
-impl Ejected {
-    pub fn told(&self) -> String {
-        match &self.problem {
-            None => format!("You can pull out {}.\n", plain(&self.path)),
-            Some(why) => format!("{} was NOT ejected: {}\n", plain(&self.path), plain(why)),
-        }
+pub fn report(card: &Ejected) -> String {
+    match &card.problem {
+        None => format!("You can pull out {}.\n", plain(&card.path)),
+        Some(why) => format!("{} was NOT ejected: {}\n", plain(&card.path), plain(why)),
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use Align::{Left, Right};
 use clap::Args;
 use safelight_commands::files::{FileDoc, Files, FilesDoc};
 use safelight_common::failure::Failure;
@@ -10,6 +9,7 @@ use safelight_common::units::{bytes, counted, moment, plain};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::Align::{Left, Right};
 use super::table::table;
 use super::{complete, values};
 

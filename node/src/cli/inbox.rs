@@ -1,6 +1,5 @@
 //! `inbox`: what vaults took in, and whether it stays.
 
-use Align::{Left, Right};
 use clap::{Args, Subcommand};
 use safelight_commands::inbox::{Decided, Decision, Inbox};
 use safelight_commands::overview::parcels::{InboxDoc, ParcelDoc};
@@ -10,6 +9,7 @@ use safelight_library::restore::Selection;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::Align::{Left, Right};
 use super::table::{Align, table};
 use super::{complete, trash, values};
 

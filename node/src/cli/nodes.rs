@@ -1,6 +1,5 @@
 //! `nodes`: the computers of the library.
 
-use Align::Left;
 use clap::{Args, Subcommand};
 use safelight_commands::nodes::address::{NodeAddress, NodeAddressDoc};
 use safelight_commands::nodes::call::{NodeCall, NodeCallDoc};
@@ -11,6 +10,7 @@ use safelight_common::units::{plain, short};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::Align::Left;
 use super::table::table;
 
 /// `nodes`

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use Align::{Left, Right};
 use clap::{Args, Subcommand, ValueHint};
 use safelight_commands::alerts::ways::{Encryption, How, Secret};
 use safelight_commands::notify::{
@@ -17,6 +16,7 @@ use safelight_platform::secrets::decode_text;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::Align::{Left, Right};
 use super::table::table;
 use super::{secret, values};
 

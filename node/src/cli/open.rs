@@ -1,7 +1,5 @@
 //! `open`: the dashboard in a browser.
 
-use std::process::{Command, Stdio};
-
 use clap::Args;
 use safelight_commands::open::{Open, OpenDoc};
 use safelight_common::failure::Failure;

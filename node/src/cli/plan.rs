@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use Align::{Left, Right};
 use clap::{Args, Subcommand};
 use safelight_commands::overview::links::LinkDoc;
 use safelight_commands::plan::document::{LowestDoc, PlanDoc, PlanShootDoc, UnhealableDoc};
@@ -17,6 +16,7 @@ use super::home::{absolute_volume, volume_name};
 use super::output::Shown;
 use super::shoots::name_or_sealed;
 use super::status::risk;
+use super::table::Align::{Left, Right};
 use super::table::table;
 use super::values;
 

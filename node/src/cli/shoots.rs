@@ -1,6 +1,5 @@
 //! `shoots`: the list of them, and asking which one is meant.
 
-use Align::{Left, Right};
 use safelight_commands::Command;
 use safelight_commands::shoots::{DatedShootDoc, Shoots, ShootsDoc};
 use safelight_common::failure::Failure;
@@ -11,6 +10,7 @@ use serde_json::Value;
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::question::{ask_for, say};
+use super::table::Align::{Left, Right};
 use super::table::table;
 
 /// Where requests name shoots.

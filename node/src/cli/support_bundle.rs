@@ -1,6 +1,5 @@
 //! `support-bundle`: one file for whoever helps you.
 
-use std::fs::OpenOptions;
 use std::io;
 use std::io::Write;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use Align::{Left, Right};
 use clap::Args;
 use safelight_commands::trash::ListTrash;
 use safelight_commands::trash::delete::Delete;
@@ -15,6 +14,7 @@ use safelight_core::shown::last_word;
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::shoots::name_or_sealed;
+use super::table::Align::{Left, Right};
 use super::table::{Align, table};
 use super::{complete, values};
 

@@ -1,6 +1,5 @@
 //! `volumes`: the drives of the library.
 
-use Align::{Left, Right};
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
 use safelight_commands::volumes::{Volumes, VolumesDoc};
 use safelight_common::failure::Failure;
@@ -8,6 +7,7 @@ use safelight_common::units::{age, bytes, plain, short};
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::Align::{Left, Right};
 use super::table::table;
 
 /// `volumes`.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use Align::{Left, Right};
 use clap::{Subcommand, ValueHint};
 use safelight_commands::watch::{
     LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
@@ -17,6 +16,7 @@ use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
 use super::status::backlog::not_backed_up;
+use super::table::Align::{Left, Right};
 use super::table::table;
 use super::{complete, values};
 

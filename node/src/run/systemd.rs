@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{env, io, process};
+use std::{env, process};
 
 use safelight_commands::App;
 use safelight_commands::status::{no_shoots, snapshot};

@@ -8,7 +8,7 @@ use std::{env, fs, io};
 
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Exit;
-use safelight_platform::fs::access::{Account, account_named, give, user};
+use safelight_platform::fs::access::{Account, account_named, give};
 use safelight_platform::fs::durable;
 use safelight_platform::fs::rights::set_mode;
 use safelight_platform::process::{OWN_PROGRAM, is_root};

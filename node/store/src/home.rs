@@ -3,7 +3,7 @@
 //! A home is complete when `node.redb` stands in it; that file is renamed into place last, so a home that
 //! broke off while it was made can simply be made again.
 
-use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io::{Read, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -89,7 +89,7 @@ fn range_in(header: &str, len: u64) -> Option<Range<u64>> {
 pub async fn download(app: &Arc<App>, file: &AlbumFile, headers: &HeaderMap) -> Result<Response, Refusal> {
     let (mut answer, range) = Offer::of(file).answer(headers);
     if let Some(range) = range {
-        *answer.body_mut() = body(begun(bytes(app, file, range)).await?);
+        *answer.body_mut() = body(begun(bytes(&app.library, file, range)).await?);
     }
     Ok(answer)
 }
@@ -135,7 +135,7 @@ pub fn attachment(name: &str) -> HeaderValue {
 
 /// The file's own small picture.
 pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
-    match album.thumbnail(app, file).await.map_err(unavailable)? {
+    match album.thumbnail(&app.library, file).await.map_err(unavailable)? {
         Some(jpeg) => Ok((PICTURE, jpeg).into_response()),
         None => Err(Refusal(StatusCode::NOT_FOUND, Failure::new("there is no picture of this file"))),
     }
@@ -144,7 +144,7 @@ pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Resul
 /// The largest picture of a file that every browser shows: a JPEG itself, the one inside a RAW, else the thumbnail.
 pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
     if let Some((head, range)) = picture_in(file)
-        && let Ok(rest) = begun(bytes(app, file, range.clone())).await
+        && let Ok(rest) = begun(bytes(&app.library, file, range.clone())).await
     {
         let length = [(CONTENT_LENGTH, head.len() as u64 + range.end - range.start)];
         let chunks = stream::iter([Ok(Bytes::from(head))]).chain(rest).boxed();

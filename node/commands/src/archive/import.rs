@@ -10,6 +10,7 @@ use safelight_common::runtime::blocking;
 use safelight_common::typed::RawPath;
 use safelight_common::units::counted;
 use safelight_library::Library;
+use safelight_library::backlog::file_gap;
 use safelight_library::backlog::{Gaps, gaps_of};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::gaps::close_earlier;
@@ -67,7 +68,7 @@ impl Action for ArchiveImport {
     type Document = ArchiveTakenDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ArchiveTakenDoc>, Failure> {
-        let (mut folders, paths) = (survey(app, &self.paths, reporter).await?, self.paths.clone());
+        let (mut folders, paths) = (survey(&app.engine, &self.paths, reporter).await?, self.paths.clone());
         let is_missing = |path: &RawPath| matches!(path.as_path().try_exists(), Ok(false));
         if !folders.iter().any(Surveyed::holds_anything)
             || blocking(move || paths.iter().all(is_missing)).await
@@ -78,7 +79,9 @@ impl Action for ArchiveImport {
         let mut taken = ArchiveTakenDoc::default();
         self.options.explain(reporter);
         self.choose(&mut folders);
-        outlook(&ArchiveDoc::of(app, &folders).await?).into_iter().for_each(|line| reporter.notice(line));
+        outlook(&ArchiveDoc::of(&app.engine, &folders).await?)
+            .into_iter()
+            .for_each(|line| reporter.notice(line));
         for bin in folders.iter().map(|one| &one.folder).filter(|folder| folder.is_bin()) {
             reporter.notice(format!("{} is left out: it is {SYSTEM}", bin.path.display()));
         }
@@ -88,7 +91,7 @@ impl Action for ArchiveImport {
             if let Some(document) = folder.document().filter(|_| folder.tally.waiting > 0) {
                 reporter.notice(format!("{} of {new}: {}", taken.shoots.len() + 1, told(&document)));
             }
-            if let Err(failure) = self.take_in(app, folder, &mut taken, reporter).await {
+            if let Err(failure) = self.take_in(&app.library, folder, &mut taken, reporter).await {
                 app.backlog.report(folders[at..].iter().map(|rest| gaps(rest, false)).collect()).await;
                 return Err(broke_off(failure, taken.shoots.len() as u64));
             }
@@ -169,7 +172,7 @@ fn gaps(surveyed: &Surveyed, is_under_way: bool) -> (Inlet, Gaps) {
     let Surveyed { folder, tally, failed, .. } = surveyed;
     let mut gaps = gaps_of(failed, &folder.shoot);
     if tally.waiting > 0 {
-        let gap = Gap { files: tally.waiting, is_under_way, ..Gap::new(UNFINISHED, Some(&folder.shoot)) };
+        let gap = Gap { files: tally.waiting, is_under_way, ..file_gap(UNFINISHED, Some(&folder.shoot)) };
         gaps.insert(folder.path.display().to_string(), gap);
     }
     (inlet(surveyed), gaps)

@@ -40,7 +40,7 @@ impl Action for Archive {
     type Document = ArchiveDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ArchiveDoc>, Failure> {
-        let found = ArchiveDoc::of(app, &survey(app, &self.paths, reporter).await?).await?;
+        let found = ArchiveDoc::of(&app.engine, &survey(&app.engine, &self.paths, reporter).await?).await?;
         Ok(Outcome::judged(found.files_failed.is_empty(), found))
     }
 }

@@ -55,7 +55,15 @@ impl Action for MakeInvite {
     type Document = InviteDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<InviteDoc>, Failure> {
-        invite(app, self.role, self.expires_seconds, self.phrase, self.expect.as_deref(), self.watched).await
+        invite(
+            &app.engine,
+            self.role,
+            self.expires_seconds,
+            self.phrase,
+            self.expect.as_deref(),
+            self.watched,
+        )
+        .await
     }
 }
 
@@ -67,7 +75,7 @@ impl Action for Newcomers {
     type Document = NewcomersDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NewcomersDoc>, Failure> {
-        newcomers(app).await
+        newcomers(&app.engine).await
     }
 }
 
@@ -84,7 +92,7 @@ impl Action for InviteWait {
     type Document = NewcomerDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<NewcomerDoc>, Failure> {
-        wait(app, &self.invite, self.newcomer.as_deref(), reporter).await
+        wait(&app.engine, &self.invite, self.newcomer.as_deref(), reporter).await
     }
 }
 
@@ -109,8 +117,8 @@ impl Action for InviteAnswer {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NewcomerDoc>, Failure> {
         match self.short_code {
-            Some(code) if self.same => answer_code(app, &code).await,
-            _ => answer(app, &self.invite, &self.newcomer, self.same).await,
+            Some(code) if self.same => answer_code(&app.engine, &code).await,
+            _ => answer(&app.engine, &self.invite, &self.newcomer, self.same).await,
         }
     }
 }

@@ -49,7 +49,7 @@ impl Action for NodeAddress {
         }
         let addresses = endpoint.addresses(node);
         let texts: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-        remember(app, node, addresses.to_vec()).await?;
+        remember(&app.engine, node, addresses.to_vec()).await?;
         Ok(Outcome::done(NodeAddressDoc { node: node.to_string(), addresses: texts }))
     }
 }

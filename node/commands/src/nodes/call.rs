@@ -38,7 +38,7 @@ impl Action for NodeCall {
         let node =
             called.map_err(|error| CallError::NobodyAnswers { at: self.at, reason: error.to_string() })?;
         // It will be a member soon, and cannot get through then either.
-        remember(app, node, endpoint.addresses(node).to_vec()).await?;
+        remember(&app.engine, node, endpoint.addresses(node).to_vec()).await?;
         Ok(Outcome::done(NodeCallDoc { node: node.to_string() }))
     }
 }

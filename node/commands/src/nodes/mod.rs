@@ -8,7 +8,6 @@ use std::sync::Arc;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
-use safelight_core::node::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use safelight_common::failure::Failure;
 use safelight_common::units;
 use safelight_common::verdict::Verdict;
 use safelight_core::node::{Finding, Node};
-use safelight_core::place::{RollView, Topology, library_verdict};
+use safelight_core::place::{RollView, Topology};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;
 use safelight_library::backlog::BacklogDoc;

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_library::pending::pending_bytes;
 use safelight_net::meter::Sent;
-use safelight_proto::id::{Hash, NodeId, RollId};
+use safelight_proto::id::{NodeId, RollId};
 
 use super::document::TransferDoc;
 

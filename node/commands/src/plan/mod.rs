@@ -45,7 +45,7 @@ impl Action for Plan {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<PlanDoc>, Failure> {
-        plan(app, self.event).await
+        plan(&app.engine, self.event).await
     }
 }
 

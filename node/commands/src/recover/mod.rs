@@ -3,6 +3,7 @@
 mod error;
 mod survivor;
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
@@ -20,13 +21,15 @@ use safelight_engine::provision::folders::{Reusable, check, check_target};
 use safelight_engine::provision::init::studio_records;
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::node_id;
-use safelight_engine::startup::Running;
+use safelight_engine::startup::{Loaded, Running, StartError};
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{self, Restore};
+use safelight_library::{Library, workers};
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::{Admit, Body};
 use safelight_proto::vocabulary::Role;
+use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -112,15 +115,22 @@ pub async fn recover(
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
     let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
-    let running = Running::start(&made, listen, None)
-        .await
-        .map_err(|error| NodeError::System { reason: error.to_string() })?;
+    let running =
+        start(&made, listen).await.map_err(|error| NodeError::System { reason: error.to_string() })?;
     let outcome =
         gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await;
-    running.stop().await;
+    running.stop(|| ()).await;
     let (restored, complete, silent, as_of) = outcome?;
     let (library, node) = (phrase.library().to_string(), me.to_string());
     Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of }, complete })
+}
+
+/// Starts the new node without alerts and pages, of which it has none yet.
+async fn start(home: &Home, listen: Vec<SocketAddr>) -> Result<Running, StartError> {
+    let mut running = Running::start(Loaded::load(home).await?, listen, None, Box::new(Vec::new)).await?;
+    let library = Library::open(&running.engine, home, drop).await?;
+    workers::spawn(&mut running.tasks, &library);
+    Ok(running)
 }
 
 type Gathered = (RestoreDoc, bool, Vec<NodeDoc>, Option<String>);

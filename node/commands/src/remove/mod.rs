@@ -64,7 +64,7 @@ impl Action for Remove {
 pub async fn remove(app: &Arc<App>, asked: Remove) -> Result<Outcome<RemovalDoc>, Failure> {
     let Remove { node: text, phrase, preview, strangers, keep_deleted } = asked;
     studio_only(app, "remove another computer")?;
-    let id = node_to_remove(app, &text).await?;
+    let id = node_to_remove(&app.engine, &text).await?;
     let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
     let with_phrase = format!("safelight remove --phrase-file FILE {}", last_word(&text));
     let authority = match &phrase {

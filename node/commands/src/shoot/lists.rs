@@ -14,9 +14,6 @@ use safelight_library::rewrite::store_list;
 use safelight_library::shoots::ShootView;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, RollId};
-use safelight_proto::limit::REFERENCES;
-use safelight_proto::record::Replaced;
-use tokio::runtime::Handle;
 
 use super::together::{NewList, Sets, keep_together};
 use crate::trash::choose::Chosen;

@@ -104,8 +104,10 @@ impl Action for ShootMove {
         studio_only(app, "move photos between shoots")?;
         app.home.take_photos()?;
         let waiting = pending::finish(app).await?;
-        let (from, known) = self.ends(&list_shoots(app).await?)?;
-        let listing = Listing::of(app, &from, wait_for_catalogs(app, &from.rolls, reporter).await?).await?;
+        let (from, known) = self.ends(&list_shoots(&app.engine).await?)?;
+        let listing =
+            Listing::of(&app.engine, &from, wait_for_catalogs(&app.engine, &from.rolls, reporter).await?)
+                .await?;
         let (how, shown) = (self.how.clone(), shown(&from));
         let (chosen, sets) = blocking(move || {
             let files: Vec<_> = listing.files(shown).collect();
@@ -113,7 +115,8 @@ impl Action for ShootMove {
         })
         .await?;
         let begun = begun_before(waiting, &chosen, known.as_ref())?;
-        let mut into = find_or_name(app, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
+        let mut into =
+            find_or_name(&app.engine, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
         carry_rule(app, &from, known.as_ref(), &mut into).await?;
         let done = ShootMoveDoc {
             shoot: title(&from),
@@ -132,7 +135,7 @@ impl Action for ShootMove {
                         from.rolls.iter().filter(|roll| roll.files == 0).map(|roll| roll.roll.0).collect()
                     }
                 };
-                let lists = lists::write(app, &from, &chosen, &sets, &into, reporter).await?;
+                let lists = lists::write(&app.engine, &from, &chosen, &sets, &into, reporter).await?;
                 let new = PendingMove { lists, pieces };
                 new.begin(app).await?;
                 new

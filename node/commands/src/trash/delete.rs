@@ -13,7 +13,7 @@ use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{self, ShootView};
 use safelight_proto::id::RollId;
-use safelight_proto::record::{Body, Trash};
+use safelight_proto::record::Body;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -36,7 +36,7 @@ impl Action for Delete {
     type Document = DeletionDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DeletionDoc>, Failure> {
-        delete(app, self.shoot, self.paths, reporter).await
+        delete(&app.engine, self.shoot, self.paths, reporter).await
     }
 }
 

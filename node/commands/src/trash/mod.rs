@@ -39,7 +39,7 @@ impl Action for ListTrash {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TrashDoc>, Failure> {
-        list(app).await
+        list(&app.engine).await
     }
 }
 

@@ -39,7 +39,7 @@ impl Action for Undelete {
     type Document = UndeletionDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<UndeletionDoc>, Failure> {
-        undelete(app, self.shoot, self.paths, reporter).await
+        undelete(&app.engine, self.shoot, self.paths, reporter).await
     }
 }
 

@@ -47,7 +47,7 @@ impl Action for Verify {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VerifyDoc>, Failure> {
-        verify(app, self.volume, reporter).await
+        verify(&app.engine, self.volume, reporter).await
     }
 }
 

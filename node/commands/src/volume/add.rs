@@ -15,6 +15,7 @@ use safelight_drive::folder::naming;
 use safelight_drive::volumes::{State, is_same_folder};
 use safelight_drive::{DriveError, FsVolume, VolumeSpec};
 use safelight_engine::Engine;
+use safelight_engine::workers::drives::open;
 use safelight_engine::workers::drives::{self, Claim};
 use safelight_engine::workers::intake;
 use safelight_proto::id::VolumeId;
@@ -56,13 +57,13 @@ pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outc
     let failed = |error: DriveError| Failure::from(VolumeError::CannotBeAdded { reason: error.to_string() });
     let folder = arg.path.clone();
     let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
-    check_name(app, &arg).await?;
+    check_name(&app.engine, &arg).await?;
     let id = match known.map_err(|error| failed(error.into()))? {
         Some(marker) if marker.library != app.library_id => {
             return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
         }
         Some(marker) => {
-            refuse_copy(app, marker.volume, &arg.path, reporter).await?;
+            refuse_copy(&app.engine, marker.volume, &arg.path, reporter).await?;
             marker.volume
         }
         None => {
@@ -83,7 +84,7 @@ pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outc
         let (store, path) = (Arc::clone(&app.store), arg.path.clone());
         blocking(move || store.add_volume(id, &path)).await?;
         app.volumes.expect(id, arg.path.clone());
-        open(app, id, arg.path.clone()).await;
+        open(&app.engine, id, arg.path.clone()).await;
     }
     if app.volumes.get(&id).is_none() {
         let why = match app.volumes.all().remove(&id) {
@@ -92,9 +93,9 @@ pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outc
         };
         return Err(VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason: why }.into());
     }
-    drives::check_drives(app, drives::trust_declared()).await?;
-    say_retired(app, Leaver::Volume(id), false).await?;
-    intake::take_in_shards(app, id, reporter).await?;
+    drives::check_drives(&app.engine, drives::trust_declared()).await?;
+    say_retired(&app.engine, Leaver::Volume(id), false).await?;
+    intake::take_in_shards(&app.engine, id, reporter).await?;
     chosen(app, &BTreeSet::from([id])).await
 }
 

@@ -113,7 +113,7 @@ pub async fn eject(
         if let Some(job) = app.volumes.job() {
             return Err(VolumeError::Busy { job: job.to_string() }.into());
         }
-        drives::eject(app, open).await;
+        drives::eject(&app.engine, open).await;
     }
     let since = Instant::now();
     while !app.volumes.is_let_go(&id) {
@@ -173,6 +173,6 @@ async fn gone(app: &Arc<App>, volume: VolumeDoc, unplug: bool) -> Result<Outcome
 async fn retire_volume(app: &Arc<App>, name: VolumeName) -> Result<Outcome<VolumesDoc>, Failure> {
     let (here, name) = (app.volumes.all(), app.volumes.resolve(name).await);
     let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
-    say_retired(app, Leaver::Volume(id), true).await?;
+    say_retired(&app.engine, Leaver::Volume(id), true).await?;
     chosen(app, &BTreeSet::from([id])).await
 }

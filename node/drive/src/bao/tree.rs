@@ -30,18 +30,18 @@ pub(crate) fn outboard_len(len: u64) -> u64 {
 /// A shard's data and outboard, to be read with every group checked.
 #[derive(Debug)]
 pub(crate) struct Tree<'a> {
-    pub(super) hash: Hash,
-    pub(super) len: u64,
-    pub(super) data: &'a File,
+    pub(crate) hash: Hash,
+    pub(crate) len: u64,
+    pub(crate) data: &'a File,
     /// Not read where the shard is one group.
-    pub(super) outboard: Option<&'a File>,
+    pub(crate) outboard: Option<&'a File>,
 }
 
 impl Tree<'_> {
     /// Walks the wanted groups in order. `visit` gets each range of bytes with its verified content, or
     /// without it where it is damaged or unreadable; an unreadable pair of hashes takes all groups below it
     /// along.
-    pub(super) fn walk<E>(
+    pub(crate) fn walk<E>(
         &self,
         want: &Groups,
         visit: &mut impl FnMut(Range<u64>, Option<&[u8]>) -> Result<(), E>,

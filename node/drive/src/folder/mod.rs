@@ -45,11 +45,3 @@ mod tests;
 pub(crate) mod uncounted;
 pub(crate) mod volume;
 mod work;
-
-use self::condition::Reconciled;
-use self::durable::{LedgerRow, ShardDraft};
-use self::receive::Received;
-use self::volume::{FsVolume, VolumeSpec};
-use crate::bao::stream::check_proof;
-use crate::error::Unavailable;
-use crate::groups::{GROUP, Groups};

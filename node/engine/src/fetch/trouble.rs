@@ -42,12 +42,12 @@ pub struct SourceFailures {
 }
 
 impl SourceFailures {
-    pub(super) fn new(engine: Arc<Engine>, without: Vec<Site>) -> Self {
+    pub fn new(engine: Arc<Engine>, without: Vec<Site>) -> Self {
         Self { engine, without, known: BTreeMap::new() }
     }
 
     /// Whether a source may be read, as far as this restore knows.
-    pub(super) fn may(&self, source: &Source) -> bool {
+    pub fn may(&self, source: &Source) -> bool {
         let trouble = self.known.get(&(source.volume, source.hash));
         let well = trouble.is_none_or(|trouble| trouble.until.is_some_and(|until| until <= Instant::now()));
         well && self.answers(source) && !self.without.contains(&source.site)
@@ -65,7 +65,7 @@ impl SourceFailures {
     }
 
     /// Why a roll with these sources cannot be read now.
-    pub(super) fn obstacle(&self, known: &RollSources) -> Obstacle {
+    pub fn obstacle(&self, known: &RollSources) -> Obstacle {
         let mut known = known.clone();
         for source in known.codings.iter_mut().flat_map(|coding| &mut coding.shards) {
             source.within_reach &= self.answers(source);
@@ -75,7 +75,7 @@ impl SourceFailures {
     }
 
     /// Notes that a source failed. A damaged shard of ours is looked at as a whole and moved aside; says whether it was.
-    pub(super) async fn blame(&mut self, source: &Source, fault: &Fault) -> bool {
+    pub async fn blame(&mut self, source: &Source, fault: &Fault) -> bool {
         tracing::warn!(shard = %source.hash.short(), node = %source.node.short(), "a shard cannot be read: {fault}");
         let bad = *fault == Fault::Damaged && source.here && self.set_aside(source).await;
         let trouble =

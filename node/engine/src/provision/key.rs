@@ -35,7 +35,7 @@ pub fn joining_id(home: &Path) -> Result<NodeId, Failure> {
 /// The key to join with: one whose id was asked for, that of an attempt with the same invite that broke off, or a new one.
 /// `invite` is the invite's secret. Nothing is written yet.
 pub fn joining_key(home: &Path, invite: &[u8; 16]) -> Result<[u8; 32], Failure> {
-    kept_for(home, invite).map_or_else(random, Ok)
+    Ok(kept_for(home, invite).map_or_else(random, Ok)?)
 }
 
 /// Saves the key that [`joining_key`] gave, for a second attempt.

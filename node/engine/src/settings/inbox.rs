@@ -5,7 +5,7 @@ use safelight_store::Store;
 
 use super::list::NONE;
 
-pub(super) const KEY: &str = "limit.inbox";
+pub const KEY: &str = "limit.inbox";
 /// What stands for a quarter of each volume.
 pub(super) const QUARTER: &str = "quarter";
 
@@ -22,7 +22,7 @@ fn quarter_of(capacity: u64, told: u64) -> u64 {
 }
 
 /// Bytes that the setting says; nothing for a quarter of each volume.
-pub(super) fn limit(value: &str) -> Result<Option<u64>, String> {
+pub fn limit(value: &str) -> Result<Option<u64>, String> {
     match value {
         QUARTER => Ok(None),
         NONE => Ok(Some(u64::MAX)),

@@ -4,7 +4,7 @@ use safelight_store::KEYRING;
 
 use super::{inbox, web};
 
-pub(super) struct Setting {
+pub struct Setting {
     pub key: &'static str,
     pub kind: Kind,
     pub default: &'static str,
@@ -13,7 +13,7 @@ pub(super) struct Setting {
 
 /// What a setting's value is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub enum Kind {
     /// Bytes a second, or [`NONE`].
     Rate,
     /// A span of time.
@@ -45,19 +45,19 @@ pub(super) enum Kind {
 /// What stands for "no limit".
 pub const NONE: &str = "none";
 /// The two ways of a switch.
-pub(super) const ON: &str = "on";
+pub const ON: &str = "on";
 pub(super) const OFF: &str = "off";
 /// What releases a brake that holds.
-pub(super) const RELEASE: &str = "release";
+pub const RELEASE: &str = "release";
 /// The settings of how long silent nodes and sites are waited for.
-pub(super) const GRACE_NODE: &str = "grace.node";
-pub(super) const GRACE_SITE: &str = "grace.site";
+pub const GRACE_NODE: &str = "grace.node";
+pub const GRACE_SITE: &str = "grace.site";
 /// The setting of what else this computer is called, from outside.
 pub(super) const ANNOUNCE: &str = "announce";
 /// The setting of how long the trash keeps photos.
-pub(super) const QUARANTINE: &str = "quarantine";
+pub const QUARANTINE: &str = "quarantine";
 /// The setting of the brake.
-pub(super) const BRAKE: &str = "brake";
+pub const BRAKE: &str = "brake";
 /// The setting of the hours for transfers.
 pub(super) const HOURS: &str = "limit.hours";
 /// The setting of whether uploads leave room for others.
@@ -73,10 +73,10 @@ pub(super) const PHRASE_PERIOD_DEFAULT: &str = "182d";
 
 /// The settings of the working folder.
 pub const WORKING_FOLDER: &str = "working.folder";
-pub(super) const KEEP_LOCAL: &str = "keep.local";
+pub const KEEP_LOCAL: &str = "keep.local";
 
 /// All of them, as `config` lists them.
-pub(super) const SETTINGS: &[Setting] = &[
+pub const SETTINGS: &[Setting] = &[
     Setting {
         key: ANNOUNCE,
         kind: Kind::Endpoints,

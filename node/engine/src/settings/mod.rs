@@ -14,7 +14,7 @@ use safelight_core::event::Event;
 use safelight_core::settings::Settings as Care;
 use safelight_drive::arg::parse_size;
 use safelight_net::Endpoint;
-use safelight_proto::record::{Body, Grace};
+use safelight_proto::record::Body;
 use safelight_store::Store;
 
 use self::list::{

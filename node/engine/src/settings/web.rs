@@ -68,7 +68,7 @@ pub fn keep_setup(store: &Store, listen: SocketAddr, host: Option<&str>) -> Resu
 }
 
 /// Whether a setting is one of these.
-pub(super) fn has(key: &str) -> bool {
+pub fn has(key: &str) -> bool {
     key.starts_with("web.") || key.starts_with("gateway.")
 }
 
@@ -81,9 +81,7 @@ pub(super) fn directory(value: &str) -> Result<Option<String>, String> {
     match value {
         OFF => Ok(None),
         ON => Ok(Some(instant_acme::LetsEncrypt::Production.url().to_owned())),
-        url if url.starts_with("https://") && url.parse::<axum::http::Uri>().is_ok() => {
-            Ok(Some(url.to_owned()))
-        }
+        url if url.starts_with("https://") && url.parse::<http::Uri>().is_ok() => Ok(Some(url.to_owned())),
         _ => Err(format!("'{value}' is neither {ON}, {OFF} nor the https:// address of an ACME directory")),
     }
 }

@@ -5,6 +5,7 @@
 //! the hashes that the coding's record promises), and only then made durable. Those that are meant for other nodes are
 //! staged here; their volumes pull them.
 
+use crate::fetch::open;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

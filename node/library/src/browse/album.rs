@@ -1,7 +1,7 @@
 //! The files of a shoot in memory, for whoever asks for them one by one: pages, links, WebDAV.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -10,7 +10,6 @@ use safelight_common::runtime::blocking;
 use safelight_engine::Engine;
 use safelight_engine::resolve::NameError;
 use safelight_engine::rights::RightsError;
-use safelight_proto::catalog::Entry;
 use safelight_proto::id::ShootId;
 
 use super::{index, thumbnails};
@@ -43,13 +42,13 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
         if let Some(album) = albums.kept.get(&key).filter(is_fresh) {
             return Ok(Some(album));
         }
-        let Some(shoot) = view(library, &key).await? else { return Ok(None) };
+        let Some(shoot) = view(&library.engine, &key).await? else { return Ok(None) };
         let making = albums.making.lock().await;
         if let Some(album) = albums.kept.get(&key).filter(|album| album.is_of(&shoot)) {
             album.version.store(version, Ordering::Relaxed);
             return Ok(Some(album));
         }
-        if let Some(listing) = index::listing(library, &shoot).await? {
+        if let Some(listing) = index::listing(&library.engine, &shoot).await? {
             let album = blocking(move || Album::new(shoot, &listing, version)).await;
             let weight = album.files.len();
             return Ok(Some(albums.kept.put(key, album, weight)));
@@ -108,10 +107,14 @@ impl Album {
     }
 
     /// The small JPEG of one of its files, if that has one.
-    pub async fn thumbnail(&self, engine: &Arc<Engine>, file: &AlbumFile) -> Result<Option<Bytes>, Failure> {
+    pub async fn thumbnail(
+        &self,
+        library: &Arc<Library>,
+        file: &AlbumFile,
+    ) -> Result<Option<Bytes>, Failure> {
         let Some((roll, offset)) = file.thumbnail else { return Ok(None) };
         match self.sheets.iter().find(|sheet| sheet.holds(roll, offset)) {
-            Some(sheet) => sheet.one(engine, offset).await,
+            Some(sheet) => sheet.one(library, offset).await,
             None => Ok(None),
         }
     }

@@ -193,7 +193,7 @@ pub fn for_each_index(
             continue;
         }
         let made = runtime
-            .block_on(listing(library, shoot))?
+            .block_on(listing(&library.engine, shoot))?
             .map(|listing| runtime.block_on(make(library, shoot, listing)));
         look(shoot, made.as_deref().and_then(Index::read));
     }

@@ -50,7 +50,7 @@ pub fn slice(file: &AlbumFile, range: Range<u64>) -> Slice {
 pub fn joined(library: &Arc<Library>, slices: impl Iterator<Item = Slice> + Send + 'static) -> ByteStream {
     let course = Box::new(Course {
         library: Arc::clone(library),
-        reader: Arc::new(Mutex::new(SliceReader::new(library))),
+        reader: Arc::new(Mutex::new(SliceReader::new(&library.engine))),
         near: VecDeque::new(),
         far: Box::new(slices.filter(|slice| !slice.range.is_empty()).fuse()),
         hasher: blake3::Hasher::new(),
@@ -161,7 +161,7 @@ async fn read(
     let (mut reader, mut waited) = (reader.lock().await, Duration::ZERO);
     loop {
         let turn = library.cache.windows.turn(bytes).await;
-        match reader.read(&library, &slices).await? {
+        match reader.read(&library.engine, &slices).await? {
             Ok(chunks) => return Ok(library.cache.windows.keep(chunks)),
             Err(obstacle) if obstacle.hope && waited < PATIENCE => drop(turn),
             Err(obstacle) => return Err(RestoringError::NotReadableNow { reason: obstacle.why }.into()),

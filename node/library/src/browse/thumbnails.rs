@@ -11,7 +11,7 @@ use safelight_common::failure::Failure;
 use safelight_common::reporter::Reporter;
 use safelight_common::runtime::blocking;
 use safelight_proto::id::RollId;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Mutex;
 
 use crate::cache::sheets::Sheet;
 use crate::context::Library;
@@ -60,7 +60,8 @@ impl Sheet {
             return Ok(Some(jpeg));
         }
         let (_turn, (reporter, _reports)) = (open.opening.acquire().await, Reporter::new(Duration::ZERO));
-        let mut work = Work::new(library, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
+        let mut work =
+            Work::new(&library.engine, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
         let jpegs = self.read(library, &mut work).await?;
         let weight = jpegs.iter().map(Vec::len).sum();
         let jpegs = self.thumbnails.iter().zip(jpegs).map(|((at, _), jpeg)| (at.start, jpeg.into()));

@@ -17,18 +17,18 @@ pub const KEPT_FILES: usize = 16_000;
 /// The albums that were opened last, by what they were asked for.
 #[derive(Default)]
 pub struct Albums {
-    kept: Recent<String, Album, KEPT_FILES>,
+    pub(crate) kept: Recent<String, Album, KEPT_FILES>,
     /// One is made at a time, and once for all who wait for it.
-    making: tokio::sync::Mutex<()>,
+    pub(crate) making: tokio::sync::Mutex<()>,
 }
 
 pub struct Album {
     pub shoot: ShootView,
     /// By name.
     pub files: Vec<AlbumFile>,
-    sheets: Vec<Sheet>,
+    pub(crate) sheets: Vec<Sheet>,
     /// The version of the records that it was last found to agree with.
-    version: AtomicU64,
+    pub(crate) version: AtomicU64,
 }
 
 #[derive(Debug, Clone)]
@@ -42,8 +42,8 @@ pub struct AlbumFile {
     /// Which of the album's files is the photo that it belongs to; itself where it is that photo.
     pub photo: usize,
     /// Where its bytes lie, for each time that it was taken in.
-    pub(super) places: Arc<[Vec<Part>]>,
-    thumbnail: Option<(RollId, u64)>,
+    pub(crate) places: Arc<[Vec<Part>]>,
+    pub(crate) thumbnail: Option<(RollId, u64)>,
 }
 
 impl AlbumFile {

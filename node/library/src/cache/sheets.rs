@@ -17,8 +17,8 @@ const OPENING: usize = 2;
 
 /// The sheets that were looked at last, each with its JPEGs by where they begin.
 pub struct OpenSheets {
-    kept: Recent<(RollId, u64), BTreeMap<u64, Bytes>, OPEN_BYTES>,
-    opening: Semaphore,
+    pub(crate) kept: Recent<(RollId, u64), BTreeMap<u64, Bytes>, OPEN_BYTES>,
+    pub(crate) opening: Semaphore,
 }
 
 impl Default for OpenSheets {
@@ -29,10 +29,10 @@ impl Default for OpenSheets {
 
 /// Thumbnails that lie near each other in one roll.
 pub struct Sheet {
-    roll: RollId,
-    number: u64,
+    pub(crate) roll: RollId,
+    pub(crate) number: u64,
     /// Where each lies, with the path of its photo.
     pub thumbnails: Vec<(Range<u64>, Vec<u8>)>,
     /// It is opened once for all who wait for it.
-    opening: Mutex<()>,
+    pub(crate) opening: Mutex<()>,
 }

@@ -28,7 +28,7 @@ use safelight_core::event::Event;
 use safelight_core::manifest::Standing;
 use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_engine::resolve::{sites, unknown_place};
+use safelight_engine::resolve::unknown_place;
 use safelight_engine::rights::RightsError;
 use safelight_proto::id::RollId;
 use safelight_proto::record::{self, Body};

@@ -10,6 +10,7 @@ use safelight_store::db::backlog::{Gap, Inlet};
 
 use super::batch::Tally;
 use super::survey::{Found, sources};
+use crate::backlog::file_gap;
 use crate::backlog::{Gaps, gaps_of};
 use crate::context::Library;
 use crate::listing::kind::Kind;
@@ -33,7 +34,7 @@ pub async fn open(library: &Library, mut cards: Vec<(PathBuf, u64)>, shoot: &str
         let left_out =
             || library.backlog.gaps(inlet).into_iter().filter(|(_, gap)| gap.is_left_out).collect();
         let gaps: &mut Gaps = news.entry(inlet.clone()).or_insert_with(left_out);
-        let gap = Gap { files: *files, is_under_way: true, ..Gap::new(UNFINISHED, Some(shoot)) };
+        let gap = Gap { files: *files, is_under_way: true, ..file_gap(UNFINISHED, Some(shoot)) };
         gaps.insert(path.display().to_string(), gap);
     }
     library.backlog.report(news.into_iter().collect()).await;

@@ -193,7 +193,7 @@ pub async fn ingest_except(
         return Err(WorkingError::NoWorkingFolder.into());
     }
     let listed = match request.by_listing {
-        true => Some(Arc::new(Listed::of(library, &request.shoot).await?)),
+        true => Some(Arc::new(Listed::of(&library.engine, &request.shoot).await?)),
         false => None,
     };
     ingest_with(library, request, reporter, Settings { except, listed, ..Settings::default() }).await
@@ -225,7 +225,7 @@ async fn ingest_with(
     let _busy = library.scrubs.busy();
     library.home.take_photos()?;
     let mut random = new_rng()?;
-    let shoot = find_or_name(library, &request.shoot, &mut random).await?;
+    let shoot = find_or_name(&library.engine, &request.shoot, &mut random).await?;
     let mut worker =
         Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
     let paths = request.paths();
@@ -238,10 +238,10 @@ async fn ingest_with(
         .await
         .map_err(|error| Failure::from(NodeError::broke_off("taking photos in", error)))??;
     drop(writing);
-    let passed_over = twins(library, std::mem::take(&mut taken.passed_over), |_, _| true).await?;
+    let passed_over = twins(&library.engine, std::mem::take(&mut taken.passed_over), |_, _| true).await?;
     passed_over.into_values().for_each(|(roll, place)| files.add(roll, [place]));
     let stored = taken.new + taken.known > 0;
-    let ids = ids_of(library, &shoot).await?;
+    let ids = ids_of(&library.engine, &shoot).await?;
     if !request.by_listing && stored && taken.failed.is_empty() && !taken.over_a_volume {
         expect_card(library, &ids, &files, taken.new + taken.known, reporter).await;
     }
@@ -260,7 +260,7 @@ async fn ingest_with(
     if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
         reporter.notice(COPIED);
     }
-    let protection = protect(library, ids, files, &request, reporter).await?;
+    let protection = protect(&library.engine, ids, files, &request, reporter).await?;
     Ok(outcome(&shoot, taken, working_copy, protection))
 }
 

@@ -4,11 +4,10 @@
 //! make files while they are read: then the length is what comes, found by reading to the end once more. A file that ends
 //! before its told length has lost something, or its folder has: it is never taken for whole.
 
-use std::fs::{File, Metadata, OpenOptions};
+use std::fs::{File, Metadata};
 use std::hash::Hasher;
 use std::io;
 use std::io::{Read, Seek, SeekFrom};
-use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 

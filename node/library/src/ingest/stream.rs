@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use futures::future::join_all;
 use rand_chacha::ChaCha20Rng;
 use safelight_common::failure::{Failure, NodeError};
 use safelight_core::code::{FinishedShard, RollEnd};

@@ -71,8 +71,12 @@ impl Worker {
         random: ChaCha20Rng,
     ) -> Self {
         let runtime = Handle::current();
-        let known =
-            KnownFiles::new(Arc::clone(&library), runtime.clone(), &shoot.name, request.options.are_edits);
+        let known = KnownFiles::new(
+            Arc::clone(&library.engine),
+            runtime.clone(),
+            &shoot.name,
+            request.options.are_edits,
+        );
         Self {
             library,
             shoot,

@@ -1,6 +1,6 @@
 //! A file while its bytes come in.
 
-use std::fs::{DirBuilder, File};
+use std::fs::File;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};

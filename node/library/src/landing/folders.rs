@@ -267,7 +267,7 @@ impl Landing {
     }
 
     /// The changes that forget a file which does not go into the library, and its name, so that a sync app sends it again.
-    pub(super) fn discard(&self, id: u128) -> Result<Vec<Change>, Failure> {
+    pub(crate) fn discard(&self, id: u128) -> Result<Vec<Change>, Failure> {
         let mut changes = vec![Change::Forget(id)];
         if let Some(Arrival { route: Route { origin: Origin::Folder { folder, .. }, .. }, name, .. }) =
             self.arrival(id)

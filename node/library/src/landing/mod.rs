@@ -35,34 +35,34 @@ const TOLD_FOR: Duration = Duration::from_secs(24 * 3600);
 
 /// See the module's documentation.
 pub struct Landing {
-    dir: PathBuf,
-    store: Arc<Store>,
+    pub(crate) dir: PathBuf,
+    pub(crate) store: Arc<Store>,
     room: Arc<Room>,
     receiving: Arc<Semaphore>,
     state: Mutex<State>,
     /// Held from looking at rows until they are changed.
     changing: Arc<tokio::sync::Mutex<()>>,
     /// Rung when the worker may have something to do.
-    bell: Notify,
-    swept: tokio::sync::Mutex<Swept>,
+    pub(crate) bell: Notify,
+    pub(crate) swept: tokio::sync::Mutex<Swept>,
 }
 
 #[derive(Default)]
-struct State {
+pub(crate) struct State {
     /// As in the store.
-    arrivals: BTreeMap<u128, Staged>,
+    pub(crate) arrivals: BTreeMap<u128, Staged>,
     /// The last uploads that became whole, for senders who missed the answer.
     finished: VecDeque<(u128, Arrival)>,
     /// When anybody last sent anything.
-    last_heard: Option<Instant>,
+    pub(crate) last_heard: Option<Instant>,
     /// What went wrong for good, and when.
-    mishap: Option<(Instant, String)>,
+    pub(crate) mishap: Option<(Instant, String)>,
 }
 
-struct Staged {
-    arrival: Arrival,
+pub(crate) struct Staged {
+    pub(crate) arrival: Arrival,
     /// Why it was not taken in, and when it is tried again.
-    failed: Option<(String, Instant)>,
+    pub(crate) failed: Option<(String, Instant)>,
     turn: Arc<uploads::Turn>,
     _claim: Claim,
 }
@@ -133,16 +133,16 @@ impl Landing {
         waiting.into_iter().chain(self.trouble()).collect()
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn arrival(&self, id: u128) -> Option<Arrival> {
+    pub(crate) fn arrival(&self, id: u128) -> Option<Arrival> {
         self.state().arrivals.get(&id).map(|staged| staged.arrival.clone())
     }
 
     /// Does `work` while nobody else changes anything, and to its end even if the sender goes away.
-    async fn alone<T: Send + 'static>(
+    pub(crate) async fn alone<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce(&Self) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
@@ -155,7 +155,7 @@ impl Landing {
     }
 
     /// Makes changes durable, and only then removes the files that they forget. For work that is done [`Self::alone`].
-    fn apply(&self, changes: Vec<Change>) -> Result<(), Failure> {
+    pub(crate) fn apply(&self, changes: Vec<Change>) -> Result<(), Failure> {
         if changes.is_empty() {
             return Ok(());
         }
@@ -190,6 +190,6 @@ impl Landing {
 /// The library as it was when lost files were last taken off the lists.
 #[derive(Default)]
 pub struct Swept {
-    version: Option<u64>,
-    lost: BTreeSet<RollId>,
+    pub(crate) version: Option<u64>,
+    pub(crate) lost: BTreeSet<RollId>,
 }

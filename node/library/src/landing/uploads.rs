@@ -144,10 +144,3 @@ impl Landing {
         .await
     }
 }
-
-impl Arrival {
-    /// Bytes of it that are durable.
-    pub fn offset(&self) -> u64 {
-        if let Stage::Partial(offset) = self.stage { offset } else { self.bytes }
-    }
-}

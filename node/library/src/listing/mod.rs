@@ -93,7 +93,7 @@ impl Listing {
             .ask(move |node| recorded(node, &asked.names, asked.reading_key.as_ref(), &of))
             .await?;
         let worker = Arc::clone(engine);
-        blocking(move || {
+        Ok(blocking(move || {
             let there: BTreeSet<RollId> = lists.iter().map(|(roll, _)| *roll).collect();
             for Recorded { roll, .. } in
                 recorded.iter().filter(|recorded| !there.contains(&recorded.roll.roll))
@@ -106,7 +106,7 @@ impl Listing {
             let times = recorded.into_iter().map(|r| (r.roll.roll, (r.taken_in, r.deleted))).collect();
             Self::new(lists, &times)
         })
-        .await
+        .await)
     }
 
     /// The files of lists that are all there is, without records: in the order of the clocks that they were made by.

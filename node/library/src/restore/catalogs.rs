@@ -72,7 +72,7 @@ impl Work<'_> {
         rolls: Vec<Roll>,
     ) -> Result<(Vec<(RollId, Catalog)>, Vec<Roll>), Failure> {
         let engine = Arc::clone(self.engine);
-        blocking(move || {
+        Ok(        blocking(move || {
             let (mut found, mut missing) = (Vec::new(), Vec::new());
             for roll in rolls {
                 let key = engine.reading_key.as_ref();
@@ -89,7 +89,7 @@ impl Work<'_> {
             }
             (found, missing)
         })
-        .await
+        .await)
     }
 
     /// A catalog read from the end of its roll.

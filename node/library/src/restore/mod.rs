@@ -98,7 +98,7 @@ pub async fn restore(
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
 }
 
-async fn restore_files(
+pub async fn restore_files(
     engine: &Arc<Engine>,
     request: Restore,
     reporter: &Reporter,

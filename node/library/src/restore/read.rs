@@ -163,12 +163,12 @@ impl Work<'_> {
         mut sink: Sink,
     ) -> Result<(Ended, Vec<Feed>), Failure> {
         let reporter = self.reporter.clone();
-        blocking(move || {
+        Ok(blocking(move || {
             let stop = || reporter.is_cancelled();
             let ended = stretch::read(&reader, runs, &mut feeds, direct, &stop, &mut sink);
             (ended, feeds)
         })
-        .await
+        .await)
     }
 
     fn opener(&self, roll: &Roll) -> Result<Opener, String> {

@@ -10,6 +10,7 @@ use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_engine::fetch::{Fault, Order, Source, open, roll_sources};
 use safelight_engine::workers::scrub::Finding;
+use safelight_engine::workers::scrub::examine;
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
 
 use super::read::{ReadFailure, Reading};

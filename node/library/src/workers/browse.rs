@@ -46,7 +46,7 @@ pub async fn run(library: Arc<Library>) {
 
 /// Brings the cache up to date; gives the time spent on shoots that are not whole yet.
 async fn round(library: &Arc<Library>) -> Result<Duration, Failure> {
-    let shoots = list_shoots(library).await?;
+    let shoots = list_shoots(&library.engine).await?;
     let indexes: BTreeSet<String> = shoots.iter().map(index::name).collect();
     let rolls = shoots.iter().flat_map(|shoot| &shoot.rolls);
     let rolls: BTreeSet<RollId> =
@@ -73,13 +73,13 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
     if !blocking(move || keeper.cache.has_room()).await {
         return Ok(false);
     }
-    let Some(listing) = index::listing(library, shoot).await? else { return Ok(false) };
+    let Some(listing) = index::listing(&library.engine, shoot).await? else { return Ok(false) };
     let sheets = thumbnails::sheets(listing.files(shown(shoot)));
     if !has_index {
         index::make(library, shoot, listing).await;
     }
     let (reporter, _reports) = Reporter::new(Duration::ZERO);
-    let mut work = Work::new(library, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
+    let mut work = Work::new(&library.engine, Target::Nowhere, Vec::new(), &reporter, "fetching thumbnails");
     work.polite = true;
     for sheet in sheets {
         if sheet.read(library, &mut work).await.is_err() {

@@ -16,10 +16,10 @@ use crate::index;
 
 /// Starts the library's background work.
 pub fn spawn(tasks: &mut JoinSet<()>, library: &Arc<Library>) {
-    tasks.spawn(index::run(Arc::clone(library)));
-    tasks.spawn(schedule::run(Arc::clone(library)));
-    tasks.spawn(lists::run(Arc::clone(library)));
-    tasks.spawn(pack::run(Arc::clone(library)));
+    tasks.spawn(index::run(Arc::clone(&library.engine)));
+    tasks.spawn(schedule::run(Arc::clone(&library.engine)));
+    tasks.spawn(lists::run(Arc::clone(&library.engine)));
+    tasks.spawn(pack::run(Arc::clone(&library.engine)));
     tasks.spawn(watch::run(Arc::clone(library)));
     tasks.spawn(landing::run(Arc::clone(library)));
     tasks.spawn(browse::run(Arc::clone(library)));

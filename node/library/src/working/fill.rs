@@ -1,7 +1,7 @@
 //! Puts files of a shoot into the working folder. Each gets its name only when it is durable and was read back.
 
 use std::collections::{BTreeSet, HashSet};
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
@@ -112,14 +112,26 @@ impl WorkingCopy {
         if staging.hangs() {
             return Err(WorkingError::FolderHangs.into());
         }
-        let Some(shoot) = shoot_called(library, shoot).await? else { return Ok(CopiedDoc::default()) };
-        let listing =
-            Listing::of(library, &shoot, wait_for_catalogs(library, &shoot.rolls, reporter).await?).await?;
-        let job =
-            Job { library: Arc::clone(library), staging, shoot, listing, wish, reporter: reporter.clone() };
+        let Some(shoot) = shoot_called(&library.engine, shoot).await? else {
+            return Ok(CopiedDoc::default());
+        };
+        let listing = Listing::of(
+            &library.engine,
+            &shoot,
+            wait_for_catalogs(&library.engine, &shoot.rolls, reporter).await?,
+        )
+        .await?;
+        let job = Job {
+            engine: Arc::clone(&library.engine),
+            staging,
+            shoot,
+            listing,
+            wish,
+            reporter: reporter.clone(),
+        };
         let (lacking, job) = blocking(move || (job.unstaged(), job)).await;
         let (lacking, target) = lacking?;
-        let mut work = Work::new(library, target, Vec::new(), reporter, "fetching the working copy");
+        let mut work = Work::new(&library.engine, target, Vec::new(), reporter, "fetching the working copy");
         (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
         if !lacking.is_empty() {
             work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());

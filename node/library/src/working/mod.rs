@@ -12,7 +12,6 @@ pub mod origin;
 pub mod plan;
 pub mod staging;
 
-use std::ffi::OsStr;
 use std::path::Path;
 
 use safelight_common::failure::Explain;

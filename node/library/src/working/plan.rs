@@ -165,6 +165,6 @@ impl TakenStems {
             let files = fs::read_dir(folder).into_iter().flatten().flatten();
             files.map(|file| caseless(split(file.file_name().as_encoded_bytes()).0)).collect()
         });
-        stems.contains(&caseless(stem.as_bytes()))
+        stems.contains(&caseless(stem.as_encoded_bytes()))
     }
 }

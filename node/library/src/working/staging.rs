@@ -1,6 +1,6 @@
 //! Where copies lie, each under its hash, until they are checked and named: a hidden folder inside the working folder.
 
-use std::fs::{DirBuilder, File};
+use std::fs::File;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};

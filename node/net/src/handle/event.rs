@@ -102,9 +102,9 @@ pub enum NetEvent {
 
 /// Answers one request.
 pub struct ReplyHandle {
-    pub(super) channel: Channel,
-    pub(super) slot: ResponseChannel<Incoming>,
-    pub(super) commands: mpsc::UnboundedSender<Command>,
+    pub(crate) channel: Channel,
+    pub(crate) slot: ResponseChannel<Incoming>,
+    pub(crate) commands: mpsc::UnboundedSender<Command>,
 }
 
 impl ReplyHandle {
@@ -136,10 +136,10 @@ pub enum Verdict {
 
 /// Judges one gossip message; dropping it is [`Verdict::Ignore`].
 pub struct VerdictHandle {
-    pub(super) message: MessageId,
-    pub(super) source: PeerId,
-    pub(super) commands: mpsc::UnboundedSender<Command>,
-    pub(super) given: bool,
+    pub(crate) message: MessageId,
+    pub(crate) source: PeerId,
+    pub(crate) commands: mpsc::UnboundedSender<Command>,
+    pub(crate) given: bool,
 }
 
 impl VerdictHandle {

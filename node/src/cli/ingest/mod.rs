@@ -165,6 +165,6 @@ fn take_in(
 fn page(done: &Done) -> String {
     let mut text = text::page(&done.ingest);
     text.extend(done.report.as_ref().map(|folder| format!("The report is in {}\n", plain(folder))));
-    text.extend(done.ejected.iter().map(Ejected::told));
+    text.extend(done.ejected.iter().map(super::eject::report));
     text
 }

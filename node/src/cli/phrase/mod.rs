@@ -3,7 +3,7 @@
 mod exposed;
 
 use std::fmt::Write as _;
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{BufRead, Read, Write};
 use std::path::Path;
 use std::{fs, io};

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use Align::{Left, Right};
 use safelight_commands::overview::document::{StatusDoc, TransferDoc};
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
 use safelight_common::units::{about, bytes, counted, moment, plain};
@@ -13,6 +12,7 @@ use super::risk;
 use crate::cli::drill;
 use crate::cli::nodes::nodes_table;
 use crate::cli::plan::links;
+use crate::cli::table::Align::{Left, Right};
 use crate::cli::table::table;
 use crate::cli::volumes::volumes_table;
 

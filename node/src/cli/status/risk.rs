@@ -1,9 +1,9 @@
 //! The chance, per year, that photos are lost, for people who are no statisticians.
 
-use Align::Left;
 use safelight_common::units::odds;
 use safelight_library::risk::{AssumptionsDoc, PlanRiskDoc, RiskDoc};
 
+use crate::cli::table::Align::Left;
 use crate::cli::table::table;
 
 /// Beside every such figure.

@@ -4,7 +4,6 @@
 //! the database in one commit then: whatever breaks off, one of the two has them. What the database's file still has of them
 //! is overwritten after that. Earlier programs refuse such a home, as one of another version, and change nothing in it.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use redb::WriteTransaction;

@@ -32,6 +32,13 @@ pub struct Arrival {
     pub stage: Stage,
 }
 
+impl Arrival {
+    /// Bytes of it that are durable.
+    pub fn offset(&self) -> u64 {
+        if let Stage::Partial(offset) = self.stage { offset } else { self.bytes }
+    }
+}
+
 /// Where files come from and go to. Those of one route are taken in together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {

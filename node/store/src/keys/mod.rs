@@ -20,7 +20,6 @@ pub mod place;
 #[cfg(test)]
 mod tests;
 
-use std::fs::DirBuilder;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -30,8 +29,6 @@ use safelight_platform::fs::{access, durable};
 use safelight_platform::keyring;
 use safelight_proto::id::NodeId;
 use zeroize::{Zeroize, Zeroizing};
-
-use self::place::{FOLDER, Places};
 
 const MAGIC: &[u8; 14] = b"SAFELIGHT KEYS";
 const VERSION: u8 = 1;

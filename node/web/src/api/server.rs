@@ -18,6 +18,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::BoxFuture;
+use safelight_commands::Command;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::status::Status;
 use safelight_commands::{App, Request};
@@ -270,7 +271,7 @@ fn refuse((status, failure): Refusal) -> Response {
 }
 
 /// Performs the commands that people give a running node.
-struct NodeOperator(pub Arc<App>);
+pub struct NodeOperator(pub Arc<App>);
 
 impl Operator for NodeOperator {
     fn perform(&self, command: Command, reporter: Reporter) -> BoxFuture<'_, Result<Outcome, Failure>> {

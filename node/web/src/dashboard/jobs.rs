@@ -66,7 +66,7 @@ impl Jobs {
     pub async fn start(&self, page: &Page, task: Task, patience: Duration) -> Result<Arc<Begun>, Refusal> {
         let (Task { title, back, command, view }, by) = (task, page.visitor.clone());
         rights::check(&by, &command).await?;
-        let (id, app) = (HEXLOWER.encode(&random::<8>()?), Arc::clone(page.app()));
+        let (id, app) = (HEXLOWER.encode(&random::<8>().map_err(Failure::from)?), Arc::clone(page.app()));
         let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut running, mut ended, mut bytes) = (0, 0, 0);
         all.retain(|begun| {

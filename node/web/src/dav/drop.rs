@@ -39,7 +39,7 @@ const CHUNK: usize = 64 << 10;
 pub async fn answer(app: &Arc<App>, path: &[String], request: Request) -> Result<Response, Refusal> {
     let (landing, method) = (&app.landing, request.method().clone());
     let spot = spot_at(landing, path).map_err(refusal)?;
-    unlist_lost(app).await.map_err(refusal)?;
+    unlist_lost(&app.library).await.map_err(refusal)?;
     let changed = match method.as_str() {
         "GET" | "HEAD" | "PROPFIND" | "PROPPATCH" | "LOCK" | "UNLOCK" => {
             return read(app, spot, request).await;
@@ -174,7 +174,8 @@ async fn send(app: &Arc<App>, spot: &Spot, file: DroppedFile, request: Parts) ->
                 Failure::new("this file was received, but the library no longer has it"),
             )
         };
-        begun(bytes(app, &in_library(app, &spot.folder.shoot, file).await?.ok_or_else(gone)?, range)).await?
+        begun(bytes(&app.library, &in_library(app, &spot.folder.shoot, file).await?.ok_or_else(gone)?, range))
+            .await?
     };
     Ok(answer.map(|_| body(chunks)))
 }
@@ -182,7 +183,7 @@ async fn send(app: &Arc<App>, spot: &Spot, file: DroppedFile, request: Parts) ->
 /// By its content: its shoot may have been renamed since, or the file moved.
 async fn in_library(app: &Arc<App>, shoot: &str, file: DroppedFile) -> Result<Option<AlbumFile>, Failure> {
     let look = |album: Arc<Album>| album.files.iter().find(|known| known.entry.hash == file.hash).cloned();
-    if let Some(found) = album::find(app, shoot).await?.and_then(look) {
+    if let Some(found) = album::find(&app.library, shoot).await?.and_then(look) {
         return Ok(Some(found));
     }
     let store = Arc::clone(&app.store);
@@ -191,7 +192,7 @@ async fn in_library(app: &Arc<App>, shoot: &str, file: DroppedFile) -> Result<Op
         rolls.iter().filter_map(|roll| Some(node.manifest().roll(roll)?.0.shoot)).collect::<BTreeSet<_>>()
     });
     for shoot in shoots.await? {
-        if let Some(found) = album::find(app, &shoot.to_string()).await?.and_then(look) {
+        if let Some(found) = album::find(&app.library, &shoot.to_string()).await?.and_then(look) {
             return Ok(Some(found));
         }
     }

@@ -61,7 +61,7 @@ pub(super) async fn one(
     let file = guest.gallery.file(&file_id).ok_or(Closed::NoFile)?;
     let (mut answer, range) = Offer::of(file).answer(&headers);
     if let Some(range) = range.filter(|_| method == Method::GET) {
-        let chunks = begun(bytes(&delivery.app, file, range)).await?;
+        let chunks = begun(bytes(&delivery.app.library, file, range)).await?;
         *answer.body_mut() = body(Transfer::begin(delivery, guest, Subject::File(file_id)).await?.of(chunks));
     }
     Ok(answer)

@@ -40,7 +40,7 @@ pub struct Gallery {
 impl Galleries {
     /// Nothing where none of the link's files is left.
     pub async fn of(&self, app: &Arc<App>, link: &Link) -> Result<Option<Arc<Gallery>>, Failure> {
-        let Some(album) = album::find(app, &link.shoot).await? else { return Ok(None) };
+        let Some(album) = album::find(&app.library, &link.shoot).await? else { return Ok(None) };
         let _making = self.making.lock().await;
         let gallery = match self.kept.get(&link.id).filter(|gallery| Arc::ptr_eq(&gallery.album, &album)) {
             Some(gallery) => gallery,

@@ -1,12 +1,11 @@
 //! Where the API is: on this machine alone, and said in `api.json` in the node's home.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use data_encoding::HEXLOWER;
 use safelight_common::random::Token;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_platform::fs::file;
@@ -73,7 +72,7 @@ impl ApiFile {
         file.sync_all()?;
         fs::rename(&draft, &path)?;
         let published = Published { paths: [path, home.token()] };
-        replace_secret(&home.token(), self.token.0.as_bytes())?;
+        replace_secret(&home.token(), self.token.as_str().as_bytes())?;
         Ok(published)
     }
 }

@@ -1,7 +1,6 @@
 //! The addresses under which the pages are served.
 
-use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use safelight_commands::{Reach, WebDoc, WebServer};

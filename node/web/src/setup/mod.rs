@@ -217,7 +217,7 @@ async fn admit(
         return Ok(Redirect::to("/enter").into_response());
     }
     cookie::check_csrf(&mut request, &setup.csrf()).await?;
-    setup.course().host = crate::network::pages::asked(&request).map(|origin| origin.host);
+    setup.course().host = network::asked(&request).map(|origin| origin.host);
     Ok(next.run(request).await)
 }
 

@@ -84,7 +84,7 @@ pub fn form(csrf: &str, shoot: &str, is_trusted: bool) -> Markup {
 pub(super) async fn may_add(app: &Arc<App>, visitor: &Visitor) -> Result<(), Refusal> {
     visitor.must_be(Role::Assistant)?;
     studio_only(app, "receive photos")?;
-    members_only(app).await.map_err(refusal)
+    members_only(&app.engine).await.map_err(refusal)
 }
 
 /// A failure to receive something, with the status that programs go by.

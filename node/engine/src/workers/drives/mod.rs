@@ -23,12 +23,11 @@ use safelight_proto::record::{Body, Leaver, Retired};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use self::open::open;
 use super::intake;
 use crate::context::Engine;
 use crate::driver::Stopped;
 
-pub use self::open::{Claim, eject, user_elsewhere};
+pub use self::open::{Claim, eject, open, user_elsewhere};
 pub use self::tell::trust_declared;
 
 /// Volumes are looked at this often.

@@ -14,10 +14,5 @@ mod examine;
 mod pace;
 mod rounds;
 
-use std::sync::PoisonError;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-
-use tokio::sync::{MutexGuard, watch};
-
 pub use self::examine::{Finding, examine};
 pub use self::rounds::{finish, run};

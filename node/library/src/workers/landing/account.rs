@@ -12,6 +12,7 @@ use safelight_store::db::landing::{Arrival, Change, Stage};
 
 use super::{LONGEST_WAIT, RENAMING, age};
 use crate::backlog::Gaps;
+use crate::backlog::file_gap;
 use crate::catalogs::local_catalogs;
 use crate::context::Library;
 use crate::landing::{Landing, Staged, Swept};
@@ -44,11 +45,11 @@ pub(super) async fn report(library: &Library) {
         };
         let (path, shoot) = (shown(arrival), Some(arrival.route.shoot.as_str()));
         let gap = match (failed, before.get(&path)) {
-            (Some((why, _)), _) => Gap::new(format!("it was received, but cannot be stored: {why}"), shoot),
+            (Some((why, _)), _) => file_gap(format!("it was received, but cannot be stored: {why}"), shoot),
             (None, Some(earlier)) => earlier.clone(),
             (None, None) if age(arrival, now_ms) < usual => return None,
             (None, None) => {
-                Gap { is_under_way: true, ..Gap::new("it was received, and waits for its turn", shoot) }
+                Gap { is_under_way: true, ..file_gap("it was received, and waits for its turn", shoot) }
             }
         };
         Some((path, gap))
@@ -60,7 +61,7 @@ pub(super) async fn report(library: &Library) {
 /// The news for the backlog that a received file was damaged here, or that one of its name is stored now.
 pub(super) fn news_of(arrival: &Arrival, is_damaged: bool) -> (Inlet, Gaps) {
     let reason = "it was damaged or removed on this computer before it was stored. Send it again";
-    let gap = is_damaged.then(|| (shown(arrival), Gap::new(reason, Some(&arrival.route.shoot))));
+    let gap = is_damaged.then(|| (shown(arrival), file_gap(reason, Some(&arrival.route.shoot))));
     (Inlet::DamagedUpload(shown(arrival)), gap.into_iter().collect())
 }
 
@@ -85,10 +86,10 @@ pub async fn unlist_lost(library: &Arc<Library>) -> Result<(), Failure> {
     if !now.lost.is_subset(&swept.lost) {
         let mut lost = HashSet::new();
         for roll in damaged.chunks(1) {
-            let catalog = local_catalogs(library, roll).await?;
+            let catalog = local_catalogs(&library.engine, roll).await?;
             let contents =
                 catalog.iter().flat_map(|(_, catalog)| &catalog.entries).map(Content::of).collect();
-            let found = custody(library, contents, is_recoverable).await?.into_iter();
+            let found = custody(&library.engine, contents, is_recoverable).await?.into_iter();
             lost.extend(found.filter(|(_, custody)| *custody == Custody::Lost).map(|(hash, _)| hash));
         }
         let unlist = move |landing: &Landing| {

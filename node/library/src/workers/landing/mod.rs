@@ -211,7 +211,7 @@ impl Landing {
         self.apply(self.discard(*id)?)
     }
 
-    pub(super) fn note_mishap(&self, what: String) {
+    pub(crate) fn note_mishap(&self, what: String) {
         self.state().mishap = Some((Instant::now(), what));
     }
 

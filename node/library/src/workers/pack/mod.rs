@@ -22,7 +22,6 @@ use safelight_common::failure::Failure;
 use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
 use safelight_common::runtime::blocking;
 use safelight_core::event::{Event, Measure};
-use safelight_core::seal::ReadingPublic;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -122,7 +121,7 @@ async fn pack(engine: &Arc<Engine>, old: Roll, left_out: BTreeSet<u32>) -> Resul
     let (mut written, catalog) = blocking(finish).await?;
     written.roll.replaces = Some(Replaced { roll: old.roll, left_out });
     if !engine.core.ask(move |node| node.may_replace(&old.roll)).await? {
-        undo(written).await?;
+        undo(written).await;
         return Err(Failure::new(
             "it is of no use any more: the roll was deleted or packed by another meanwhile",
         ));
@@ -133,7 +132,7 @@ async fn pack(engine: &Arc<Engine>, old: Roll, left_out: BTreeSet<u32>) -> Resul
     Ok(new)
 }
 
-async fn undo(written: Written) -> Result<(), Failure> {
+async fn undo(written: Written) {
     let runtime = Handle::current();
     blocking(move || written.undo(&runtime)).await
 }

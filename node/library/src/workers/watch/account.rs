@@ -12,6 +12,7 @@ use super::look::{Lock, Look, Seen};
 use super::round::record_of;
 use super::settling::{Delay, Settling};
 use crate::backlog::Gaps;
+use crate::backlog::file_gap;
 use crate::lookup::custody::Custody;
 use crate::tally::{Fate, FileTally};
 use crate::working::as_path;
@@ -96,6 +97,6 @@ impl<'a> Account<'a> {
             let mut folders = path.strip_prefix(&self.look.folder).ok()?.ancestors();
             folders.find_map(|folder| self.shoots.get(folder).copied())
         };
-        (path.display().to_string(), Gap::new(reason, self.shoot.or_else(around)))
+        (path.display().to_string(), file_gap(reason, self.shoot.or_else(around)))
     }
 }

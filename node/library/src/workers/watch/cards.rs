@@ -24,7 +24,7 @@ pub async fn keep(library: &Arc<Library>, watch: &CardWatch) {
         let now = blocking(plugged_in).await;
         for (folder, _) in now.difference(&seen) {
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
-            let Some(card) = card_at(library, folder, &reporter).await else { continue };
+            let Some(card) = card_at(&library.engine, folder, &reporter).await else { continue };
             take_in(library, watch, card, &reporter).await;
         }
         seen = now;

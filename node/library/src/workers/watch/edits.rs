@@ -101,7 +101,7 @@ impl<'r, 'a> Edits<'r, 'a> {
                 && content.bytes > 0
                 && !here.contains(&content.hash)
             {
-                let shoots = shoots_with(self.round.engine, content).await?.into_iter();
+                let shoots = shoots_with(&self.round.library.engine, content).await?.into_iter();
                 file.shoot = shoots
                     .filter(|(_, is_readable)| *is_readable)
                     .map(|(shoot, _)| shoot)
@@ -119,7 +119,8 @@ impl<'r, 'a> Edits<'r, 'a> {
         if edited.is_empty() {
             return Ok(());
         }
-        let mut origins = Origins::new(self.round.engine, self.round.known.iter().chain(&self.noted));
+        let mut origins =
+            Origins::new(&self.round.library.engine, self.round.known.iter().chain(&self.noted));
         origins.reserve(self.present().chain(&self.noted));
         let left: HashSet<_> = self
             .unseen

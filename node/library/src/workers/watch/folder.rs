@@ -11,7 +11,7 @@ use safelight_engine::settings::working_folder;
 use safelight_platform::path::real;
 use safelight_platform::watch::ChangeHints;
 use safelight_proto::id::Hash;
-use safelight_store::db::backlog::{Gap, Inlet};
+use safelight_store::db::backlog::Inlet;
 use safelight_store::db::working::{Presence, WorkingFile};
 
 use super::account::Account;
@@ -19,6 +19,7 @@ use super::edits;
 use super::look::{Look, Scope, look};
 use super::round::{Round, adopt};
 use super::settling::{SETTLED, Settling};
+use crate::backlog::file_gap;
 use crate::context::Library;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::tally::Fate;
@@ -146,7 +147,7 @@ impl<'a> Watcher<'a> {
     async fn round(&mut self, look: &Look, check: Option<u64>) -> Result<(), Failure> {
         let mut known = self.records().await?;
         if let Some(watched) = self.watched.filter(|_| known.is_empty() && !look.files.is_empty()) {
-            adopt(self.library, watched, look).await?;
+            adopt(&self.library.engine, watched, look).await?;
             (known, self.checked) = (self.records().await?, None);
         }
         if let Some(version) = check {
@@ -220,13 +221,13 @@ impl<'a> Watcher<'a> {
     async fn check(&mut self, known: &[WorkingFile]) -> Result<(), Failure> {
         let there = || known.iter().filter(|file| file.presence == Presence::There).map(|file| file.content);
         let begun = Instant::now();
-        let mut found = custody(self.library, there().collect(), is_recoverable).await?;
+        let mut found = custody(&self.library.engine, there().collect(), is_recoverable).await?;
         self.next_check = begun + LONGEST.min(begun.elapsed() * CHECK_FACTOR);
         let is_news = |hash: &Hash| found[hash] != Custody::Kept && !self.lacking.contains_key(hash);
         let doubted: Vec<_> = there().filter(|content| is_news(&content.hash)).collect();
         if !doubted.is_empty() {
             tokio::time::sleep(INDEX_LAG).await;
-            found.extend(custody(self.library, doubted, is_recoverable).await?);
+            found.extend(custody(&self.library.engine, doubted, is_recoverable).await?);
         }
         self.lacking = found.into_iter().filter(|(_, custody)| *custody != Custody::Kept).collect();
         Ok(())
@@ -245,7 +246,7 @@ impl<'a> Watcher<'a> {
     async fn report_trouble(&self, why: String) {
         let mut gaps = self.library.backlog.gaps(&self.inlet);
         let reason = format!("nothing new in this folder is backed up: {why}");
-        gaps.insert(self.folder.display().to_string(), Gap::new(reason, self.shoot()));
+        gaps.insert(self.folder.display().to_string(), file_gap(reason, self.shoot()));
         self.library
             .watches
             .note(self.subject.clone(), WatchState { problem: Some(why), ..WatchState::default() });

@@ -12,13 +12,12 @@ mod round;
 pub(crate) mod settling;
 
 use std::path::PathBuf;
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_engine::settings::{keep_local, working_folder};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
-use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::context::Library;

@@ -43,7 +43,7 @@ pub async fn keep(library: &Arc<Library>, span: Duration) {
 
 /// Whether all shoots are `done`, each by the name of its index.
 async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String>) -> Result<bool, Failure> {
-    let shoots = list_shoots(library).await?;
+    let shoots = list_shoots(&library.engine).await?;
     // What a vault took in beyond its limit fills no drive before a studio has accepted it.
     let accepted = library.core.ask(move |node| {
         let is_accepted = |shoot: &ShootView| !shoot.rolls.iter().any(|roll| node.waits_in_inbox(&roll.roll));

@@ -8,6 +8,7 @@ use safelight_library::ingest::card::{CardVerdict, judge};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
+use serde::Deserialize;
 
 use crate::dashboard::jobs::Begun;
 use crate::dashboard::page::{Page, Shown};
@@ -48,7 +49,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
         });
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
-    let judged = judge(page.app(), &mut begun.card.get().cloned().unwrap_or_default()).await?;
+    let judged = judge(&page.app().engine, &mut begun.card.get().cloned().unwrap_or_default()).await?;
     Ok(ended(&which, card, &done, &judged, again))
 }
 

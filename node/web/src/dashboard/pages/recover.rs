@@ -117,7 +117,7 @@ async fn what_survives(page: Page) -> Shown {
 
 /// What a thief may have done, and what the recovery itself had to say.
 async fn cautions(page: &Page) -> Shown {
-    let deleted = much_deleted(page.app()).await?;
+    let deleted = much_deleted(&page.app().engine).await?;
     Ok(html! {
         @if let Some(files) = deleted {
             section.card.stack.risk {

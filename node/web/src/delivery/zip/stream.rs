@@ -36,7 +36,7 @@ impl Archive {
             app: Arc::clone(app),
             archive: Arc::clone(self),
             left: range,
-            data: begun(joined(app, slices)).await?,
+            data: begun(joined(&app.library, slices)).await?,
             passing: None,
             unsaved: Vec::new(),
             unsaved_bytes: 0,
@@ -110,7 +110,7 @@ impl Cursor {
             return Ok(crc);
         } else {
             let (mut chunks, mut crc) =
-                (bytes(&self.app, file, 0..file.entry.bytes), crc32fast::Hasher::new());
+                (bytes(&self.app.library, file, 0..file.entry.bytes), crc32fast::Hasher::new());
             while let Some(chunk) = chunks.try_next().await? {
                 crc.update(&chunk);
             }

@@ -12,6 +12,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::invite::Invite;
 use safelight_proto::limit::INVITE_MILLIS;
 use safelight_proto::vocabulary::Role;
+use serde::Deserialize;
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};

@@ -55,7 +55,7 @@ struct Opened {
 
 impl Opened {
     async fn of(page: &Page, id: &str) -> Result<Self, Refusal> {
-        let album = album::open(page.app(), id).await?;
+        let album = album::open(&page.app().library, id).await?;
         let id = album.shoot.ids.first().map(ToString::to_string).unwrap_or_default();
         Ok(Self { id, name: album.shoot.name.clone().unwrap_or_default(), album })
     }
@@ -100,7 +100,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
     let doc = status.shoots.first().ok_or(WebError::NoSuchPage)?;
     let drawing = whereabouts::drawing(&page, &shoot.album.shoot, doc, &status).await?;
     let (mut groups, url) = (shoot.groups(), shoot.url());
-    let summary = summaries(page.app(), vec![shoot.album.shoot.clone()]).await?.pop();
+    let summary = summaries(&page.app().library, vec![shoot.album.shoot.clone()]).await?.pop();
     let date = summary.and_then(|(_, summary)| summary.middle_ms).map(clock);
     groups.retain(|group| page.query.exact("q").split_whitespace().all(|word| group.fits(word)));
     let (shown, pager) = paged(&page, &groups, PHOTOS_ON_A_PAGE);
