@@ -118,7 +118,7 @@ mod tests {
         let site = Site::new("studio").expect("a name");
         let plan = NodePlan::parse("studio", &site, &[volume.display().to_string()]).expect("a plan");
         let phrase = RecoveryPhrase::from_entropy([1; 32]);
-        let founded = found(&folder, &plan, &phrase).await.expect("founded");
+        let founded = found_library(&folder, &plan, &phrase).await.expect("founded");
         let home = Home::open(&folder).expect("complete");
 
         let other = rekey(&home, &RecoveryPhrase::from_entropy([2; 32])).expect_err("another library's");

@@ -258,7 +258,7 @@ impl Peer {
 
 #[cfg(test)]
 mod tests {
-    use super::super::limits::PATIENCE;
+    use super::super::limits::TIMEOUTS;
     use super::super::signs::HeardPeers;
     use super::*;
 
@@ -273,7 +273,7 @@ mod tests {
             open,
             since: Instant::now(),
             answered: Instant::now(),
-            sign: HeardPeers::new(PATIENCE).of(&NODE),
+            sign: HeardPeers::new(TIMEOUTS).of(&NODE),
             until: None,
             closing: false,
             agent: None,

@@ -99,17 +99,17 @@ impl HeardPeer {
 
 #[cfg(test)]
 mod tests {
-    use super::super::limits::PATIENCE;
+    use super::super::limits::TIMEOUTS;
     use super::*;
 
     const NODE: NodeId = NodeId([1; 32]);
 
     #[tokio::test(start_paused = true)]
     async fn a_node_is_silent_until_it_is_heard_again_or_gone() {
-        let signs = HeardPeers::new(PATIENCE);
+        let signs = HeardPeers::new(TIMEOUTS);
         assert!(!signs.is_silent(&NODE), "nobody is connected");
         let sign = signs.of(&NODE);
-        tokio::time::sleep(PATIENCE.ping).await;
+        tokio::time::sleep(TIMEOUTS.ping).await;
         assert!(!signs.is_silent(&NODE), "the next answer is just due");
         signs.silence(&NODE).await;
         sign.heard();
@@ -121,13 +121,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn on_a_busy_line_answers_may_take_longer() {
-        let signs = HeardPeers::new(PATIENCE);
+        let signs = HeardPeers::new(TIMEOUTS);
         let sign = signs.of(&NODE);
-        sign.answered(PATIENCE.answer * 3);
-        tokio::time::sleep(PATIENCE.ping + PATIENCE.answer * 3).await;
+        sign.answered(TIMEOUTS.answer * 3);
+        tokio::time::sleep(TIMEOUTS.ping + TIMEOUTS.answer * 3).await;
         assert!(!sign.is_silent());
         sign.answered(Duration::ZERO);
-        tokio::time::sleep(PATIENCE.ping + PATIENCE.answer * 3).await;
+        tokio::time::sleep(TIMEOUTS.ping + TIMEOUTS.answer * 3).await;
         assert!(sign.is_silent());
     }
 }

@@ -1,11 +1,15 @@
+use crate::inbox::Decision;
+use crate::plan::Supposed;
+use crate::plan::Target;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 
 use safelight_common::typed::{PhraseText, VolumeName};
+use safelight_engine::resolve::LostSubject;
 use safelight_library::drill::{Drill, Extent};
 use safelight_library::ingest::{Ingest, Wait};
-use safelight_library::restore::Restore;
+use safelight_library::restore::{Restore, Selection};
 
 use crate::command::{Command, Request};
 use crate::config::ConfigSet;

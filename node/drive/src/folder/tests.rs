@@ -1,5 +1,15 @@
 //! Volumes against damage: what a kill, a power cut, a bad disk and a wrong mount leave behind.
 
+use crate::FsVolume;
+use crate::GROUP;
+use crate::Groups;
+use crate::LedgerRow;
+use crate::Received;
+use crate::ShardDraft;
+use crate::Unavailable;
+use crate::VolumeSpec;
+use crate::bao::MAX_SHARD;
+use crate::check_proof;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -11,8 +21,8 @@ use tempfile::TempDir;
 
 use super::condition::Reconciled;
 use super::durable::Durable;
-use super::*;
 use crate::bao::stream::stream_len;
+use crate::error::{DriveError, Result};
 
 const LIBRARY: LibraryId = LibraryId([7; 32]);
 const BIG: usize = 3_000_000;
@@ -81,9 +91,9 @@ fn flip(path: &Path, at: u64) {
     file.write_all_at(&[byte[0] ^ 1], at).unwrap();
 }
 
-fn groups(error: &StoreError) -> Groups {
+fn groups(error: &DriveError) -> Groups {
     match error {
-        StoreError::Damaged(damage) => damage.bad.clone(),
+        DriveError::Damaged(damage) => damage.bad.clone(),
         other => panic!("not damage: {other}"),
     }
 }
@@ -121,7 +131,7 @@ async fn a_draft_that_is_dropped_leaves_nothing_and_one_that_lies_is_moved_aside
     drop(draft(&bench.volume, b"given up"));
     assert_eq!(fs::read_dir(&drafts).unwrap().count(), 0);
     let mut longer = bench.volume.draft(3).unwrap();
-    assert!(matches!(longer.write_all(b"four"), Err(StoreError::Refused(_))));
+    assert!(matches!(longer.write_all(b"four"), Err(DriveError::Refused(_))));
     drop(longer);
     assert_eq!(bench.volume.usage().unwrap().reserved, 0);
     // One lie in a batch does not touch the others.
@@ -131,7 +141,7 @@ async fn a_draft_that_is_dropped_leaves_nothing_and_one_that_lies_is_moved_aside
         (draft(&bench.volume, &good), Hash::of(&good)),
     ];
     let done = bench.volume.finish(batch).await;
-    assert!(matches!(done[0], Err(StoreError::ReadBack { .. })));
+    assert!(matches!(done[0], Err(DriveError::ReadBack { .. })));
     assert_eq!(done[1].as_ref().unwrap().hash(), Hash::of(&good));
     assert!(!bench.shard(Hash::of(b"other")).exists());
     assert_eq!(bench.volume.usage().unwrap().bad, 16);
@@ -153,7 +163,7 @@ async fn a_bit_that_flips_between_the_writing_and_the_reading_back_is_found() {
     flip(&path, 12_345);
     let batch = vec![(first, Hash::of(&hit)), (draft(&bench.volume, &other), Hash::of(&other))];
     let done = bench.volume.finish(batch).await;
-    assert!(matches!(done[0], Err(StoreError::ReadBack { .. })), "{:?}", done[0]);
+    assert!(matches!(done[0], Err(DriveError::ReadBack { .. })), "{:?}", done[0]);
     assert!(done[1].is_ok());
     assert!(!bench.volume.holds(&Hash::of(&hit)) && !bench.shard(Hash::of(&hit)).exists());
     assert_eq!(bench.volume.usage().unwrap().bad, BIG as u64, "it is kept aside");
@@ -199,7 +209,7 @@ async fn damage_is_found_named_and_never_handed_out() {
 
     bench.volume.release(hash);
     bench.volume.quarantine(hash).await.unwrap();
-    assert!(matches!(bench.volume.read(hash, 0..1).await, Err(StoreError::NotHere(_))));
+    assert!(matches!(bench.volume.read(hash, 0..1).await, Err(DriveError::NotHere(_))));
     assert!(!bench.shard(hash).exists());
     // It comes back only by bytes that are really written.
     assert_eq!(bench.volume.missing(hash, BIG as u64).await.unwrap(), Groups::all(BIG as u64));
@@ -216,7 +226,7 @@ async fn truncated_missing_and_removed_files() {
     fs::File::options().write(true).open(bench.shard(a)).unwrap().set_len(100_000).unwrap();
     fs::remove_file(bench.shard(b)).unwrap();
     bench.volume.remove(c).await.unwrap();
-    assert!(matches!(bench.volume.remove(c).await, Err(StoreError::NotHere(_))));
+    assert!(matches!(bench.volume.remove(c).await, Err(DriveError::NotHere(_))));
     assert!(groups(&bench.volume.verify(a).await.unwrap_err()).touches(&(150..151)));
     assert_eq!(groups(&bench.volume.read(b, 0..1).await.unwrap_err()), Groups::all(BIG as u64));
     let (bench, found) = bench.reopen(&rows[..2], |_| {}).await;
@@ -236,7 +246,7 @@ async fn a_good_shard_with_a_bad_outboard_is_mended() {
     flip(&bench.outboard(hash), 0);
     let mut out = Vec::new();
     let all = Groups::all(BIG as u64);
-    assert!(matches!(bench.volume.send(hash, &all, &mut out).await, Err(StoreError::Cut { .. })));
+    assert!(matches!(bench.volume.send(hash, &all, &mut out).await, Err(DriveError::Cut { .. })));
     out.clear();
     bench.volume.send(hash, &all, &mut out).await.unwrap();
     fs::remove_file(bench.outboard(hash)).unwrap();
@@ -292,8 +302,8 @@ async fn leftovers_of_a_kill_are_cleared_or_listed() {
     assert!(bench.volume.read(good, 0..1).await.is_err(), "nothing unverified is read");
     assert_eq!(bench.volume.adopt(good).await.unwrap().len(), 80_000);
     assert_eq!(bench.volume.read(good, 0..80_000).await.unwrap(), unknown);
-    assert!(matches!(bench.volume.adopt(bad).await, Err(StoreError::ReadBack { .. })));
-    assert!(matches!(bench.volume.adopt(bad).await, Err(StoreError::NotHere(_))));
+    assert!(matches!(bench.volume.adopt(bad).await, Err(DriveError::ReadBack { .. })));
+    assert!(matches!(bench.volume.adopt(bad).await, Err(DriveError::NotHere(_))));
     let base = bench.dir.path().join("safelight");
     assert_eq!(fs::read_dir(base.join("drafts")).unwrap().count(), 0);
     assert_eq!(fs::read_dir(base.join("store/temp")).unwrap().count(), 0);
@@ -323,7 +333,7 @@ async fn a_shard_travels_in_parts_and_resumes_after_a_restart() {
 
     // A cut in the middle keeps what came.
     let cut = transfer(&from.volume, &to.volume, hash, len, &missing, |s| s.truncate(s.len() / 2)).await;
-    assert!(matches!(cut, Err(StoreError::Cut { .. })));
+    assert!(matches!(cut, Err(DriveError::Cut { .. })));
     let rest = to.volume.missing(hash, len).await.unwrap();
     assert!(rest.count() < missing.count() * 2 / 3 && !rest.is_empty());
 
@@ -337,7 +347,7 @@ async fn a_shard_travels_in_parts_and_resumes_after_a_restart() {
     assert_eq!(to.volume.missing(hash, len).await.unwrap(), Groups::none());
     assert_eq!(fs::read_dir(to.dir.path().join("safelight/drafts")).unwrap().count(), 0);
     let again = transfer(&from.volume, &to.volume, hash, len, &rest, |_| {}).await;
-    assert!(matches!(again, Err(StoreError::AlreadyHere(_))));
+    assert!(matches!(again, Err(DriveError::AlreadyHere(_))));
 }
 
 #[tokio::test]
@@ -371,16 +381,16 @@ async fn a_lying_peer_changes_nothing() {
     let all = Groups::all(len);
     for at in [0, 9, 100, 500_000] {
         let lied = transfer(&from.volume, &to.volume, hash, len, &all, |s| s[at] ^= 1).await;
-        assert!(matches!(lied, Err(StoreError::BadStream { .. })), "{at}: {lied:?}");
+        assert!(matches!(lied, Err(DriveError::BadStream { .. })), "{at}: {lied:?}");
     }
     assert!(to.volume.missing(hash, len).await.unwrap().count() > all.count() - 40);
     assert!(matches!(
         to.volume.receive(hash, len, &Groups::none(), &mut &[][..]).await,
-        Err(StoreError::Refused(_))
+        Err(DriveError::Refused(_))
     ));
     assert!(matches!(
         to.volume.receive(hash, MAX_SHARD + 1, &all, &mut &[][..]).await,
-        Err(StoreError::Refused(_))
+        Err(DriveError::Refused(_))
     ));
     // Bytes behind the stream belong to whoever comes next.
     let mut stream = Vec::new();
@@ -418,7 +428,7 @@ async fn one_receiver_at_a_time_and_a_dropped_one_lets_go() {
         let waited = tokio::time::timeout(std::time::Duration::from_millis(200), &mut slow).await;
         assert!(waited.is_err());
         let other = to.volume.receive(hash, len, &all, &mut &[][..]).await;
-        assert!(matches!(other, Err(StoreError::Busy(_))));
+        assert!(matches!(other, Err(DriveError::Busy(_))));
     }
     for _ in 0..100 {
         if to.volume.missing(hash, len).await.is_ok() {
@@ -445,7 +455,7 @@ async fn proofs_prove_and_only_here() {
 
 fn unavailable<T: std::fmt::Debug>(result: Result<T>) -> Unavailable {
     match result {
-        Err(StoreError::Unavailable(why)) => why,
+        Err(DriveError::Unavailable(why)) => why,
         other => panic!("available: {other:?}"),
     }
 }
@@ -520,7 +530,7 @@ async fn what_is_taken_on_anew_is_not_removed_by_an_older_wish() {
     assert_eq!(bench.volume.read(hash, 0..BIG as u64).await.unwrap(), bytes);
     bench.volume.release(hash);
     bench.volume.remove_released(hash).await.unwrap();
-    assert!(matches!(bench.volume.adopt(hash).await, Err(StoreError::NotHere(_))));
+    assert!(matches!(bench.volume.adopt(hash).await, Err(DriveError::NotHere(_))));
 }
 
 #[tokio::test]
@@ -560,12 +570,12 @@ async fn capacity_is_never_overrun() {
     let dir = tempfile::tempdir().unwrap();
     let volume = FsVolume::create(&dir.path().join("new"), spec(Some(100_000))).await.unwrap();
     let first = draft(&volume, &content(60_000, 17));
-    let Err(StoreError::Full { needed: 50_000, room: 40_000, .. }) = volume.draft(50_000) else {
+    let Err(DriveError::Full { needed: 50_000, room: 40_000, .. }) = volume.draft(50_000) else {
         panic!("promised twice")
     };
     let all = Groups::all(50_000);
     let refused = volume.receive(Hash::of(b"x"), 50_000, &all, &mut &[][..]).await;
-    assert!(matches!(refused, Err(StoreError::Full { .. })));
+    assert!(matches!(refused, Err(DriveError::Full { .. })));
     let asked = volume.has_room(Hash::of(b"x"), 50_000).await.unwrap_err();
     assert!(asked.is_full() && volume.has_room(Hash::of(b"x"), 40_000).await.is_ok());
     assert_eq!(fs::read_dir(dir.path().join("new/safelight/drafts")).unwrap().count(), 1);
@@ -601,12 +611,12 @@ async fn a_full_disk_is_said_and_nothing_half_stored_counts() {
     assert_eq!(filler.map_err(|e| e.kind()), Err(io::ErrorKind::StorageFull));
     let bytes = content(4_000_000, 19);
     let full = draft.write_all(&bytes);
-    let Err(StoreError::DiskFull(path)) = full else { panic!("{full:?}") };
+    let Err(DriveError::DiskFull(path)) = full else { panic!("{full:?}") };
     // The folder's name is drawn by chance, and may have any digit.
-    let said = StoreError::DiskFull(path.clone()).to_string().replace(&path.display().to_string(), "");
+    let said = DriveError::DiskFull(path.clone()).to_string().replace(&path.display().to_string(), "");
     assert!(!said.contains(|c: char| c.is_ascii_digit()), "nobody is told of zero bytes: {said}");
     drop(draft);
-    assert!(matches!(volume.draft(4_000_000), Err(StoreError::Full { .. })));
+    assert!(matches!(volume.draft(4_000_000), Err(DriveError::Full { .. })));
     assert_eq!(volume.read(row.hash, 0..row.len).await.unwrap(), kept);
     fs::remove_file(dir.path().join("filler")).unwrap();
     put(&volume, &bytes).await;

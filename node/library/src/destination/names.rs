@@ -216,14 +216,14 @@ mod tests {
         fn every_path_becomes_plain_names(path in prop::collection::vec(any::<u8>(), 0..2000), windows: bool) {
             let safe = SafePath::new(&path, windows);
             for part in safe.folders.iter().chain([&safe.name]) {
-                let bytes = part.as_bytes();
+                let bytes = part.as_encoded_bytes();
                 prop_assert!(!bytes.is_empty() && bytes.len() <= MAX_NAME);
                 prop_assert!(bytes != b"." && bytes != b".." && !bytes.contains(&b'/') && !bytes.contains(&0));
             }
             prop_assert!(safe.folders.len() <= MAX_FOLDERS);
-            prop_assert_eq!(safe.changed, safe.to_path().as_os_str().as_bytes() != path.as_slice());
+            prop_assert_eq!(safe.changed, safe.to_path().as_os_str().as_encoded_bytes() != path.as_slice());
             // Safe names are safe: a second pass changes nothing.
-            let again = SafePath::new(safe.to_path().as_os_str().as_bytes(), windows);
+            let again = SafePath::new(safe.to_path().as_os_str().as_encoded_bytes(), windows);
             prop_assert!(!again.changed);
         }
 

@@ -174,13 +174,9 @@ impl Lab {
         for (index, hash) in (0u8..).zip(&coding.shards).skip(coding.shards.len() - usize::from(coding.k)) {
             let mut shard = Vec::new();
             for volume in library.volumes.open() {
-                let mut at = 0;
-                while let Ok(bytes) = volume.read(*hash, at..coding.shard_bytes.min(at + MIB as u64)).await {
-                    at += bytes.len() as u64;
-                    shard.extend(bytes);
-                    if at >= coding.shard_bytes {
-                        break;
-                    }
+                let Ok(reader) = volume.reader(*hash).await else { continue };
+                for at in (0..coding.shard_bytes).step_by(MIB) {
+                    shard.extend(reader.read(at..coding.shard_bytes.min(at + MIB as u64)).expect("intact"));
                 }
             }
             assert_eq!(shard.len() as u64, coding.shard_bytes, "shard {index} is on one volume");

@@ -2,6 +2,7 @@
 
 mod silence;
 
+use crate::listen::ListenError;
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::net::SocketAddr;

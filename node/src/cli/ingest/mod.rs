@@ -3,7 +3,7 @@
 mod archive;
 mod cards;
 mod report;
-mod text;
+pub(crate) mod text;
 
 use std::path::PathBuf;
 

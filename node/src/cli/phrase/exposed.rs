@@ -66,6 +66,8 @@ fn is_in_reach(path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
     use super::*;
 
     fn told(path: &Path) -> String {

@@ -30,7 +30,7 @@ pub(super) struct Database {
     path: PathBuf,
     reserve: Arc<Reserve>,
     opened: RwLock<Opened>,
-    #[cfg(test)]
+    #[cfg(feature = "test-support")]
     pub(super) no_room: Arc<std::sync::atomic::AtomicBool>,
 }
 
@@ -49,7 +49,7 @@ impl Database {
             path: path.to_owned(),
             reserve,
             opened: RwLock::default(),
-            #[cfg(test)]
+            #[cfg(feature = "test-support")]
             no_room: Arc::default(),
         };
         drop(database.opened()?);
@@ -158,7 +158,7 @@ impl Database {
             file: FileBackend::new(file)?,
             reserve: Arc::clone(&self.reserve),
             keep: Arc::clone(&keep),
-            #[cfg(test)]
+            #[cfg(feature = "test-support")]
             no_room: Arc::clone(&self.no_room),
         };
         let database = redb::Builder::new().set_cache_size(CACHE).create_with_backend(backend)?;
@@ -180,14 +180,14 @@ struct Backend {
     reserve: Arc<Reserve>,
     /// So much of the reserve is not for it: nothing while the database is being opened.
     keep: Arc<AtomicU64>,
-    #[cfg(test)]
+    #[cfg(feature = "test-support")]
     no_room: Arc<std::sync::atomic::AtomicBool>,
 }
 
 impl Backend {
     fn spend(&self, work: impl FnMut() -> io::Result<()>) -> io::Result<()> {
         let keep = self.keep.load(Ordering::Relaxed);
-        #[cfg(test)]
+        #[cfg(feature = "test-support")]
         if keep > 0 && self.no_room.load(Ordering::Relaxed) {
             return Err(io::ErrorKind::StorageFull.into());
         }

@@ -201,7 +201,7 @@ impl Store {
     }
 
     /// Has every write find the disk full, or not any more.
-    #[cfg(test)]
+    #[cfg(feature = "test-support")]
     pub fn set_full(&self, full: bool) {
         self.db.no_room.store(full, std::sync::atomic::Ordering::Relaxed);
     }

@@ -1,3 +1,5 @@
+use crate::keys::place::FOLDER;
+use crate::keys::place::Places;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 
 use super::*;
