@@ -1,29 +1,29 @@
-//! Bytes on wire and disk: everything two Safelight programs must agree on, and nothing else.
+//! Wire and on-disk formats: everything that two Safelight programs must agree on.
 //!
 //! `FORMAT.md` beside this crate is the normative text; `golden/` holds frozen vectors.
 
-/// Names with a type each.
+/// Typed identifiers and hashes.
 pub mod id;
-/// The words of the trade.
+/// Shared domain types: roles, sites, media and redundancy rules.
 pub mod vocabulary;
 
-/// Bounds on everything that comes from outside.
+/// Size and count limits for untrusted input.
 pub mod limit;
 
-/// The file list of a roll.
+/// Catalogs: the list of files in a roll.
 pub mod catalog;
-/// One piece of a roll, as a file.
+/// The shard file format.
 pub mod shard;
 
-/// What nodes claim and sign.
+/// Signed records, the entries of the replicated manifest.
 pub mod record;
 
-/// What nodes say to each other.
+/// Requests and responses between nodes.
 pub mod message;
 
-/// How a newcomer is asked in.
+/// Invite codes for joining a library.
 pub mod invite;
 
-/// Generated from `schema/*.proto`; only the modules above look inside.
+/// Protobuf types generated from `schema/*.proto`, for use by the modules above.
 #[allow(clippy::all)]
 pub mod schema;

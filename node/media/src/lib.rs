@@ -1,7 +1,7 @@
-//! Reads dates, cameras and thumbnails from photos and videos.
+//! Extracts metadata and thumbnails from photos and videos.
 //!
-//! Any file may be damaged, so all parsing happens in a child process with limits: [`serve`] is its main, and
-//! [`Examiner`] is the parent's side.
+//! Input is untrusted, so all parsing runs in a child process with resource limits: [`serve`] is its entry point, and
+//! [`Examiner`] is the parent's handle to it.
 
 mod child;
 mod date;
@@ -15,10 +15,10 @@ mod wire;
 pub use child::serve;
 pub use examiner::Examiner;
 
-/// No thumbnail is larger.
+/// Maximum size of an encoded thumbnail.
 pub const THUMBNAIL_BYTES_MAX: usize = 64 * 1024;
 
-/// What a file says about itself. Strings are trimmed, have no control characters and take at most 128 bytes.
+/// Metadata extracted from a file. Strings are trimmed, have no control characters and take at most 128 bytes.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Examined {
     pub taken: Option<Taken>,
@@ -39,25 +39,25 @@ pub struct Examined {
     pub thumbnail: Option<Vec<u8>>,
 }
 
-/// When a photo was taken.
+/// Capture time of a photo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Taken {
     /// The camera's wall clock, counted from 1970 as if it were UTC.
     pub local_ms: i64,
-    /// How far that clock was ahead of UTC.
+    /// The offset of that clock from UTC.
     pub offset_minutes: Option<i16>,
     /// Only UTC is known, as in a plain MP4, and `local_ms` is that.
     pub is_utc: bool,
 }
 
-/// How much to find out.
+/// Selects whether to extract a thumbnail along with the metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Want {
     Facts,
     FactsAndThumbnail,
 }
 
-/// Whether a file is worth examining. Only compares magic bytes; give it the first 512 or more.
+/// Checks the magic bytes for a supported format. Pass the first 512 bytes or more.
 pub fn is_media(first_bytes: &[u8]) -> bool {
     formats::reader_for(first_bytes).is_some()
 }
