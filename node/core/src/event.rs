@@ -1,4 +1,4 @@
-//! The whole vocabulary between core and shell: what the shell tells, and what it is asked to do.
+//! The interface between core and shell: events in, writes and effects out.
 //!
 //! Photo bytes never travel in here. The core says which shard goes where; the shell streams it.
 
@@ -21,15 +21,15 @@ pub use self::memory::{Brake, Confirmed, Heard, MassDeletion, Measure, Memory};
 pub use self::shard::{Made, Remake, Shard, Want};
 use crate::settings::Settings;
 
-/// Names a thing the shell waits to answer: a peer's request, a gossip message, a join.
+/// Identifies an inbound message that awaits an answer: a peer's request, a gossip message, a join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub u64);
 
-/// Names a request of ours, so that its answer finds back.
+/// Identifies an outbound request, to match its answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Question(pub u64);
 
-/// What the shell tells the core.
+/// An input from the shell to the core.
 #[derive(Debug)]
 pub enum Event {
     /// Some time has passed. At least twice a second.
@@ -41,35 +41,18 @@ pub enum Event {
     /// A member is no longer within reach.
     Disconnected(NodeId),
     /// A member asks: [`Request::Reconcile`] or [`Request::Push`]. The shell answers the others from its store.
-    Asked {
-        from: NodeId,
-        request: Request,
-        /// Where the answer goes.
-        token: Token,
-    },
-    /// A member answered, or did not.
-    Answered {
-        from: NodeId,
-        /// Which of our requests.
-        question: Question,
-        /// The answer, or why there is none.
-        answer: Result<Response, String>,
-    },
+    Asked { from: NodeId, request: Request, token: Token },
+    /// A member answered one of our requests; an error says why it did not.
+    Answered { from: NodeId, question: Question, answer: Result<Response, String> },
     /// A record came by gossip.
-    Gossip {
-        bytes: Vec<u8>,
-        /// Where the judgement goes.
-        token: Token,
-    },
+    Gossip { bytes: Vec<u8>, token: Token },
     /// A member that takes this node for a stranger told why, in records.
     Told(Vec<Vec<u8>>),
     /// A stranger wants to join.
     Join {
-        /// Who, by its channel.
+        /// The peer, as authenticated by the connection.
         from: NodeId,
-        /// With what words.
         request: JoinRequest,
-        /// Where the answer goes.
         token: Token,
     },
     /// The node itself, or its owner, says something.
@@ -80,22 +63,18 @@ pub enum Event {
     Remove {
         node: NodeId,
         authority: Option<Box<SigningKey>>,
-        /// What is to become of what it had said.
+        /// The owner's decisions on the records of that node.
         confirmed: Confirmed,
     },
-    /// This node is the studio `former` under a new key, by the authority's word.
-    Succeed {
-        /// Its old key.
-        former: NodeId,
-        authority: Box<SigningKey>,
-    },
+    /// This node takes over from `former`, its own old key, as signed by the authority.
+    Succeed { former: NodeId, authority: Box<SigningKey> },
     /// The owner invites; the key is BLAKE3 of the secret.
     Invite(Hash, InviteState),
     /// The owner sees the short code of this newcomer on its screen: it may come in.
     Confirmed {
         /// BLAKE3 of the invite's secret.
         invite: Hash,
-        /// Who was asked about.
+        /// The newcomer that the owner was asked about.
         newcomer: NodeId,
     },
     /// The owner was read a short code: the newcomer that shows it may come in. If none does, those that wait are refused.
@@ -106,7 +85,7 @@ pub enum Event {
     Stored {
         /// Roll, coding and layout.
         bodies: Vec<Body>,
-        /// What lies where now. Only for bytes that are fsynced and were read back.
+        /// The new shards. Only bytes that are fsynced and were read back.
         shards: Vec<(VolumeId, Shard)>,
         /// The catalog blob is kept too.
         catalog: Hash,
@@ -116,18 +95,10 @@ pub enum Event {
     /// Shards that an added volume brought along: durable, and each read and found to be what its hash says.
     Brought(Vec<(VolumeId, Shard)>),
     /// A [`Effect::Pull`] came to its end; the shard is durable, or why not.
-    Pulled {
-        want: Want,
-        /// Whether it is durable.
-        outcome: Result<(), PullError>,
-    },
+    Pulled { want: Want, outcome: Result<(), PullError> },
     /// An [`Effect::Remake`] came to its end: what is to be said of the new shards and where they lie, durably; or why
     /// there are none.
-    Remade {
-        roll: RollId,
-        /// The new shards.
-        outcome: Result<Made, String>,
-    },
+    Remade { roll: RollId, outcome: Result<Made, String> },
     /// An [`Effect::Audit`] came to its end: whether the proof held, or why there was none.
     Audited {
         roll: RollId,
@@ -139,12 +110,8 @@ pub enum Event {
         /// Whether it held; an error when the holder could not be asked.
         outcome: Result<bool, String>,
     },
-    /// A catalog blob is kept now, or could not be had.
-    Catalog {
-        hash: Hash,
-        /// Whether it is durable here.
-        kept: bool,
-    },
+    /// A catalog fetch ended; `kept` tells whether the blob is durable here.
+    Catalog { hash: Hash, kept: bool },
     /// A volume of this node is open, with what the ledger says it holds.
     VolumeOpened { volume: VolumeId, shards: Vec<Shard> },
     /// On a volume that was just opened are files that the ledger does not count: whole shards, parts of some, or damaged
@@ -157,7 +124,7 @@ pub enum Event {
     /// The drive of a volume has died. Should it read again, what is on it is read through before it counts.
     VolumeDied {
         volume: VolumeId,
-        /// What this node's store says it held.
+        /// Its shards, according to this node's store.
         shards: Vec<Shard>,
     },
     /// A shard was found bad or missing. What is left of it is moved aside once this is durable, if that can be.
@@ -175,7 +142,7 @@ pub enum PullError {
     Full,
 }
 
-/// What must be durable before any effect of the same step.
+/// A change to the store, which must be durable before any effect of the same step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
     /// Keep a record.
@@ -190,13 +157,13 @@ pub enum Write {
     Running(u64),
     /// Since which running time a roll may go; nothing when it may not any more.
     Dead(RollId, Option<u64>),
-    /// What a roll shows, and since which running time; nothing when it shows all or nothing.
+    /// The mark of a partly deleted roll, and the running time since which it holds; `None` removes it.
     Sparse(RollId, Option<(Hash, u64)>),
     /// How the brake stands.
     Brake(Brake),
     /// Since which running time a roll would survive less without what is surplus of it here; nothing when that is over.
     Weakened(RollId, Option<u64>),
-    /// What was asked for until this running time, of a shoot or of the library.
+    /// The rule that a shoot or the library had until this running time.
     FormerRule(Option<ShootId>, Rule, u64),
     /// Since which running time a shard is surplus; nothing when it is not any more.
     Surplus(VolumeId, Hash, Option<u64>),
@@ -210,7 +177,7 @@ pub enum Write {
     PutInvite {
         /// BLAKE3 of its secret.
         hash: Hash,
-        /// What its bearer becomes.
+        /// The role that it grants.
         role: Role,
         /// End of its life, milliseconds since 1970.
         expires: u64,
@@ -218,7 +185,7 @@ pub enum Write {
     },
 }
 
-/// What the core thinks of a gossip message.
+/// Validation result for a gossip message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Judgement {
     /// Pass it on.
@@ -229,7 +196,7 @@ pub enum Judgement {
     Reject,
 }
 
-/// What the shell is asked to do, once the step's writes are durable.
+/// An action for the shell, to run once the step's writes are durable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Effect {
     /// Answer a member's request.
@@ -280,12 +247,8 @@ pub enum Effect {
         /// Of which 16 KiB groups.
         groups: Vec<u64>,
     },
-    /// Bring a catalog blob here.
-    FetchCatalog {
-        hash: Hash,
-        /// Who may have it.
-        from: NodeId,
-    },
+    /// Fetch a catalog blob from a peer.
+    FetchCatalog { hash: Hash, from: NodeId },
     /// Remove the catalog blob of a roll that is gone for good.
     DropCatalog(Hash),
     /// Remove a shard file that the ledger has given up, or what came of it.
@@ -307,7 +270,7 @@ impl Committed {
     }
 }
 
-/// What came of an event: writes first, effects after.
+/// The result of an event: writes to commit, and effects to run afterwards.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct Step {
@@ -316,12 +279,12 @@ pub struct Step {
 }
 
 impl Step {
-    /// What must be durable first.
+    /// The writes to commit before any effect runs.
     pub fn writes(&self) -> &[Write] {
         &self.writes
     }
 
-    /// The effects, for one who can show that the writes are durable.
+    /// Returns the effects, given proof that the writes are durable.
     pub fn release(self, _proof: Committed) -> Vec<Effect> {
         self.effects
     }

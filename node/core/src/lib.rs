@@ -1,52 +1,52 @@
-//! The pure core of a node: events in, effects out. Time and randomness are arguments; nothing here touches a disk, a
+//! The sans-IO core of a node: a deterministic state machine, and the data path. Time and randomness are arguments; nothing here touches a disk, a
 //! network, a clock or a thread, so the simulator runs exactly what the daemon runs.
 //!
-//! The modules follow the data; each may use those above it.
+//! Start at [`node::Node`] and [`event`]. Each module depends only on those declared before it.
 
-/// Clocks as arguments.
+/// Wall, monotonic and hybrid logical time, passed in as arguments.
 pub mod time;
 
-/// Texts of others, as people are shown them.
+/// Escaping of untrusted text for display.
 pub mod shown;
 
-/// What the owner of a node may set.
+/// Per-node settings.
 pub mod settings;
 
-/// Keys, and sealing with them.
+/// Key derivation and authenticated encryption.
 pub mod seal;
 
-/// Erasure coding, and hashing on the way.
+/// Reed-Solomon erasure coding and BLAKE3 hash trees.
 pub mod code;
 
-/// Files to shards.
+/// The write path: encrypts and encodes files into shards.
 pub mod ingest;
 
-/// Shards to files.
+/// The read path: decodes and decrypts shards into files.
 pub mod restore;
 
-/// Which files a drill rebuilds.
+/// Sampling of files for restore drills.
 pub mod drill;
 
-/// Who belongs to the library.
+/// Membership and permissions.
 pub mod members;
 
-/// Signed records, merged to one truth.
+/// The replicated set of signed records (a CRDT), and queries on it.
 pub mod manifest;
 
-/// Where shards go, and what a shoot's protection comes to.
+/// Shard placement, and evaluation of redundancy against a rule.
 pub mod place;
 
-/// Making whole what losses left short.
+/// Repair and rebalancing plans.
 pub mod repair;
 
-/// How two manifests become one.
+/// Anti-entropy: set reconciliation between two manifests.
 pub mod sync;
 
-/// What core and shell say to each other.
+/// Events, writes and effects: the interface to the shell.
 pub mod event;
 
 pub mod node;
 
-/// A cluster in virtual time: for tests, benchmarks and simulations alone.
+/// A simulated cluster in virtual time, for tests, benchmarks and simulations.
 #[cfg(any(test, feature = "testing"))]
 pub mod world;

@@ -1,4 +1,4 @@
-//! Who belongs to the library, and as what: derived from founding, admissions, delegations and removals alone. And whose
+//! The library's members and their roles: derived from founding, admissions, delegations and removals alone. And whose
 //! words stand after its removal, by adoption.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ type Rank = (bool, (Hlc, NodeId, RecordId));
 /// A node that was let in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// What it may do: the most that any of its admissions allows.
+    /// The highest role that any of its admissions allows.
     pub role: Role,
     /// Where it stands.
     pub site: Site,
@@ -76,7 +76,7 @@ impl Members {
         self.ever(node).filter(|_| !self.is_removed(node))
     }
 
-    /// What `node` is, or was before it was removed.
+    /// The membership of `node`, even if it was removed since.
     pub fn ever(&self, node: &NodeId) -> Option<&Member> {
         self.admitted.get(node).map(|(_, member)| member)
     }
@@ -112,7 +112,7 @@ impl Members {
         all.filter(|(node, _)| !self.is_removed(node))
     }
 
-    /// Who adopted the record `id`.
+    /// The nodes that adopted the record `id`.
     pub fn adopters(&self, id: &RecordId) -> impl Iterator<Item = &NodeId> {
         self.adopted.get(id).into_iter().flatten()
     }
@@ -132,7 +132,7 @@ impl Members {
         self.said.values().filter(leads).map(|record| record.bytes.to_vec()).collect()
     }
 
-    /// What shows to one that missed it that `nodes` belong to the library: how they came in, and whom the authority removed.
+    /// Records that prove to an outdated peer that `nodes` belong to the library: how they came in, and whom the authority removed.
     /// As much of it as a request at the door may carry.
     pub fn standing<'a>(&'a self, nodes: impl IntoIterator<Item = &'a NodeId>) -> Vec<Vec<u8>> {
         let removals = self
@@ -306,13 +306,13 @@ fn is_by_authority(admitted: Option<&(Rank, Member)>) -> bool {
 /// Whether an author may say a thing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Permission {
-    /// It may.
+    /// Allowed.
     Yes,
-    /// It may not, whatever else becomes known.
+    /// Forbidden, whatever else becomes known.
     No(&'static str),
     /// Not by what is known so far.
     Unknown,
-    /// It was removed for good, and this was not adopted: an adoption would bring it along.
+    /// The author was removed for good, and this was not adopted: an adoption would bring it along.
     Void,
 }
 

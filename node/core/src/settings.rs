@@ -1,4 +1,4 @@
-//! What the owner of a node may set about its care. All spans in milliseconds, measured by the steady clock.
+//! Per-node settings for retention, repair and verification. All spans in milliseconds, measured by the steady clock.
 
 const MINUTE: u64 = 60_000;
 const HOUR: u64 = 60 * MINUTE;
@@ -8,11 +8,11 @@ const DAY: u64 = 24 * HOUR;
 pub struct Settings {
     /// A node out of reach is expected back so long; then its shards are made again elsewhere.
     pub grace_node: u64,
-    /// The same, for a site of which no node is within reach.
+    /// Grace period for a site of which no node is connected.
     pub grace_site: u64,
     /// These two were set on this very node. Else it waits as long as its library does.
     pub own_grace: bool,
-    /// What is deleted or no longer wanted stays on this node's volumes so long, by its own running time.
+    /// Deleted or surplus shards stay on this node's volumes so long, by its own running time.
     pub quarantine: u64,
     /// More of the library than this deleted within a day stops all dropping, in percent; zero never stops it.
     pub brake_percent: u8,
@@ -20,7 +20,7 @@ pub struct Settings {
     pub scrub_period: u64,
     /// Vaults prove anew what they hold once in so long.
     pub audit_period: u64,
-    /// It is within the hours in which shards may go between nodes. The shell, which knows the time of day, says so.
+    /// Transfers between nodes are allowed at this hour. The shell, which knows the time of day, says so.
     pub within_hours: bool,
     /// The loss of every site is rehearsed once in so long, a sample of the files; zero for never.
     pub drill_period: u64,

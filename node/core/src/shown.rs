@@ -36,7 +36,7 @@ pub fn plain(text: &str) -> String {
     text.replace(is_unseen, INSTEAD)
 }
 
-/// The same for a text of several lines: its line breaks stay.
+/// Escapes a text of several lines, keeping its line breaks.
 pub fn lines(text: &str) -> String {
     text.replace(|c: char| c != '\n' && is_unseen(c), INSTEAD)
 }

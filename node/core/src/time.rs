@@ -2,7 +2,7 @@
 
 use safelight_proto::record::Hlc;
 
-/// What the shell's clocks say when an event enters.
+/// The shell's clock readings at an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Now {
     /// Milliseconds since 1970, by a clock that people set and that may be years off.
@@ -18,6 +18,11 @@ pub const FAR_AHEAD_MS: u64 = 5 * 60 * 1000;
 const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
 
 impl Now {
+    /// Whether a time, in milliseconds since 1970, is not too far ahead to come from a working clock.
+    pub(crate) fn is_credible(&self, millis: u64) -> bool {
+        millis <= self.wall.saturating_add(FAR_AHEAD_MS)
+    }
+
     /// Whether somebody can still have a later word than this one. Who dates his words a century ahead wants the last word for
     /// ever, and nobody follows him there.
     pub fn can_be_outdone(&self, said: Hlc) -> bool {
@@ -45,7 +50,7 @@ impl Clock {
 
     /// Takes note of another's time, unless it is so far ahead that following it would spread a broken clock.
     pub fn observe(&mut self, hlc: Hlc, now: Now) {
-        if hlc.millis() <= now.wall.saturating_add(FAR_AHEAD_MS) {
+        if now.is_credible(hlc.millis()) {
             self.last = self.last.max(hlc);
         }
     }

@@ -9,7 +9,7 @@ use safelight_proto::shard::{CHECK, HEADER, ShardId, StreamShape, UnitCheck, hea
 
 use super::tree::{HashedTree, TreeHasher};
 
-/// What is known of a roll once it is sealed to the end.
+/// Facts about a roll, known once it is sealed to the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RollEnd {
     /// Lengths of its two parts.
@@ -69,7 +69,7 @@ impl fmt::Debug for ShardBuilder {
 #[derive(Debug, Clone)]
 pub struct FinishedShard {
     pub id: ShardId,
-    /// What stands behind the last unit.
+    /// The bytes after the last unit.
     pub trailer: Vec<u8>,
     /// BLAKE3 and length of the whole file, and its outboard.
     pub tree: HashedTree,

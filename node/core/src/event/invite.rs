@@ -8,7 +8,7 @@ use safelight_proto::vocabulary::{Role, Site};
 /// An invite that this node gave out.
 #[derive(Debug, Clone)]
 pub struct InviteState {
-    /// What its bearer becomes.
+    /// The role that it grants.
     pub role: Role,
     /// End of its life, milliseconds since 1970.
     pub expires: u64,
@@ -17,7 +17,7 @@ pub struct InviteState {
     pub authority: Option<Authority>,
     /// The one node that a studio's invite is for, where its owner named it. Else people compare a short code.
     pub expected: Option<NodeId>,
-    /// Somebody waits at the screen that shows it, and is asked as soon as a studio comes with it.
+    /// A person waits at the screen that shows it, and is asked as soon as a studio comes with it.
     pub watched: bool,
     /// The studio that came with it, until it is let in.
     pub newcomer: Option<Newcomer>,
@@ -97,13 +97,13 @@ impl Authority {
 /// short code fits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Newcomer {
-    /// Who, by its channel.
+    /// The peer, as authenticated by the connection.
     pub node: NodeId,
-    /// What it calls itself.
+    /// The name that it gave.
     pub name: String,
     /// Where it says that it stands.
     pub site: Site,
-    /// What its screen shows, too.
+    /// The short code, which its screen shows too.
     pub code: ShortCode,
     /// Whether the inviting side found the code to be the same.
     pub confirmed: bool,

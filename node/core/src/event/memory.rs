@@ -1,11 +1,11 @@
-//! What a node remembers beside its records.
+//! Local state that is persisted beside the records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 
-/// What a node remembers over a restart of what it is to drop and to keep.
+/// Persisted retention state: quarantines, promises, the brake, and when peers last answered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Memory {
     /// How long it has run, in all its life, milliseconds. Time off is not in it.
@@ -15,11 +15,10 @@ pub struct Memory {
     /// The rolls that show some of their files and not all, each with a mark of what it shows, and by how long the node had
     /// run when it first saw that so. Kept on studios.
     pub sparse: BTreeMap<RollId, (Hash, u64)>,
-    /// What its brake is about.
     pub brake: Brake,
     /// The rolls that would survive less without what is surplus of them here, by how long it had run when that was first so.
     pub weakened: BTreeMap<RollId, u64>,
-    /// What was asked for until lately, of a shoot or else of the library, and how long the node had run when that was over.
+    /// Recently weakened rules of shoots or the library, each with the running time at which it ended.
     pub former_rules: BTreeMap<Option<ShootId>, (Rule, u64)>,
     /// Shards that no layout wants where they lie, by how long it had run when that was first so. One that is in no
     /// ledger was given up, and its file may still be there after a crash.
@@ -39,7 +38,7 @@ pub struct Heard {
     pub running: u64,
     /// By this node's clock, milliseconds since 1970.
     pub wall: u64,
-    /// It was within reach when this was written.
+    /// The member was connected when this was written.
     pub near: bool,
 }
 
@@ -48,11 +47,11 @@ pub struct Heard {
 pub struct Brake {
     /// Why it holds, when it does.
     pub held: Option<MassDeletion>,
-    /// What was deleted before this much of the node's running time was looked at by its owner.
+    /// The running time of the last release: the owner has approved all earlier deletions.
     pub released: u64,
 }
 
-/// What was deleted, or is wanted no longer though less is survived without it, against all there was.
+/// Size of the recently deleted or weakened rolls, against the size of the library.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct MassDeletion {
     /// Files of these rolls.
@@ -63,12 +62,12 @@ pub struct MassDeletion {
     pub of_bytes: u64,
 }
 
-/// What people say of the words of a node that is removed.
+/// The owner's decisions on the records of a node that is removed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Confirmed {
     /// Nodes that it had let in or removed, and that do not belong to the library. All others do.
     pub strangers: BTreeSet<NodeId>,
-    /// What it had deleted was meant to be deleted. Else all of it that is still there is taken back.
+    /// Keeps its deletions. Otherwise they are undone, as far as the data is still there.
     pub deletions: bool,
 }
 
@@ -76,7 +75,7 @@ pub struct Confirmed {
 /// does not show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Measure {
-    /// What it showed when it was measured.
+    /// Identifies the set of files that the roll showed when it was measured.
     pub mark: Hash,
     /// Dead bytes.
     pub dead: u64,

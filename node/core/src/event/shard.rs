@@ -14,7 +14,7 @@ pub struct Shard {
     pub coding: CodingId,
     /// Its index in the coding.
     pub index: u8,
-    /// It lies here only until the volume that it is meant for has it. The core decides that when it is stored.
+    /// Kept here only until its destination volume has it. The core decides that when it is stored.
     pub staged: bool,
 }
 
@@ -47,7 +47,7 @@ pub struct Remake {
     pub urgent: bool,
 }
 
-/// What came of a [`Remake`].
+/// The result of a [`Remake`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Made {
     /// Coding and layout, where they are news.

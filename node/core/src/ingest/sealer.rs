@@ -74,7 +74,7 @@ impl Deref for SealedBatch {
     }
 }
 
-/// What a roll came to.
+/// The result of sealing a roll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealedRoll {
     /// Lengths of its two parts.

@@ -13,11 +13,11 @@ pub struct Certificate<'a> {
     /// When it was said.
     pub at: Hlc,
     pub author: NodeId,
-    /// What it says.
+    /// The drill's report.
     pub drill: &'a Drill,
 }
 
-/// What stands of the library: what a drill can cover.
+/// Totals of the library's undeleted content, which a drill can cover.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Standing {
     /// Rolls that are not deleted.
@@ -45,7 +45,7 @@ impl Manifest {
         self.drills(site).max_by_key(|drill| (drill.at, drill.author))
     }
 
-    /// What stands of the library now.
+    /// Sums up the library's undeleted content.
     pub fn standing(&self) -> Standing {
         let mut standing = Standing::default();
         for (roll, _) in self.rolls().filter(|(roll, _)| self.is_shown(roll)) {

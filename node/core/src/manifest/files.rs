@@ -1,4 +1,4 @@
-//! What has become of single files, each named by a roll and a place in its catalog.
+//! The fate of single files, each named by a roll and a place in its catalog.
 
 use std::collections::BTreeSet;
 

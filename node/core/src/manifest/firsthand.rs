@@ -1,4 +1,4 @@
-//! What nodes say in their own name, whoever has spoken of the same since. A studio may say that another's drive is its own, or
+//! First-hand records of each node, even where another author has overridden them. A studio may say that another's drive is its own, or
 //! what others took in anew; a thief there may, too.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use safelight_proto::id::{CodingId, NodeId, RollId};
 use safelight_proto::record::{Body, Hlc, Holding, Key, VolumeInfo};
 
 use super::view::{HIGH_NODE, HIGH_VOLUME, LOW_NODE, LOW_VOLUME};
-use super::{Held, Manifest};
+use super::{Holdings, Manifest};
 
 impl Manifest {
     /// Every word on volumes, with the node that says to have them.
@@ -20,13 +20,9 @@ impl Manifest {
         })
     }
 
-    /// What nodes say to hold of `roll`, by coding, as far as they are `heard`.
-    pub fn held_by_word_of(
-        &self,
-        roll: &RollId,
-        heard: impl Fn(&NodeId, &Holding) -> bool,
-    ) -> BTreeMap<CodingId, Held> {
-        let mut held: BTreeMap<CodingId, Held> = BTreeMap::new();
+    /// The holdings of `roll`, from the claims that `heard` accepts.
+    pub fn held_by_word_of(&self, roll: &RollId, heard: impl Fn(&NodeId, &Holding) -> bool) -> Holdings {
+        let mut held: Holdings = BTreeMap::new();
         for entry in self.of_roll(roll, |key| matches!(key, Key::Holding(..))) {
             let Body::Holding(holding) = &entry.body else { continue };
             if heard(&entry.author, holding) {
@@ -49,7 +45,7 @@ impl Manifest {
         needed
     }
 
-    /// What `roll` was by the word of somebody who does not belong here any more, and whose words nobody adopted.
+    /// The records of `roll` by a former member, which nobody adopted.
     pub fn said_before(&self, roll: &RollId) -> Vec<(Hlc, &Body)> {
         let said = self.resting.of_roll(roll).iter();
         let Some(author) =
@@ -62,7 +58,7 @@ impl Manifest {
         words.map(|(_, entry)| (entry.hlc, &entry.body)).collect()
     }
 
-    /// What `author` says that `roll` is: its record and those of its codings, with their times.
+    /// The roll and coding records that `author` published for `roll`, with their times.
     pub fn said_of(&self, roll: &RollId, author: &NodeId) -> Vec<(Hlc, &Body)> {
         let own = |key: &Key| matches!(key, Key::Roll(_, by) | Key::Coding(_, _, by) if by == author);
         self.of_roll(roll, own).map(|entry| (entry.hlc, &entry.body)).collect()

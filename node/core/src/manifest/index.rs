@@ -1,4 +1,4 @@
-//! What is asked of each roll or each holding, so that it is not looked for in all records every time.
+//! Indexes for the frequent queries on rolls and holdings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;

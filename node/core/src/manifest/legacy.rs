@@ -1,4 +1,4 @@
-//! What a node leaves behind when it is removed: the words of its that are worth keeping.
+//! The records of a removed node that are worth keeping.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ impl Manifest {
         said.into_iter().any(|entry| matches!(&entry.body, Body::Coding(coding) if enough(coding)))
     }
 
-    /// What is left deleted of a roll when the last word on it goes with `gone`, and only what others had deleted, too, is to stay
+    /// The deletion that remains for a roll when its latest trash record goes with `gone`, and only what others had deleted, too, is to stay
     /// so. Nothing where that is what they said.
     pub fn deleted_by_both(&self, said: &Trash, gone: &NodeId) -> Option<Trash> {
         let words = self.range(Key::Trash(said.roll, LOW_NODE)..=Key::Trash(said.roll, HIGH_NODE));

@@ -20,14 +20,14 @@ use super::{Entry, Manifest};
 /// Rolls between the root of a lineage and its last; who claims more stands alone.
 const MAX_LINEAGE_ROLLS: usize = 64;
 
-/// What has become of a roll.
+/// The stage of a roll in its life cycle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
-    /// It has files to show, or carries pieces of such.
+    /// Has files to show, or carries pieces of such.
     Shown,
-    /// It shows nothing for now and is kept whole: others show what it carries, until that is safe either way.
+    /// Shows nothing for now and is kept whole: others show what it carries, until that is safe either way.
     Waiting,
-    /// It shows nothing and may go: its files are deleted, or carried on by others.
+    /// Shows nothing and may go: its files are deleted, or carried on by others.
     Gone,
 }
 
@@ -37,7 +37,6 @@ pub struct Relative {
     pub root: RollId,
     /// The rolls that it was packed from, the nearest first.
     pub ancestors: Vec<RollId>,
-    /// What has become of it.
     pub stage: Stage,
     /// Owners of the files that it carries and that are not deleted.
     pub owners: BTreeSet<RollId>,

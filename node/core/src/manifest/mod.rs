@@ -49,9 +49,7 @@ pub struct Entry {
     pub id: RecordId,
     /// When it was said.
     pub hlc: Hlc,
-    /// Who said it.
     pub author: NodeId,
-    /// What it says.
     pub body: Body,
     /// The very bytes; nothing for what is never adopted.
     pub bytes: Option<Arc<[u8]>>,
@@ -77,12 +75,12 @@ impl Entry {
     }
 }
 
-/// What became of a record that was offered.
+/// The outcome of merging a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Merged {
-    /// It stands now.
+    /// Accepted, and now in effect.
     New,
-    /// It stood already.
+    /// In effect already.
     Known,
     /// A later record of its key stands.
     Stale,
@@ -94,7 +92,7 @@ pub enum Merged {
     Void,
 }
 
-/// What merging changed: to be made durable before anyone is told.
+/// The changes of a merge, to be made durable before any peer is told.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Change {
     /// Records that stand now.
@@ -149,7 +147,7 @@ impl Manifest {
         self.members.library()
     }
 
-    /// Who belongs to it.
+    /// The library's members.
     pub fn members(&self) -> &Members {
         &self.members
     }
@@ -380,7 +378,7 @@ impl Manifest {
         self.version
     }
 
-    /// The same for what bears on the volumes there are alone.
+    /// Like [`Self::version`], but counts only changes that bear on the set of volumes.
     pub fn volumes_version(&self) -> u64 {
         self.index.volumes_version
     }

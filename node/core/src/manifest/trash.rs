@@ -1,4 +1,4 @@
-//! What is deleted: by the studios' word, and only as far as nothing that stands refers to it.
+//! Deletions. Only studios delete, and a roll stays while a standing one refers to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,12 +14,11 @@ pub struct Deletion<'a> {
     /// When it was said.
     pub at: Hlc,
     pub record: RecordId,
-    /// What it says.
     pub trash: &'a Trash,
 }
 
 impl Manifest {
-    /// What was last said about deleting something of `roll`; an undelete too.
+    /// The latest trash record of `roll`, which may be an undelete.
     pub fn deletion(&self, roll: &RollId) -> Option<Deletion<'_>> {
         let entry = self.trash_entry(roll)?;
         match &entry.body {
@@ -71,7 +70,7 @@ impl Manifest {
         }
     }
 
-    /// What has become of `roll`. One without files of its own, which carries a piece of a large file, is gone only by a
+    /// The stage of `roll`. One without files of its own, which carries a piece of a large file, is gone only by a
     /// word of its own.
     pub fn stage(&self, roll: &Roll) -> Stage {
         if let Some(relative) = self.relative(&roll.roll) {
@@ -95,34 +94,25 @@ impl Manifest {
     /// The rolls that may go once their quarantine is over: deleted, and no roll that stands refers to them. What is
     /// referred to by several rolls of one id, all but one forged, is kept too.
     pub fn dead(&self) -> BTreeSet<RollId> {
-        let packed = self.relatives().map(|(roll, _)| *roll);
-        let mentioned: BTreeSet<RollId> = self.ever_deleted().into_iter().chain(packed).collect();
-        let mentioned = mentioned.into_iter().filter_map(|roll| self.roll(&roll));
-        let trashed = mentioned.filter(|(roll, _)| self.is_trashed(roll));
+        let mentioned = self.ever_deleted_or_packed().into_iter().filter_map(|roll| self.body(&roll));
         let referred_to =
             |roll: &Roll| self.ever_referring_to(&roll.roll).any(|(other, _)| !self.is_trashed(other));
-        trashed.map(|(roll, _)| roll).filter(|roll| !referred_to(roll)).map(|roll| roll.roll).collect()
+        mentioned.filter(|roll| self.is_trashed(roll) && !referred_to(roll)).map(|roll| roll.roll).collect()
     }
 
-    /// Rolls that stand and refer to others, by any author's word.
-    fn referring(&self) -> impl Iterator<Item = &Roll> {
+    /// Every roll that a standing one refers to, in any author's version.
+    pub fn referred(&self) -> BTreeSet<RollId> {
         let rolls = self.entries.rolls().filter_map(|entry| match &entry.body {
             Body::Roll(roll) => Some(roll.as_ref()),
             _ => None,
         });
-        rolls.filter(|roll| !roll.references.is_empty() && !self.is_trashed(roll))
-    }
-
-    /// Every roll that one that stands refers to.
-    pub fn referred(&self) -> BTreeSet<RollId> {
-        self.referring().flat_map(|roll| roll.references.iter().copied()).collect()
+        let referring = rolls.filter(|roll| !roll.references.is_empty() && !self.is_trashed(roll));
+        referring.flat_map(|roll| roll.references.iter().copied()).collect()
     }
 
     /// Rolls that show some of their files and not all, each with a mark that changes with what it shows.
     pub fn partly_hidden(&self) -> BTreeMap<RollId, Hash> {
-        let packed = self.relatives().map(|(roll, _)| *roll);
-        let all: BTreeSet<RollId> = self.ever_deleted().into_iter().chain(packed).collect();
-        let partly = all.into_iter().filter_map(|id| {
+        let partly = self.ever_deleted_or_packed().into_iter().filter_map(|id| {
             let (roll, _) = self.roll(&id).filter(|(roll, _)| self.is_shown(roll))?;
             let mark = || match self.relative(&id) {
                 Some(relative) => Some(relative.mark),
@@ -133,7 +123,7 @@ impl Manifest {
         partly.collect()
     }
 
-    /// What is to be said so that these files are deleted, too.
+    /// Builds the records that delete these files, in addition to those deleted before.
     pub fn deleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
         let rolls = places.iter().filter_map(|(id, places)| Some((self.roll(id)?.0, places)));
         let word = |(roll, places): (&Roll, &BTreeSet<u32>)| {
@@ -144,7 +134,7 @@ impl Manifest {
         rolls.map(word).collect()
     }
 
-    /// What is to be said so that these files are not deleted any more: of every roll that carries them and says so.
+    /// Builds the records that undelete these files, in every roll that carries them as deleted.
     pub fn undeleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
         let mut words: BTreeMap<RollId, BTreeSet<u32>> = BTreeMap::new();
         for (roll, place) in places.iter().flat_map(|(roll, p)| p.iter().map(move |place| (roll, *place))) {
@@ -161,9 +151,14 @@ impl Manifest {
         words.into_iter().filter_map(news).collect()
     }
 
-    /// Rolls of which somebody ever deleted something, taken back or not.
-    fn ever_deleted(&self) -> BTreeSet<RollId> {
+    /// Rolls that were ever deleted from, undone or not, and those that are part of a packing.
+    fn ever_deleted_or_packed(&self) -> BTreeSet<RollId> {
         let trash = Key::Trash(LOW_ROLL, LOW_NODE)..=Key::Trash(HIGH_ROLL, HIGH_NODE);
-        self.index.declared(trash).filter_map(Key::roll).copied().collect()
+        self.index
+            .declared(trash)
+            .filter_map(Key::roll)
+            .chain(self.relatives().map(|(roll, _)| roll))
+            .copied()
+            .collect()
     }
 }

@@ -21,7 +21,15 @@ pub(super) const HIGH_VOLUME: VolumeId = VolumeId([0xff; 16]);
 /// Where shards of one coding are held, by volume.
 pub type Held = BTreeMap<VolumeId, BTreeSet<u8>>;
 
-/// What audits of one claim came to.
+/// The shards held of one roll, by coding.
+pub type Holdings = BTreeMap<CodingId, Held>;
+
+/// Whether `volume` holds shard `index`, by what is `held` of a coding.
+pub(crate) fn holds(held: Option<&Held>, volume: &VolumeId, index: u8) -> bool {
+    held.and_then(|held| held.get(volume)).is_some_and(|indexes| indexes.contains(&index))
+}
+
+/// The audit result for one claim.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Audited {
     /// Whether the proof held.
@@ -33,7 +41,7 @@ pub struct Audited {
 }
 
 impl Manifest {
-    /// What `node` says of itself.
+    /// The node record of `node`.
     pub fn node(&self, node: &NodeId) -> Option<&NodeInfo> {
         match &self.get(&Key::Node(*node))?.body {
             Body::Node(info) => Some(info),
@@ -46,7 +54,7 @@ impl Manifest {
         self.each_volume().map(|(host, info)| (info.volume, (host, info))).collect()
     }
 
-    /// The same one by one, in the order of their ids.
+    /// Iterates over [`Self::volumes`], in the order of their ids.
     pub fn each_volume(&self) -> impl Iterator<Item = (NodeId, &VolumeInfo)> {
         self.claimed_volumes().filter(|(author, info)| self.host_of(&info.volume) == Some(*author))
     }
@@ -80,7 +88,7 @@ impl Manifest {
 
     /// The site where `node` stands until it is moved to its own, by its own word or a studio's, the latest.
     pub fn seeding_at(&self, node: &NodeId) -> Option<Site> {
-        match self.latest(Key::Seeding(*node, LOW_NODE)..=Key::Seeding(*node, HIGH_NODE), *node)? {
+        match &self.latest_entry(by_anybody(|by| Key::Seeding(*node, by)), *node)?.body {
             Body::Seeding(seeding) => seeding.at.clone(),
             _ => None,
         }
@@ -92,9 +100,8 @@ impl Manifest {
             Leaver::Node(node) => Some(*node),
             Leaver::Volume(volume) => self.host_of(volume),
         };
-        let said = own
-            .and_then(|own| self.latest(Key::Retired(*what, LOW_NODE)..=Key::Retired(*what, HIGH_NODE), own));
-        matches!(said, Some(Body::Retired(retired)) if retired.retired)
+        let said = own.and_then(|own| self.latest_entry(by_anybody(|by| Key::Retired(*what, by)), own));
+        matches!(said.map(|entry| &entry.body), Some(Body::Retired(retired)) if retired.retired)
     }
 
     /// The last scrub of `volume` by the node it hangs on, with its time.
@@ -107,10 +114,6 @@ impl Manifest {
     }
 
     /// The latest word among `keys` of `own` or of any studio.
-    fn latest(&self, keys: RangeInclusive<Key>, own: NodeId) -> Option<&Body> {
-        self.latest_entry(keys, own).map(|entry| &entry.body)
-    }
-
     pub(super) fn latest_entry(&self, keys: RangeInclusive<Key>, own: NodeId) -> Option<&Entry> {
         if !self.index.is_declared(&keys) {
             return None;
@@ -132,7 +135,12 @@ impl Manifest {
         self.of_roll(id, |key| matches!(key, Key::Roll(..))).find_map(|entry| self.standing_roll(entry))
     }
 
-    /// Who all has said what roll `id` is: mostly one.
+    /// The roll `id` without its author.
+    pub(crate) fn body(&self, id: &RollId) -> Option<&Roll> {
+        self.roll(id).map(|(roll, _)| roll)
+    }
+
+    /// The authors of all roll records for `id`; usually one.
     pub fn rolls_said(&self, id: &RollId) -> Vec<NodeId> {
         self.of_roll(id, |key| matches!(key, Key::Roll(..))).map(|entry| entry.author).collect()
     }
@@ -216,7 +224,7 @@ impl Manifest {
         }
     }
 
-    /// Who said where the shards of `roll` are wanted.
+    /// The author of the current layout of `roll`.
     pub fn layout_author(&self, roll: &RollId) -> Option<NodeId> {
         self.layout_entry(roll).map(|entry| entry.author)
     }
@@ -231,22 +239,14 @@ impl Manifest {
         Some((layout, self.coding(roll, &layout.coding)?))
     }
 
-    /// What each volume holds of `roll`, by coding, by the word of the node it hangs on.
-    pub fn holdings(&self, roll: &RollId) -> BTreeMap<CodingId, Held> {
+    /// The shards of `roll` on each volume, as claimed by its host.
+    pub fn holdings(&self, roll: &RollId) -> Holdings {
         self.held_by_word_of(roll, |author, holding| self.host_of(&holding.volume) == Some(*author))
     }
 
     /// Whether anybody has anything of `roll`.
     pub fn is_held(&self, roll: &RollId) -> bool {
-        self.held(roll).any(|holding| !holding.held.is_empty())
-    }
-
-    fn held(&self, roll: &RollId) -> impl Iterator<Item = &Holding> {
-        let said = self.of_roll(roll, |key| matches!(key, Key::Holding(..)));
-        said.filter_map(|entry| match &entry.body {
-            Body::Holding(holding) if self.host_of(&holding.volume) == Some(entry.author) => Some(holding),
-            _ => None,
-        })
+        self.of_roll(roll, |key| matches!(key, Key::Holding(..))).any(|entry| { matches!(&entry.body, Body::Holding(it) if self.host_of(&it.volume) == Some(entry.author) && !it.held.is_empty()) })
     }
 
     /// The record by which the host of `volume` says what it holds of `roll`.
@@ -254,7 +254,7 @@ impl Manifest {
         self.claimed(roll, volume).map(|(id, _)| id)
     }
 
-    /// The same, with what it says.
+    /// Like [`Self::claim`], with the record's content.
     pub fn claimed(&self, roll: &RollId, volume: &VolumeId) -> Option<(RecordId, &Holding)> {
         let entry = self.get(&Key::Holding(*roll, *volume, self.host_of(volume)?))?;
         match &entry.body {
@@ -263,7 +263,7 @@ impl Manifest {
         }
     }
 
-    /// What audits, by others than its host, came to of what `volume` says now that it holds of `roll`; nothing when there
+    /// The result of auditing the current claim of `volume` to `roll`, by nodes other than its host; `None` if there
     /// was none. The latest stands; but a studio's is not outdone by a vault's, for two vaults could vouch for each other.
     pub fn audited(&self, roll: &RollId, volume: &VolumeId) -> Option<Audited> {
         let host = self.host_of(volume)?;
@@ -301,7 +301,7 @@ impl Manifest {
 
     /// The rule that holds for a shoot: its own, else the library's, else the default.
     pub fn rule(&self, shoot: Option<ShootId>) -> Rule {
-        let last = |shoot| self.last(Key::Rule(shoot, LOW_NODE)..=Key::Rule(shoot, HIGH_NODE));
+        let last = |shoot| self.last(by_anybody(|by| Key::Rule(shoot, by)));
         let of = |shoot| match &last(shoot)?.body {
             Body::Rule(info) => Some(info.rule),
             _ => None,
@@ -311,14 +311,12 @@ impl Manifest {
 
     /// Whether a shoot has a rule of its own.
     pub fn has_rule(&self, shoot: ShootId) -> bool {
-        let said = self.last(Key::Rule(Some(shoot), LOW_NODE)..=Key::Rule(Some(shoot), HIGH_NODE));
-        said.is_some()
+        self.last(by_anybody(|by| Key::Rule(Some(shoot), by))).is_some()
     }
 
     /// How long silent nodes are expected back, where a studio has said it.
     pub fn grace(&self) -> Option<Grace> {
-        let said = Key::Rule(Some(Grace::SHOOT), LOW_NODE)..=Key::Rule(Some(Grace::SHOOT), HIGH_NODE);
-        match self.last(said)?.body {
+        match self.last(by_anybody(|by| Key::Rule(Some(Grace::SHOOT), by)))?.body {
             Body::Grace(grace) => Some(grace),
             _ => None,
         }
@@ -330,7 +328,7 @@ impl Manifest {
     }
 
     pub(super) fn lost_entry(&self, node: &NodeId) -> Option<&Entry> {
-        self.last(Key::Lost(*node, LOW_NODE)..=Key::Lost(*node, HIGH_NODE))
+        self.last(by_anybody(|by| Key::Lost(*node, by)))
     }
 
     /// Of several authors' words on one matter, the last.
@@ -343,7 +341,7 @@ impl Manifest {
 
     /// Each member's last head, with its time.
     pub fn heads(&self) -> impl Iterator<Item = (NodeId, Hlc, &Head)> {
-        self.range(Key::Head(LOW_NODE)..=Key::Head(HIGH_NODE)).filter_map(|(_, entry)| match &entry.body {
+        self.range(by_anybody(Key::Head)).filter_map(|(_, entry)| match &entry.body {
             Body::Head(head) => Some((entry.author, entry.hlc, head)),
             _ => None,
         })
@@ -358,4 +356,9 @@ impl Manifest {
     pub fn fingerprint(&self) -> [u8; 32] {
         self.ids().sum()
     }
+}
+
+/// The keys of one subject, over all authors.
+fn by_anybody(key: impl Fn(NodeId) -> Key) -> RangeInclusive<Key> {
+    key(LOW_NODE)..=key(HIGH_NODE)
 }

@@ -1,185 +1,265 @@
-//! What a node knows: all that more than one of its duties needs.
+//! The state that all duties share, and the only two ways to change it.
 //!
-//! Everybody may read it, and `view/` answers questions about it. It changes when a record comes in or is said
-//! (`records/`), when who belongs to the library changes (`membership/`), and when something is found out (`facts/`).
+//! [`State`] is read-only outside this module: `view/` adds queries through its accessors. The event router changes it with
+//! a [`Writer`]; a duty gets a [`Context`], which offers only the changes that this duty was granted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
 
+use ed25519_dalek::SigningKey;
 use rand_chacha::ChaCha20Rng;
-use rand_core::{Rng, SeedableRng};
-use safelight_proto::id::{Hash, NodeId, RollId, VolumeId};
-use safelight_proto::record::Record;
+use rand_core::SeedableRng;
+use safelight_proto::id::{Hash, LibraryId, NodeId, RollId, VolumeId};
+use safelight_proto::record::{Hlc, NodeInfo, Record};
 
-use crate::event::{Measure, Memory, Question, Shard};
+use crate::event::{Measure, Memory, Shard, Step};
 use crate::manifest::Manifest;
-use crate::node::Identity;
-use crate::node::facts::ground::Ground;
+use crate::node::facts::dirty::{Dirty, Topic};
 use crate::node::facts::inbox::Inbox;
 use crate::node::facts::ledger::Ledger;
-use crate::node::facts::memory::Age;
+use crate::node::facts::memory::Persisted;
+use crate::node::facts::pool::Pool;
 use crate::node::facts::presence::Presence;
 use crate::node::facts::process::ThisProcess;
-use crate::node::facts::room::Promised;
+use crate::node::facts::room::Reservations;
 use crate::node::facts::shoots::Names;
+use crate::node::facts::trouble::Trouble;
 use crate::settings::Settings;
 use crate::time::{Clock, Now};
 
+mod context;
+mod holdings;
+mod merge;
+mod peers;
+mod removal;
+mod retention;
+mod review;
+mod say;
+mod successor;
+mod witness;
+
+pub(crate) use self::context::{Context, grant};
+
+/// A node's keys and library.
+#[derive(Debug)]
+pub struct Identity {
+    /// Signs the node's records and determines its id.
+    pub key: SigningKey,
+    pub library: LibraryId,
+    /// The reading key, on a studio.
+    pub reading_key: Option<[u8; 32]>,
+}
+
+/// Read-only view of a node: the replicated records and its local facts.
 #[derive(Debug)]
 pub struct State {
-    pub(super) identity: Identity,
-    pub(super) me: NodeId,
-    pub(super) process: ThisProcess,
-    pub(super) settings: Settings,
-    /// When the last event came in.
-    pub(super) now: Now,
-    pub(super) clock: Clock,
-    pub(super) rng: ChaCha20Rng,
+    local: Local,
+    settings: Settings,
+    now: Now,
+    manifest: Manifest,
+    derived: Derived,
+    ledger: Ledger,
+    persisted: Persisted,
+    presence: Presence,
+    process: ThisProcess,
+    pool: Pool,
+    trouble: Trouble,
+    dirty: Dirty,
+}
 
-    /// All records.
-    pub(super) manifest: Manifest,
-    /// What lies on this node's open volumes.
-    pub(super) ledger: Ledger,
-    /// What outlives a restart beside the records.
-    pub(super) memory: Memory,
-    pub(super) age: Age,
-
-    /// The members within reach.
-    pub(super) connected: BTreeSet<NodeId>,
-    pub(super) presence: Presence,
-    /// Members whose whole set of records was taken in at least once since this node started.
-    pub(super) heard_out: BTreeSet<NodeId>,
-    /// Connected members whose records have not been fetched since they connected. A few failed tries remove a member, too.
-    pub(super) unheard: BTreeSet<NodeId>,
-
-    /// The volumes that rolls are planned with, and what was found out about them.
-    pub(super) ground: Ground,
-    pub(super) shoots: Names,
-    pub(super) inbox: Inbox,
-    pub(super) promised: Promised,
-    /// Claims that fail every proof, by volume and roll: since when, as far as this node has seen, steady milliseconds.
-    pub(super) failing: BTreeMap<VolumeId, BTreeMap<RollId, u64>>,
-    /// Since when each of this node's volumes is nearly full, steady milliseconds.
-    pub(super) nearly_full: BTreeMap<VolumeId, u64>,
-    /// How much is dead of rolls that do not show all their files.
-    pub(super) measured: BTreeMap<RollId, Measure>,
-    /// Rolls whose shards could not be made several times: their layout may be to blame.
-    pub(super) unmakeable: BTreeSet<RollId>,
-    /// Rolls of which something is to be made, brought, moved, given up or proven, here or elsewhere.
-    pub(super) unsettled: BTreeSet<RollId>,
-
-    pub(super) changes: Changes,
+/// This node's identity, and its sources of timestamps, random numbers and request ids.
+#[derive(Debug)]
+struct Local {
+    identity: Identity,
+    id: NodeId,
+    clock: Clock,
+    rng: ChaCha20Rng,
     questions: u64,
 }
 
-/// What is to be looked at again, for something bears on it that has changed.
+/// Indexes over the manifest, updated when a roll is reviewed.
 #[derive(Debug, Default)]
-pub(super) struct Changes {
-    /// These rolls, before the step ends.
-    pub(super) rolls: BTreeSet<RollId>,
-    /// What is deleted, before the step ends.
-    pub(super) deletions: bool,
-    /// The volumes that stay, at the next tick.
-    pub(super) volumes: bool,
-    /// Who belongs to the library: the gate is to know.
-    pub(super) members: bool,
-    /// This node has said something new.
-    pub(super) said: bool,
+struct Derived {
+    shoot_names: Names,
+    inbox: Inbox,
+    reservations: Reservations,
 }
 
 impl State {
     pub(super) fn new(identity: Identity, records: impl IntoIterator<Item = Record>, seed: [u8; 32]) -> Self {
         let mut manifest = Manifest::new(identity.library);
         manifest.load(records);
-        let rolls = manifest.rolls().map(|(roll, _)| roll.roll).collect();
+        let mut dirty = Dirty::default();
+        dirty.mark_rolls(manifest.rolls().map(|(roll, _)| roll.roll));
+        dirty.mark(Topic::Deletions);
+        dirty.mark(Topic::Members);
+        let (id, rng) = (NodeId(identity.key.verifying_key().to_bytes()), ChaCha20Rng::from_seed(seed));
         Self {
-            me: NodeId(identity.key.verifying_key().to_bytes()),
-            identity,
-            process: ThisProcess::new(&seed),
+            local: Local { identity, id, clock: Clock::default(), rng, questions: 0 },
             settings: Settings::default(),
             now: Now::default(),
-            clock: Clock::default(),
-            rng: ChaCha20Rng::from_seed(seed),
             manifest,
+            derived: Derived::default(),
             ledger: Ledger::default(),
-            memory: Memory::default(),
-            age: Age::default(),
-            connected: BTreeSet::new(),
+            persisted: Persisted::default(),
             presence: Presence::default(),
-            heard_out: BTreeSet::new(),
-            unheard: BTreeSet::new(),
-            ground: Ground::default(),
-            shoots: Names::default(),
-            inbox: Inbox::default(),
-            promised: Promised::default(),
-            failing: BTreeMap::new(),
-            nearly_full: BTreeMap::new(),
-            measured: BTreeMap::new(),
-            unmakeable: BTreeSet::new(),
-            unsettled: BTreeSet::new(),
-            changes: Changes { rolls, deletions: true, ..Changes::default() },
-            questions: 0,
+            process: ThisProcess::new(&seed),
+            pool: Pool::default(),
+            trouble: Trouble::default(),
+            dirty,
         }
     }
 
     /// This node's id.
     pub fn id(&self) -> NodeId {
-        self.me
+        self.local.id
     }
 
-    /// The records and what they say.
+    /// The merged records.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
 
-    /// What its owner has set.
+    /// The owner's settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// The members within reach.
+    /// The connected members.
     pub fn connected(&self) -> &BTreeSet<NodeId> {
-        &self.connected
+        self.presence.connected()
     }
 
-    /// What lies on this node's open volumes.
+    /// The shards on this node's open volumes.
     pub fn ledger(&self) -> &BTreeMap<VolumeId, BTreeMap<Hash, Shard>> {
         self.ledger.volumes()
     }
 
     /// The key that opens roll keys, on a studio.
     pub fn reading_key(&self) -> Option<&[u8; 32]> {
-        self.identity.reading_key.as_ref()
+        self.local.identity.reading_key.as_ref()
     }
 
-    /// Others are within reach than before, which decides who sees to what. Of a roll that rests nobody has to.
-    pub(super) fn look_at_unsettled(&mut self) {
-        self.changes.volumes = true;
-        self.changes.rolls.extend(self.unsettled.iter().copied());
+    /// The latest known record timestamp; this node's wall clock may be behind it.
+    pub fn last_said(&self) -> Hlc {
+        self.local.clock.last()
     }
 
-    /// Every roll is to be looked at again.
-    pub(super) fn look_at_all(&mut self) {
-        self.changes.deletions = true;
-        self.changes.volumes = true;
-        self.changes.rolls.extend(self.manifest.rolls().map(|(roll, _)| roll.roll));
+    /// Whether `info` is the node record that this process last published.
+    pub fn has_introduced(&self, info: &NodeInfo) -> bool {
+        self.process.announced() == Some(info)
     }
 
-    /// A number for a question to another node that was never used before.
-    pub(super) fn next_question(&mut self) -> Question {
-        self.questions += 1;
-        Question(self.questions)
+    pub(super) fn library(&self) -> LibraryId {
+        self.local.identity.library
     }
 
-    /// Random bytes for an id.
-    pub(super) fn draw(&mut self) -> [u8; 32] {
-        let mut bytes = [0; 32];
-        self.rng.fill_bytes(&mut bytes);
-        bytes
+    /// The time of the latest event.
+    pub(super) fn now(&self) -> Now {
+        self.now
     }
 
-    /// A number below `bound`, for spreading things out; not for secrets.
-    pub(super) fn below(&mut self, bound: u64) -> u64 {
-        // The bias of a remainder is of no matter where bounds are far below 2^64.
-        self.rng.next_u64() % bound.max(1)
+    /// The connected members and this node.
+    pub(super) fn near(&self) -> impl Iterator<Item = &NodeId> {
+        self.connected().iter().chain([&self.local.id])
+    }
+
+    pub(super) fn shards(&self) -> &Ledger {
+        &self.ledger
+    }
+
+    pub(super) fn persisted(&self) -> &Persisted {
+        &self.persisted
+    }
+
+    pub(super) fn memory(&self) -> &Memory {
+        self.persisted.memory()
+    }
+
+    pub(super) fn presence(&self) -> &Presence {
+        &self.presence
+    }
+
+    pub(super) fn pool(&self) -> &Pool {
+        &self.pool
+    }
+
+    pub(super) fn trouble(&self) -> &Trouble {
+        &self.trouble
+    }
+
+    pub(super) fn shoot_names(&self) -> &Names {
+        &self.derived.shoot_names
+    }
+
+    pub(super) fn inbox(&self) -> &Inbox {
+        &self.derived.inbox
+    }
+
+    pub(super) fn reservations(&self) -> &Reservations {
+        &self.derived.reservations
+    }
+
+    fn mark_all(&mut self) {
+        self.dirty.mark(Topic::Deletions);
+        self.dirty.mark(Topic::Volumes);
+        self.dirty.mark_rolls(self.manifest.rolls().map(|(roll, _)| roll.roll));
+    }
+
+    /// Runs a query that fills the planning caches. It must use the given caches: the state has none meanwhile.
+    fn with_pool<T>(&mut self, query: impl FnOnce(&Self, &mut Pool) -> T) -> T {
+        let mut pool = std::mem::take(&mut self.pool);
+        let answer = query(self, &mut pool);
+        self.pool = pool;
+        answer
     }
 }
+
+/// Changes the state during one step, and adds the resulting writes and effects to that step.
+pub(super) struct Writer<'a> {
+    state: &'a mut State,
+    step: &'a mut Step,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(state: &'a mut State, step: &'a mut Step) -> Self {
+        Self { state, step }
+    }
+
+    pub(super) fn restore(&mut self, memory: Memory) {
+        self.state.presence.restore(&memory);
+        self.state.persisted.restore(memory);
+    }
+
+    pub(super) fn set_time(&mut self, now: Now) {
+        self.state.now = now;
+        if self.state.presence.start(now) {
+            self.resume_clock();
+        }
+    }
+
+    pub(super) fn configure(&mut self, settings: Settings) {
+        self.state.settings = settings;
+        self.state.mark_all();
+    }
+
+    pub(super) fn set_measure(&mut self, roll: RollId, measure: Measure) {
+        self.state.persisted.set_measure(roll, measure);
+    }
+
+    /// The number of writes in this step so far.
+    pub(super) fn written(&self) -> usize {
+        self.step.writes.len()
+    }
+}
+
+impl Deref for Writer<'_> {
+    type Target = State;
+
+    fn deref(&self) -> &State {
+        self.state
+    }
+}
+
+#[cfg(test)]
+pub(super) mod testing;

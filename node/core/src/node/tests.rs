@@ -2,6 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
+use safelight_proto::id::LibraryId;
 use safelight_proto::id::{CodingId, ShootId};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof, Request};
 use safelight_proto::record::{
@@ -11,6 +12,8 @@ use safelight_proto::record::{
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
 use super::*;
+use ed25519_dalek::SigningKey;
+
 use crate::event::{Committed, Confirmed, Effect, Judgement, Memory, Remake, Token};
 use crate::world::machine::Machine;
 use crate::world::{self, Observer};
@@ -119,7 +122,7 @@ impl Observer for Watch {
             Effect::End(_) => seen.ended = true,
             Effect::DropCatalog(hash) => {
                 let node = world.machines[machine].node().expect("it asks");
-                assert!(!node.catalogs.kept.contains(hash), "the core knows that it is gone");
+                assert!(!node.router.catalogs.kept.contains(hash), "the core knows that it is gone");
             }
             Effect::Unlink(volume, hash) => {
                 let file = world.drives.get(volume).and_then(|drive| drive.file(hash));

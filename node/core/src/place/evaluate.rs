@@ -1,4 +1,4 @@
-//! What counting holdings come to under a rule. Computed from what is, never from wishes.
+//! Evaluates holdings against a rule. Uses the shards that exist, never a layout.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,7 +51,7 @@ pub struct Copies {
     pub survives_volumes: u32,
 }
 
-/// What one roll comes to.
+/// The redundancy of one roll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RollStanding {
     /// The first clause, literal copies left aside: they are a matter of the whole shoot.
@@ -92,7 +92,7 @@ impl RollStanding {
     }
 }
 
-/// What a shoot comes to.
+/// The redundancy of a shoot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Standing {
     /// The first clause.

@@ -12,7 +12,7 @@ use super::{
     shard_room,
 };
 
-/// What a shoot's rule comes to; the library has the worst of its shoots'.
+/// A shoot's status under its rule; the library has the worst of its shoots'.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
     /// The rule is met by counting holdings.
@@ -53,11 +53,10 @@ pub fn library_verdict(shoots: impl IntoIterator<Item = Verdict>) -> Verdict {
 pub struct Judgement {
     /// The clauses, one by one.
     pub standing: Standing,
-    /// What they come to.
     pub verdict: Verdict,
     /// Why, as a sentence with a counterexample.
     pub reason: String,
-    /// What to do about it, when the software alone cannot. Of what is at risk and can be read, [`what_helps`] tells.
+    /// The owner's next step, if one is needed. For readable shoots at risk, see [`what_helps`].
     pub remedy: Option<String>,
 }
 
@@ -85,7 +84,7 @@ pub fn judge(
     Judgement { standing, verdict, reason, remedy }
 }
 
-/// What would help all shoots at risk together, by their rolls: one drive for all of them, rather than one for each.
+/// Finds a remedy for all shoots at risk together, by their rolls: one drive for all of them, rather than one for each.
 pub fn what_helps(topology: &Topology, rule: &Rule, rates: &LossRates, rolls: &[RollView]) -> Option<String> {
     let standing = evaluate(topology, rule, rolls);
     remedy(topology, rule, rates, rolls, &standing).map(|remedy| remedy.sentence(topology))

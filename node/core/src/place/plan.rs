@@ -1,4 +1,4 @@
-//! What the planner answers: a code and a volume for every shard, or why there is none.
+//! The planner's result: a code and a volume for every shard, or why there is none.
 
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::Rule;
@@ -15,7 +15,7 @@ pub struct Plan {
     pub assignment: Vec<VolumeId>,
     /// Whether the rule is met once all shards are there.
     pub meets: bool,
-    /// What of the rule is met.
+    /// The parts of the rule that are met.
     pub reached: Reached,
     /// Estimated chance per year of losing the roll.
     pub yearly_loss: f64,
@@ -29,7 +29,7 @@ impl Plan {
         f64::from(self.n) / f64::from(self.k)
     }
 
-    /// What of `rule` this plan misses, as a sentence; nothing when it meets it.
+    /// Describes in a sentence how this plan misses `rule`; `None` if it meets it.
     pub fn shortfall(&self, rule: &Rule) -> Option<String> {
         if self.meets {
             return None;

@@ -104,13 +104,13 @@ impl Planner {
         }
     }
 
-    /// The same, for a shoot that has these rolls: the literal copies of a `full` rule go where theirs are.
+    /// Plans for a shoot that has these rolls: the literal copies of a `full` rule go where theirs are.
     pub fn beside(mut self, rolls: &[Whole]) -> Self {
         self.shoot = rolls.iter().map(|roll| OnUnits::new(&self.topology, roll)).collect();
         self
     }
 
-    /// The same, for questions whether the rule can be met at all: no plan rather than one that does not.
+    /// Makes planning fail where the rule cannot be met, instead of returning a weaker plan.
     pub fn strictly(mut self) -> Self {
         self.strict = true;
         self

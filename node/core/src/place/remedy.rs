@@ -18,7 +18,7 @@ const MAX_ADDED: usize = Rule::MAX as usize + 1;
 /// Room that a volume has for the sake of the question.
 const ENDLESS_BYTES: u64 = u64::MAX / 4;
 
-/// What a person can do so that the rule can be met.
+/// An action of the owner that makes the rule attainable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Remedy {
     /// Make room on a volume.

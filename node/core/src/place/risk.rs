@@ -13,7 +13,7 @@ use super::loss::{DAYS_A_YEAR, Hazards, LossRates, hazard};
 use super::survive::Spread;
 use super::{RollView, Topology, shard_room};
 
-/// What no layout helps against is taken to lose photos with this chance per year.
+/// Assumed yearly probability of a common-cause loss, which no layout prevents.
 pub const COMMON_CAUSE_PER_YEAR: f64 = 1e-3;
 
 /// More than this chance per year calls for a word.
@@ -23,7 +23,7 @@ pub const WORRYING_RISK_PER_YEAR: f64 = 1e-3;
 pub const UPLINK_MBIT: f64 = 20.0;
 const UPLINK_USED: f64 = 0.8;
 
-/// What is done against losses, in days.
+/// Detection and scrub intervals, in days.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Care {
     /// Until a dead drive is noticed and its repair begins.
@@ -39,7 +39,7 @@ pub struct Care {
 pub struct Risk {
     /// By drives and sites that fail, and sectors that cannot be read.
     pub hardware_and_sites: f64,
-    /// What is added by sites that vanish unannounced.
+    /// The risk added by sites that vanish unannounced.
     pub departure: f64,
 }
 
@@ -95,7 +95,7 @@ impl<'a> Risks<'a> {
         Self::with_rates(topology, rates, stored)
     }
 
-    /// The same, with other rates than the defaults.
+    /// Like [`Self::new`], with custom loss rates.
     pub fn at(topology: &'a Topology, rates: &LossRates, rolls: &[RollView]) -> Self {
         Self::with_rates(topology, *rates, bytes_by_unit(topology, rolls))
     }
@@ -112,7 +112,7 @@ impl<'a> Risks<'a> {
         }
     }
 
-    /// What is assumed of drives, sites and repairs.
+    /// The assumed rates for drives, sites and repairs.
     pub fn rates(&self) -> &LossRates {
         &self.rates
     }

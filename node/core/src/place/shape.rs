@@ -58,7 +58,7 @@ impl Code {
 /// Places that are alike to the estimate and to the WAN.
 #[derive(Debug, Clone)]
 pub(super) struct Kind {
-    /// It has a studio node.
+    /// Has a studio node.
     pub own: bool,
     /// The bytes are here now.
     pub origin: bool,

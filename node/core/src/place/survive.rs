@@ -1,4 +1,4 @@
-//! What a roll survives: the smallest set of drives, media or sites whose loss leaves no coding with k shards.
+//! Fault tolerance of a roll: the smallest set of drives, media or sites whose loss leaves no coding with k shards.
 
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Media, Site};
@@ -11,7 +11,7 @@ const MAX_STEPS: u32 = 200_000;
 /// Drives of one roll that are looked at; holdings on further ones do not count, which errs on the safe side.
 const MAX_DRIVES: usize = 128;
 
-/// What must be lost for files to be gone.
+/// A loss that destroys files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FatalLoss {
     /// Nothing: they cannot be read as it is.
@@ -78,7 +78,7 @@ impl Spread {
         self.codings.iter().map(|(k, _)| *k).max().unwrap_or(0)
     }
 
-    /// The same roll with one of its codings alone.
+    /// This roll with one of its codings alone.
     pub fn only(&self, coding: usize) -> Self {
         Self { units: self.units.clone(), codings: vec![self.codings[coding].clone()] }
     }

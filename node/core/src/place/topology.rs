@@ -9,7 +9,7 @@ use safelight_proto::vocabulary::{Media, Role, Site};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VolumeView {
     pub id: VolumeId,
-    /// What to call it in a sentence: its node and path.
+    /// Display name: its node and path.
     pub name: String,
     /// The node it hangs on.
     pub node: NodeId,
@@ -106,7 +106,7 @@ impl Topology {
         self.units.len()
     }
 
-    /// What counts as one though it looks like several, for `status` to say.
+    /// Finds volumes that look independent and count as one, for `status` to report.
     pub fn collisions(&self) -> Vec<Collision> {
         let place_of: Vec<usize> = self.unit_of.iter().map(|unit| self.units[*unit].place).collect();
         let proven = group_by_drive(&self.volumes, &place_of, false);
@@ -119,12 +119,12 @@ impl Topology {
         drives.chain(hosts.map(|place| Collision::Host(place.sites.clone()))).collect()
     }
 
-    /// The same with one more volume, for questions of the kind "what if".
+    /// Returns a copy with one more volume, for what-if queries.
     pub fn with_volume(&self, volume: VolumeView) -> Self {
         Self::new(self.volumes.iter().cloned().chain([volume]))
     }
 
-    /// The same with `more` bytes of room on each volume named; unknown ones are ignored.
+    /// Returns a copy with `more` bytes of room on each volume named; unknown ones are ignored.
     pub fn with_room(&self, more: &BTreeMap<VolumeId, u64>) -> Self {
         let mut changed = self.clone();
         for volume in &mut changed.volumes {
@@ -133,7 +133,7 @@ impl Topology {
         changed
     }
 
-    /// The same with so many bytes less room on each volume named; unknown ones are ignored.
+    /// Subtracts room from each volume named; unknown ones are ignored.
     pub fn less_room(mut self, less: &BTreeMap<VolumeId, u64>) -> Self {
         for (id, bytes) in less {
             self.use_room(*id, *bytes);

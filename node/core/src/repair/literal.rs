@@ -64,7 +64,7 @@ fn on(stock: &Stock) -> BTreeSet<VolumeId> {
     stock.held.iter().flatten().chain(wanted).copied().collect()
 }
 
-/// What brings a copy of the roll to each of `volumes`, and wants none elsewhere; nothing where that takes shards that may not
+/// Plans a repair that brings a copy of the roll to each of `volumes`, and wants none elsewhere; nothing where that takes shards that may not
 /// be made. What is there stays, what is on its way arrives, and copies that are elsewhere are brought before new ones are made.
 pub fn copies_on(
     topology: &Topology,

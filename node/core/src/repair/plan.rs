@@ -1,4 +1,4 @@
-//! What to do for one roll.
+//! Plans the repair of one roll.
 
 use std::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ pub struct RollCondition {
     pub may_recode: bool,
 }
 
-/// What is to be done for a roll.
+/// The planned repair of a roll.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Repair {
     /// Its layout is as good as any.
@@ -125,7 +125,7 @@ pub fn plan(
     Repair::Stays
 }
 
-/// The same, and nothing where the whole rule cannot be met.
+/// Like [`plan`], but `None` where the whole rule cannot be met.
 pub fn plan_whole(
     topology: &Topology,
     planner: &mut Planner,

@@ -9,7 +9,7 @@ use crate::seal::segment::BadSegment;
 /// Why a catalog blob gives no catalog.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CatalogBlobError {
-    /// It has not the length that the roll's shape says.
+    /// The length differs from the roll's shape.
     #[error("a catalog blob of {got} bytes; the roll's has {want}")]
     Length {
         /// Bytes of the blob.
@@ -20,7 +20,7 @@ pub enum CatalogBlobError {
     /// A segment does not open.
     #[error(transparent)]
     Segment(#[from] BadSegment),
-    /// What is in it is no catalog.
+    /// The plaintext is no valid catalog.
     #[error(transparent)]
     Catalog(#[from] CatalogError),
 }

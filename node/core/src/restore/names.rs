@@ -1,4 +1,4 @@
-//! What the files of a shoot are called where several came in under one name.
+//! Resolves name conflicts among the files of a shoot.
 //!
 //! Every camera has an `IMG_0001`, and an edit is taken in again and again. So names are given by going through the ingests
 //! in the order in which they were recorded, as if one after the other was copied into the same folder:

@@ -16,7 +16,6 @@ pub enum RestoreError {
     Code {
         /// Number of the stripe.
         stripe: u64,
-        /// What is wrong with them.
         error: CodeError,
     },
     /// A segment does not open: a unit was not what its hash promised, or the wrong roll's.
@@ -35,7 +34,7 @@ pub struct RollReader {
     opener: Opener,
 }
 
-/// What a range of plaintext needs.
+/// The reads needed for a range of plaintext.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadPlan {
     /// The plaintext that was asked for.
@@ -60,12 +59,12 @@ impl RollReader {
         &self.geometry
     }
 
-    /// What a range of the data part needs; an extent's range, for one.
+    /// Plans the reads for a range of the data part, such as an extent.
     pub fn plan_data(&self, plain: Range<u64>) -> ReadPlan {
         self.plan(self.geometry.shape.data_segments_of(plain.clone()), plain)
     }
 
-    /// What the catalog needs. Its plaintext follows the data part's.
+    /// Plans the reads for the catalog. Its plaintext follows the data part's.
     pub fn plan_catalog(&self) -> ReadPlan {
         let shape = self.geometry.shape;
         self.plan(shape.catalog_segments(), shape.data_bytes..shape.data_bytes + shape.catalog_bytes)

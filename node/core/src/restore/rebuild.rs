@@ -14,7 +14,6 @@ pub enum RebuildError<E> {
     Code {
         /// Number of the stripe.
         stripe: u64,
-        /// What is wrong with them.
         error: CodeError,
     },
     /// More stripes than the roll has, or the end before its last.

@@ -31,10 +31,10 @@ const OPEN_ROLLS: usize = 4;
 /// Why a file is of no use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotOurs {
-    /// It is no shard, or its header and footer are all damaged.
+    /// The file is no shard, or its header and footer are all damaged.
     #[error(transparent)]
     NotAShard(#[from] NotABlock),
-    /// It is another library's.
+    /// The shard belongs to another library.
     #[error("this shard belongs to another library, {0}")]
     OtherLibrary(LibraryId),
 }

@@ -116,16 +116,16 @@ pub struct Session {
     need: Vec<RecordId>,
 }
 
-/// What to do after a step.
+/// The next action of a session.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Next {
     /// Send this and wait for the answer.
     Send(Vec<u8>),
     /// Both sets are compared.
     Done {
-        /// What the other lacks.
+        /// Records that the peer lacks.
         have: Vec<RecordId>,
-        /// What this node lacks.
+        /// Records that this node lacks.
         need: Vec<RecordId>,
     },
 }

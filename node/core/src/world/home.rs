@@ -130,11 +130,6 @@ impl Home {
         self.ledger.get(volume)?.get(hash)
     }
 
-    /// The volume that has a shard by the ledger.
-    pub fn holder(&self, hash: &Hash) -> Option<VolumeId> {
-        self.ledger.iter().find(|(_, shards)| shards.contains_key(hash)).map(|(volume, _)| *volume)
-    }
-
     /// Invites that were given out.
     pub fn invites(&self) -> BTreeMap<Hash, InviteState> {
         self.invites.clone()

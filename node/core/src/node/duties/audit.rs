@@ -7,38 +7,34 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{CodingId, Hash, RecordId, RollId, VolumeId};
+use safelight_proto::id::{Hash, RecordId, RollId, VolumeId};
 use safelight_proto::record::{self, Body};
 
-use crate::event::{Effect, Step};
-use crate::manifest::Held;
-use crate::node::state::State;
-use crate::node::view::claims::{Place, Stage};
+use crate::event::Effect;
+use crate::manifest::Holdings;
+use crate::node::state::{Context, State};
 
-/// Proofs that are waited for at once.
-const MAX_UNDER_WAY: usize = 8;
+mod claims;
 
-/// Claims that are looked at in one step.
-const MAX_LOOKS: usize = 64;
+use self::claims::{
+    Place, Stage, audit_period, claims_of_vaults, is_auditor, is_known, missed_or_next, shards_on,
+    unheard_of, until_hand,
+};
 
-/// Groups of 16 KiB asked for of a shard.
-const GROUPS: u64 = 4;
-
-/// Bytes of a group.
+const MAX_AUDITS_IN_FLIGHT: usize = 8;
+const MAX_CLAIMS_PER_STEP: usize = 64;
+const GROUPS_PER_PROOF: u64 = 4;
 const GROUP_BYTES: u64 = 16 * 1024;
 
 /// A volume is said to prove what it holds once in this part of the period.
 const SIGNS_A_PERIOD: u64 = 8;
 
-/// A holder that gave no answer to a first question is asked again after this long, milliseconds.
-const RETRY_MS: u64 = 3_000;
+const FIRST_AUDIT_RETRY_MS: u64 = 3_000;
 
-/// One that gave no proof after this long, for its drive may only have been unplugged; and so is one that does not answer any
+/// Retry delay after a failed proof, as the drive may only have been unplugged, or when a holder does not answer any
 /// more. Doubled every time.
 const RETRY_LATER_MS: u64 = 60_000;
-
-/// But no later than this.
-const LONGEST_RETRY_MS: u64 = 3_600_000;
+const MAX_RETRY_MS: u64 = 3_600_000;
 
 /// A holder within reach that had given a proof, and then no answer so often, some three hours, has failed.
 const MAX_SILENCES: u32 = 8;
@@ -46,7 +42,7 @@ const MAX_SILENCES: u32 = 8;
 #[derive(Debug, Default)]
 pub(crate) struct Audits {
     turns: BTreeMap<Place, Turn>,
-    /// Those that wait for their time, first proofs before all others.
+    /// Scheduled claims, first proofs before all others.
     line: BTreeSet<(Stage, u64, Place)>,
     under_way: usize,
 }
@@ -55,7 +51,7 @@ pub(crate) struct Audits {
 struct Turn {
     claim: RecordId,
     stage: Stage,
-    /// What is claimed, each with its length.
+    /// The claimed shards, each with its length.
     shards: Vec<(Hash, u64)>,
     /// Of so many of these, from the first on, the first proof is still to come.
     unproven: usize,
@@ -92,7 +88,7 @@ impl Audits {
         self.turns.remove(place);
     }
 
-    /// Somebody came within reach: what waited for news has its turn.
+    /// Schedules the parked claims, after a peer connected.
     pub(crate) fn look_again(&mut self, now: u64) {
         let waits = self.turns.iter().filter(|(_, turn)| turn.waits == Waits::News);
         for place in waits.map(|(place, _)| *place).collect::<Vec<Place>>() {
@@ -100,14 +96,13 @@ impl Audits {
         }
     }
 
-    /// It is another's turn. A first proof waits for whoever comes or goes; later ones have another turn soon enough.
+    /// Skips a claim that another node audits. A first proof waits for whoever comes or goes; later ones have another turn soon enough.
     fn pass_over(&mut self, place: &Place, next: u64) {
         let first = self.turns.get(place).is_some_and(|turn| turn.stage == Stage::First);
         self.wait(place, if first { Waits::News } else { Waits::Time(next) });
     }
 
-    /// A claim is proven, and has its next turn then.
-    fn go_on(&mut self, place: &Place, next: u64) {
+    fn schedule_repeat(&mut self, place: &Place, next: u64) {
         self.wait(place, Waits::News);
         if let Some(turn) = self.turns.get_mut(place) {
             turn.stage = Stage::Again;
@@ -115,7 +110,6 @@ impl Audits {
         self.wait(place, Waits::Time(next));
     }
 
-    /// Whether a claim to `roll` waits for its first proof.
     pub(crate) fn has_unproven(&self, roll: &RollId) -> bool {
         let mut turns = self.turns.range((*roll, VolumeId([0; 16]))..=(*roll, VolumeId([0xff; 16])));
         turns.any(|(_, turn)| turn.stage == Stage::First)
@@ -142,19 +136,13 @@ impl Audits {
             let after = self.line.range((stage, 0, (RollId([0; 32]), VolumeId([0; 16])))..);
             after.take(1).find(|(of, due, _)| *of == stage && *due <= now)
         };
-        let next = if self.under_way < MAX_UNDER_WAY {
-            first(Stage::First).or_else(|| first(Stage::Again))
-        } else {
-            None
-        };
-        next.map(|(.., place)| *place)
+        let (.., place) = first(Stage::First).or_else(|| first(Stage::Again))?;
+        (self.under_way < MAX_AUDITS_IN_FLIGHT).then_some(*place)
     }
-}
 
-impl Audits {
     /// Puts what vaults claim of `roll` now in line, and takes out what they do no more.
-    pub(crate) fn review(&mut self, state: &State, roll: RollId, holdings: &BTreeMap<CodingId, Held>) {
-        let mut claims = state.claims_of_vaults(roll, holdings);
+    pub(crate) fn review(&mut self, state: &State, roll: RollId, holdings: &Holdings) {
+        let mut claims = claims_of_vaults(state, roll, holdings);
         let known = self.turns.range((roll, VolumeId([0; 16]))..=(roll, VolumeId([0xff; 16])));
         let known = known.map(|(place, turn)| (*place, (turn.stage, turn.claim), turn.waits));
         for (place, claim, waits) in known.collect::<Vec<_>>() {
@@ -164,47 +152,46 @@ impl Audits {
             }
             claims.remove(&place);
             if waits == Waits::News {
-                self.wait(&place, Waits::Time(state.now.steady));
+                self.wait(&place, Waits::Time(state.now().steady));
             }
         }
         for (place, (stage, claim)) in claims {
             // A claim may come before the coding that says what it is a claim to; with that it is looked at again.
-            let Some(shards) = state.shards_on(&place) else { continue };
+            let Some(shards) = shards_on(state, &place) else { continue };
             let (unproven, wait) = match stage {
                 Stage::First => (shards.len(), 0),
-                Stage::Again => (0, state.missed_or_next(&place)),
+                Stage::Again => (0, missed_or_next(state, &place)),
             };
-            let waits = Waits::Time(state.now.steady + wait);
+            let waits = Waits::Time(state.now().steady + wait);
             self.put(place, Turn { claim, stage, shards, unproven, waits, failures: 0 });
         }
     }
 
     /// Asks for the proofs that are due, as many as may be under way.
-    pub(crate) fn ask_due(&mut self, state: &mut State, step: &mut Step) {
-        for _ in 0..MAX_LOOKS {
-            let Some(place) = self.next(state.now.steady) else { return };
+    pub(crate) fn ask_due(&mut self, cx: &mut Context<Self>) {
+        for _ in 0..MAX_CLAIMS_PER_STEP {
+            let Some(place) = self.next(cx.now().steady) else { return };
             let (roll, volume) = place;
-            if state.manifest.host_of(&volume).is_none_or(|host| !state.is_auditor(host, &roll)) {
-                self.pass_over(&place, state.now.steady + state.until_hand(&roll));
+            if cx.manifest().host_of(&volume).is_none_or(|host| !is_auditor(cx, host, &roll)) {
+                self.pass_over(&place, cx.now().steady + until_hand(cx, &roll));
                 continue;
             }
             // A drive in a bank box, or a node that is away, has not failed.
-            let there = state.manifest.volume(&volume).filter(|(_, info)| info.absent == 0);
-            let of = there.map(|(host, _)| host).filter(|host| state.connected.contains(host));
-            let (Some(of), Some((claim, hash, bytes))) = (of, self.next_proof(state, &place)) else {
+            let there = cx.manifest().volume(&volume).filter(|(_, info)| info.absent == 0);
+            let of = there.map(|(host, _)| host).filter(|host| cx.connected().contains(host));
+            let (Some(of), Some((claim, hash, bytes))) = (of, self.next_proof(cx, &place)) else {
                 self.wait(&place, Waits::News);
                 continue;
             };
-            let groups = some_groups(state, bytes);
+            let groups = some_groups(cx, bytes);
             self.wait(&place, Waits::Proof(hash));
-            step.effects.push(Effect::Audit { of, roll, volume, claim, hash, bytes, groups });
+            cx.emit(Effect::Audit { of, roll, volume, claim, hash, bytes, groups });
         }
     }
 
-    /// The shard that is to be proven next of a claim, with its length.
-    fn next_proof(&mut self, state: &mut State, place: &Place) -> Option<(RecordId, Hash, u64)> {
+    fn next_proof(&mut self, cx: &mut Context<Self>, place: &Place) -> Option<(RecordId, Hash, u64)> {
         let (unproven, all) = self.turns.get(place).map(|turn| (turn.unproven, turn.shards.len()))?;
-        let next = if unproven == 0 { state.below(all as u64) as usize } else { unproven - 1 };
+        let next = if unproven == 0 { cx.random_below(all as u64) as usize } else { unproven - 1 };
         let turn = self.turns.get(place)?;
         let (hash, bytes) = *turn.shards.get(next)?;
         Some((turn.claim, hash, bytes))
@@ -214,17 +201,16 @@ impl Audits {
     /// holder gave up meanwhile it need not prove, and what it took on it has not proven.
     pub(crate) fn audited(
         &mut self,
-        state: &mut State,
+        cx: &mut Context<Self>,
         place: Place,
         claim: RecordId,
         hash: Hash,
         outcome: Result<bool, String>,
-        step: &mut Step,
     ) {
-        let (next, period) = (state.until_hand(&place.0), state.audit_period());
+        let (next, period) = (until_hand(cx, &place.0), audit_period(cx));
         let asked = |turn: &&mut Turn| turn.claim == claim && turn.waits == Waits::Proof(hash);
         let Some(turn) = self.turns.get_mut(&place).filter(asked) else { return };
-        let later = |failures: u32| RETRY_LATER_MS.saturating_mul(1 << failures.min(6)).min(LONGEST_RETRY_MS);
+        let later = |failures: u32| RETRY_LATER_MS.saturating_mul(1 << failures.min(6)).min(MAX_RETRY_MS);
         let (passed, wait) = match (turn.stage, outcome) {
             (Stage::First, Ok(true)) => {
                 turn.unproven = turn.unproven.saturating_sub(1);
@@ -234,7 +220,7 @@ impl Audits {
                 turn.failures += 1;
                 (Some(false), later(turn.failures - 1))
             }
-            (Stage::First, Err(_)) => (None, RETRY_MS),
+            (Stage::First, Err(_)) => (None, FIRST_AUDIT_RETRY_MS),
             (Stage::Again, Ok(true)) => {
                 turn.failures = 0;
                 (Some(true), next)
@@ -251,30 +237,32 @@ impl Audits {
         };
         // What was proven for the first time has another turn once that is said.
         let judged = turn.stage == Stage::First && passed == Some(true);
-        if judged && state.is_known(&place, true) {
+        if judged && is_known(cx, &place, true) {
             // It stands by another's word since, so there will be no news.
-            self.go_on(&place, state.now.steady + next);
+            self.schedule_repeat(&place, cx.now().steady + next);
         } else {
-            self.wait(&place, if judged { Waits::News } else { Waits::Time(state.now.steady + wait) });
+            self.wait(&place, if judged { Waits::News } else { Waits::Time(cx.now().steady + wait) });
         }
         if let Some(passed) = passed {
-            say_audited(state, place, claim, passed, step);
+            publish_if_new(cx, place, claim, passed);
         }
     }
 }
 
 /// Groups at random places of a shard, few of them: who lost a hundredth of it is found out within weeks.
-fn some_groups(state: &mut State, bytes: u64) -> Vec<u64> {
+fn some_groups(cx: &mut Context<Audits>, bytes: u64) -> Vec<u64> {
     let groups = bytes.div_ceil(GROUP_BYTES).max(1);
-    let chosen: BTreeSet<u64> = (0..GROUPS).map(|_| state.below(groups)).collect();
+    let chosen: BTreeSet<u64> = (0..GROUPS_PER_PROOF).map(|_| cx.random_below(groups)).collect();
     chosen.into_iter().collect()
 }
 
-/// Says what came of an audit, if that is news.
-fn say_audited(state: &mut State, place: Place, holding: RecordId, passed: bool, step: &mut Step) {
+fn publish_if_new(cx: &mut Context<Audits>, place: Place, holding: RecordId, passed: bool) {
     let (roll, volume) = place;
-    let old = state.unheard_of(&volume) >= state.audit_period() / SIGNS_A_PERIOD;
-    if !state.is_known(&place, passed) || passed && old {
-        state.say(vec![Body::Audit(record::Audit { roll, volume, holding, passed })], step);
+    let old = unheard_of(cx, &volume) >= audit_period(cx) / SIGNS_A_PERIOD;
+    if !is_known(cx, &place, passed) || passed && old {
+        cx.publish(vec![Body::Audit(record::Audit { roll, volume, holding, passed })]);
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -7,18 +7,17 @@
 //! ([`Relative`](crate::manifest::Relative)). One who crashed, or was outdone by another, leaves a roll that waits: it
 //! gets its turn, or is given up once others are safe that carry all it does.
 
-use safelight_proto::record::Body;
+use std::collections::BTreeSet;
 
-use crate::event::Step;
-use crate::node::state::State;
+use safelight_proto::id::RollId;
+use safelight_proto::record::{Body, Packed, Trash};
 
-/// What waits is looked at this often, milliseconds: what is held of it changes,
-const LOOK_EVERY_MS: u64 = 1_000;
+use crate::node::state::{Context, State};
+use crate::place::Topology;
 
-/// and this often whether what others gave way to is still there.
-const FALLBACK_EVERY_MS: u64 = 60_000;
+const SCAN_INTERVAL_MS: u64 = 1_000;
+const FALLBACK_INTERVAL_MS: u64 = 60_000;
 
-/// When this node looks again.
 #[derive(Debug, Default)]
 pub(crate) struct Packs {
     due: u64,
@@ -27,31 +26,87 @@ pub(crate) struct Packs {
 
 impl Packs {
     /// Says what becomes of rolls that wait, one word for each lineage at a time.
-    pub(crate) fn tick(&mut self, state: &mut State, step: &mut Step) {
-        if self.due > state.now.steady || !state.is_studio(&state.me) || state.is_blind() {
+    pub(crate) fn tick(&mut self, cx: &mut Context<Self>) {
+        if self.due > cx.now().steady || !cx.am_studio() || cx.is_blind() {
             return;
         }
-        self.due = state.now.steady + LOOK_EVERY_MS;
-        let mut waiting = state.manifest.waiting();
+        self.due = cx.now().steady + SCAN_INTERVAL_MS;
+        let mut waiting = cx.manifest().waiting();
         // What all was deleted of for a while may be gone when a file of it is wanted again, which an older roll still has.
-        waiting.values_mut().for_each(|rolls| rolls.retain(|roll| state.stored_bytes(roll) > 0));
+        waiting.values_mut().for_each(|rolls| rolls.retain(|roll| cx.stored_bytes(roll) > 0));
         waiting.retain(|_, rolls| !rolls.is_empty());
-        let gone = match self.fallback_due <= state.now.steady {
-            true => state.gave_way(),
-            false => Vec::new(),
-        };
+        let gone = if self.fallback_due <= cx.now().steady { replaced_rolls(cx) } else { Vec::new() };
         if waiting.is_empty() && gone.is_empty() {
             return;
         }
-        let topology = state.topology();
-        let ours = waiting.iter().filter(|(root, _)| state.packer(root, 0) == Some(state.me));
+        let topology = cx.topology();
+        let ours = waiting.iter().filter(|(root, _)| cx.packer(root, 0) == Some(cx.id()));
         let words =
-            ours.filter_map(|(_, rolls)| rolls.iter().find_map(|roll| state.next_word(roll, &topology)));
-        let back = gone.iter().find_map(|roll| state.fallback(roll, &topology)).map(Body::Packed);
+            ours.filter_map(|(_, rolls)| rolls.iter().find_map(|roll| resolve_waiting(cx, roll, &topology)));
+        let back = gone.iter().find_map(|roll| fallback(cx, roll, &topology)).map(Body::Packed);
         let words: Vec<Body> = words.flatten().chain(back).collect();
         if !gone.is_empty() {
-            self.fallback_due = state.now.steady + FALLBACK_EVERY_MS;
+            self.fallback_due = cx.now().steady + FALLBACK_INTERVAL_MS;
         }
-        state.say(words, step);
+        cx.publish(words);
     }
+}
+
+/// The records that activate or abandon a waiting roll. Nothing while it does not meet its rule; nor while what dies by it would be
+/// too much for the brake.
+fn resolve_waiting(state: &State, roll: &RollId, topology: &Topology) -> Option<Vec<Body>> {
+    let relative = state.manifest().relative(roll)?;
+    if !state.meets(roll, topology) {
+        return None;
+    }
+    let owners = &relative.owners;
+    let word = |stands| Body::Packed(Packed { roll: *roll, stands });
+    if owners.iter().any(|owner| relative.ancestors.contains(owner)) {
+        let covered = owners.iter().filter(|owner| state.manifest().is_covered(owner, roll));
+        let mut dying: Vec<RollId> = covered.copied().collect();
+        let pieces = pieces_of(state, &dying);
+        dying.extend(&pieces);
+        let piece = |roll| Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() });
+        let words = || [word(true)].into_iter().chain(pieces.into_iter().map(piece)).collect();
+        return (!state.would_brake(&dying)).then(words);
+    }
+    match owners.iter().all(|owner| state.meets(owner, topology)) {
+        true => (!state.would_brake(&[*roll])).then(|| vec![word(false)]),
+        false if owners.iter().any(|owner| !state.is_readable(owner, topology)) => Some(vec![word(true)]),
+        false => None,
+    }
+}
+
+/// Rolls that carry nothing but pieces of large files that go with the `dying` rolls.
+fn pieces_of(state: &State, dying: &[RollId]) -> Vec<RollId> {
+    let manifest = state.manifest();
+    let rolls = dying.iter().filter_map(|roll| manifest.roll(roll));
+    let referred: BTreeSet<RollId> = rolls.flat_map(|(roll, _)| roll.references.iter().copied()).collect();
+    let piece =
+        |id: &&RollId| manifest.body(id).is_some_and(|roll| roll.files == 0 && manifest.is_shown(roll));
+    let mut pieces: BTreeSet<RollId> = referred.iter().filter(piece).copied().collect();
+    if pieces.is_empty() {
+        return Vec::new();
+    }
+    for (roll, _) in manifest.rolls().filter(|(roll, _)| !manifest.is_trashed(roll)) {
+        if !dying.contains(&roll.roll) {
+            pieces.retain(|piece| !roll.references.contains(piece));
+        }
+    }
+    pieces.into_iter().collect()
+}
+
+/// Rolls that gave way to others, and of which there is something yet.
+fn replaced_rolls(state: &State) -> Vec<RollId> {
+    let dead = state.memory().dead.keys();
+    let related = dead.filter(|roll| state.manifest().relative(roll).is_some_and(|r| !r.owners.is_empty()));
+    let here = related.filter(|roll| !state.manifest().holdings(roll).is_empty());
+    here.filter(|roll| state.packer(roll, 0) == Some(state.id())).copied().collect()
+}
+
+/// A roll that gave way and is still here shows its files again when the one that carries them on was lost.
+fn fallback(state: &State, roll: &RollId, topology: &Topology) -> Option<Packed> {
+    let owners = &state.manifest().relative(roll)?.owners;
+    let lost = owners.iter().find(|owner| !state.is_readable(owner, topology))?;
+    state.is_readable(roll, topology).then_some(Packed { roll: *lost, stands: false })
 }

@@ -13,19 +13,16 @@ use safelight_proto::id::{Hash, NodeId, RollId, VolumeId};
 use safelight_proto::limit;
 use safelight_proto::message::{Request, Response};
 
-use crate::event::{Effect, Question, Shard, Step, Token, Write};
-use crate::node::duties::transfer::Transfer;
-use crate::node::state::State;
-use crate::node::view::surplus::wants;
+use crate::event::{Effect, Question, Shard, Token};
+use crate::node::state::{Context, State};
 
-/// What is due is looked for this often, milliseconds.
-const LOOK_EVERY_MS: u64 = 5_000;
+mod safety;
 
-/// Rolls that others are asked about at once.
-const MAX_ROUNDS: usize = 16;
+use self::safety::{is_enough, may_be_dropped, wants};
 
-/// Rolls that are judged at one look.
-const MAX_JUDGED: usize = 1_000;
+const SCAN_INTERVAL_MS: u64 = 5_000;
+const MAX_ROUNDS_IN_FLIGHT: usize = 16;
+const MAX_JUDGED_PER_SCAN: usize = 1_000;
 
 /// Answers are waited for so long, and relied on no longer, milliseconds.
 const ANSWER_WAIT_MS: u64 = 20_000;
@@ -36,7 +33,6 @@ const SHORTEST_PROMISE_MS: u64 = 3 * ANSWER_WAIT_MS;
 /// A roll whose surplus could not go is asked about again after this long, or the quarantine where that is shorter.
 const RETRY_MS: u64 = 3_600_000;
 
-/// The rolls about which others are being asked.
 #[derive(Debug, Default)]
 pub(crate) struct Surplus {
     rounds: BTreeMap<RollId, Round>,
@@ -47,7 +43,7 @@ pub(crate) struct Surplus {
     look_due: u64,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Round {
     unanswered: BTreeMap<Question, NodeId>,
     promised: BTreeSet<(VolumeId, Hash)>,
@@ -55,41 +51,30 @@ struct Round {
 }
 
 impl Surplus {
-    /// What could not go may go now.
     pub(crate) fn retry_all(&mut self) {
         self.later.clear();
     }
 
     /// Which shards of `roll` on this node became surplus, and which are wanted again.
-    pub(crate) fn review(&mut self, state: &mut State, roll: RollId, step: &mut Step) {
-        if state.ledger.of_roll(&roll).next().is_none() {
-            if state.memory.weakened.contains_key(&roll) {
-                self.unjudged.insert(roll);
-            }
-            return;
-        }
-        let layout = state.manifest.laid_out(&roll).map(|(layout, _)| layout);
-        let layout = layout.filter(|_| !state.is_dead(&roll));
-        let known = &state.memory.surplus;
+    pub(crate) fn review(&mut self, cx: &mut Context<Self>, roll: RollId) {
+        let is_live_here = cx.shards().of_roll(&roll).next().is_some() && !cx.is_dead(&roll);
+        let layout = is_live_here.then(|| cx.manifest().laid_out(&roll)).flatten().map(|(layout, _)| layout);
+        let known = &cx.memory().surplus;
         let mut changed = Vec::new();
-        for (volume, shard) in state.ledger.of_roll(&roll) {
+        for (volume, shard) in cx.shards().of_roll(&roll) {
             let surplus = layout.is_some_and(|layout| !wants(layout, &volume, shard));
-            let surplus = surplus && !state.is_leaving(&volume);
+            let surplus = surplus && !cx.is_leaving(&volume);
             if surplus != known.contains_key(&(volume, shard.hash)) {
                 changed.push(((volume, shard.hash), surplus));
             }
         }
         if !changed.is_empty() {
-            state.keep_time(step);
+            cx.save_time();
         }
         for (place, surplus) in changed {
-            let since = surplus.then_some(state.memory.running);
-            state.note_surplus(place, since, step);
+            cx.set_surplus(place, surplus);
         }
-        let memory = &state.memory;
-        let surplus =
-            |(volume, shard): (VolumeId, &Shard)| memory.surplus.contains_key(&(volume, shard.hash));
-        if memory.weakened.contains_key(&roll) || state.ledger.of_roll(&roll).any(surplus) {
+        if cx.memory().weakened.contains_key(&roll) || cx.has_surplus(&roll) {
             self.unjudged.insert(roll);
         }
     }
@@ -98,146 +83,106 @@ impl Surplus {
     /// was given up the file is gone.
     pub(crate) fn finish_drops(
         &self,
-        state: &mut State,
-        transfer: &Transfer,
+        cx: &mut Context<Self>,
         volume: VolumeId,
         strays: &[Hash],
-        step: &mut Step,
+        is_wanted: impl Fn(&State, &Hash) -> bool,
     ) {
-        let rows = state.memory.surplus.range((volume, Hash([0; 32]))..=(volume, Hash([0xff; 32])));
-        let given_up =
-            rows.map(|(place, _)| *place).filter(|(on, hash)| state.ledger.get(on, hash).is_none());
+        let rows = cx.memory().surplus.range((volume, Hash([0; 32]))..=(volume, Hash([0xff; 32])));
+        let given_up = rows.map(|(place, _)| *place).filter(|(on, hash)| cx.shards().get(on, hash).is_none());
         for (volume, hash) in given_up.collect::<Vec<_>>() {
-            let wanted = |want| state.shard_of(want).is_some_and(|(of, _)| of == hash);
-            if strays.contains(&hash)
-                && !transfer.wants.iter().any(|want| want.volume == volume && wanted(want))
-            {
-                step.effects.push(Effect::Unlink(volume, hash));
+            if strays.contains(&hash) && !is_wanted(cx, &hash) {
+                cx.emit(Effect::Unlink(volume, hash));
             }
-            state.note_surplus((volume, hash), None, step);
+            cx.set_surplus((volume, hash), false);
         }
     }
 
     /// A member wants to drop shards of `roll`: what the layout wants on this node's volumes is kept from now on,
     /// whatever the layout says later. The answer goes out when that is durable.
-    pub(crate) fn promise(&mut self, state: &mut State, roll: &RollId, token: Token, step: &mut Step) {
-        let layout = state.manifest.laid_out(roll).map(|(layout, _)| layout).filter(|_| !state.is_dead(roll));
-        let kept = state.ledger.of_roll(roll).filter(|(volume, shard)| {
+    pub(crate) fn promise(&mut self, cx: &mut Context<Self>, roll: &RollId, token: Token) {
+        let layout = cx.manifest().laid_out(roll).map(|(layout, _)| layout).filter(|_| !cx.is_dead(roll));
+        let kept = cx.shards().of_roll(roll).filter(|(volume, shard)| {
             layout.is_some_and(|layout| !shard.staged && wants(layout, volume, shard))
-                && !state.is_leaving(volume)
+                && !cx.is_leaving(volume)
         });
         let kept: Vec<(VolumeId, Hash)> =
             kept.map(|(volume, shard)| (volume, shard.hash)).take(limit::PROMISED_SHARDS).collect();
-        let running = state.memory.running;
-        let span = state.settings.quarantine.max(SHORTEST_PROMISE_MS);
-        let promised = &mut state.memory.promised;
-        promised.retain(|place, until| {
-            let stands = *until > running;
-            if !stands {
-                step.writes.push(Write::Promise(place.0, place.1, None));
-            }
-            stands
-        });
-        for (volume, hash) in &kept {
-            // Whoever asks again and again shall not cost a write each time.
-            let until = promised.get(&(*volume, *hash)).copied().unwrap_or_default();
-            if until < running + span / 2 + SHORTEST_PROMISE_MS / 2 {
-                promised.insert((*volume, *hash), running + span);
-                step.writes.push(Write::Promise(*volume, *hash, Some(running + span)));
-            }
-        }
-        step.effects.push(Effect::Reply(token, Response::Promised(kept)));
+        let span = cx.settings().quarantine.max(SHORTEST_PROMISE_MS);
+        // Repeated requests must not cost a write each.
+        cx.promise(&kept, span, span / 2 + SHORTEST_PROMISE_MS / 2);
+        cx.emit(Effect::Reply(token, Response::Promised(kept)));
     }
 
     /// Begins to ask about what is due, and decides where nobody else will answer.
-    pub(crate) fn tick(&mut self, state: &mut State, step: &mut Step) {
-        let over = |round: &Round| round.unanswered.is_empty() || round.until <= state.now.steady;
-        let ended: Vec<RollId> =
-            self.rounds.iter().filter(|(_, round)| over(round)).map(|(roll, _)| *roll).collect();
-        for roll in ended {
-            self.decide(state, roll, step);
+    pub(crate) fn tick(&mut self, cx: &mut Context<Self>) {
+        let over =
+            |_: &RollId, round: &mut Round| round.unanswered.is_empty() || round.until <= cx.now().steady;
+        for (roll, round) in Vec::from_iter(self.rounds.extract_if(.., over)) {
+            self.decide(cx, roll, &round);
         }
-        if self.look_due > state.now.steady {
+        if self.look_due > cx.now().steady {
             return;
         }
-        self.look_due = state.now.steady + LOOK_EVERY_MS.min(state.settings.quarantine);
-        state.meet_members(step);
-        self.judge(state, step);
-        if !state.belongs()
-            || state.memory.surplus.is_empty()
-            || !state.has_heard_enough()
-            || state.braked().is_some()
+        self.look_due = cx.now().steady + SCAN_INTERVAL_MS.min(cx.settings().quarantine);
+        cx.meet_members();
+        self.judge(cx);
+        if !cx.belongs() || cx.memory().surplus.is_empty() || !cx.has_heard_enough() || cx.braked().is_some()
         {
             return;
         }
-        let due = self.rolls_with_due_surplus(state);
+        let due = self.rolls_with_due_surplus(cx);
         if !due.is_empty() {
-            state.watch(step);
+            cx.check_brake();
         }
         for roll in due {
-            if self.rounds.len() >= MAX_ROUNDS || state.braked().is_some() {
+            if self.rounds.len() >= MAX_ROUNDS_IN_FLIGHT || cx.braked().is_some() {
                 break;
             }
-            self.ask_around(state, roll, step);
+            self.request_promises(cx, roll);
         }
     }
 
     /// Finds out of which rolls less would be survived without what is surplus here, as far as it is to be kept elsewhere: the
     /// brake counts them like deleted ones.
-    fn judge(&mut self, state: &mut State, step: &mut Step) {
-        let mut rolls = BTreeSet::new();
-        while rolls.len() < MAX_JUDGED
-            && let Some(roll) = self.unjudged.pop_first()
-        {
-            rolls.insert(roll);
-        }
-        if rolls.is_empty() {
+    fn judge(&mut self, cx: &mut Context<Self>) {
+        if self.unjudged.is_empty() {
             return;
         }
-        let guard = state.guard();
-        for roll in rolls {
-            let weakened = state.would_be_weakened(&roll, &guard);
-            if weakened == state.memory.weakened.contains_key(&roll) {
-                continue;
+        let guard = cx.guard();
+        for roll in std::iter::from_fn(|| self.unjudged.pop_first()).take(MAX_JUDGED_PER_SCAN) {
+            let weakened = cx.would_be_weakened(&roll, &guard);
+            if weakened != cx.memory().weakened.contains_key(&roll) {
+                cx.set_weakened(roll, weakened);
             }
-            let since = weakened.then_some(state.memory.running);
-            match since {
-                Some(since) => drop(state.memory.weakened.insert(roll, since)),
-                None => drop(state.memory.weakened.remove(&roll)),
-            }
-            step.writes.push(Write::Weakened(roll, since));
-            state.keep_time(step);
         }
     }
 
     fn rolls_with_due_surplus(&self, state: &State) -> BTreeSet<RollId> {
-        let due = state.memory.surplus.keys().filter(|place| state.may_be_dropped(place));
-        let rolls = due.filter_map(|(volume, hash)| state.ledger.get(volume, hash)).map(|shard| shard.roll);
+        let due = state.memory().surplus.keys().filter(|place| may_be_dropped(state, place));
+        let rolls = due.filter_map(|(volume, hash)| state.shards().get(volume, hash)).map(|shard| shard.roll);
         let waits = |roll: &RollId| {
-            self.rounds.contains_key(roll) || self.later.get(roll).is_some_and(|due| *due > state.now.steady)
+            self.rounds.contains_key(roll)
+                || self.later.get(roll).is_some_and(|due| *due > state.now().steady)
         };
         rolls.filter(|roll| !waits(roll)).collect()
     }
 
     /// Asks everybody who is to keep shards of `roll` whether they do.
-    fn ask_around(&mut self, state: &mut State, roll: RollId, step: &mut Step) {
-        let Some((layout, _)) = state.manifest.laid_out(&roll) else { return };
-        let hosts = layout.volumes.iter().filter_map(|volume| state.manifest.host_of(volume));
+    fn request_promises(&mut self, cx: &mut Context<Self>, roll: RollId) {
+        let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
+        let hosts = layout.volumes.iter().filter_map(|volume| cx.manifest().host_of(volume));
         let known = |node: &NodeId| {
-            let since = state.memory.met.get(node);
-            since.is_some_and(|since| since.saturating_add(state.settings.quarantine) <= state.memory.running)
+            let since = cx.memory().met.get(node);
+            since.is_some_and(|since| since.saturating_add(cx.settings().quarantine) <= cx.memory().running)
         };
         let asked: BTreeSet<NodeId> =
-            hosts.filter(|host| state.connected.contains(host) && known(host)).collect();
-        let mut round = Round {
-            unanswered: BTreeMap::new(),
-            promised: BTreeSet::new(),
-            until: state.now.steady + ANSWER_WAIT_MS,
-        };
+            hosts.filter(|host| cx.connected().contains(host) && known(host)).collect();
+        let mut round = Round { until: cx.now().steady + ANSWER_WAIT_MS, ..Round::default() };
         for peer in asked {
-            let question = state.next_question();
+            let question = cx.next_question();
             round.unanswered.insert(question, peer);
-            step.effects.push(Effect::Ask(peer, question, Request::Promise(roll)));
+            cx.emit(Effect::Ask(peer, question, Request::Promise(roll)));
         }
         self.rounds.insert(roll, round);
     }
@@ -256,30 +201,27 @@ impl Surplus {
         if let Ok(Response::Promised(shards)) = answer {
             // Nobody can vouch for a drive that is elsewhere.
             let is_there = |(volume, _): &&(VolumeId, Hash)| {
-                state.manifest.volume(volume).is_some_and(|(host, info)| host == from && info.absent == 0)
+                state.manifest().volume(volume).is_some_and(|(host, info)| host == from && info.absent == 0)
             };
-            let own = shards.iter().filter(is_there);
-            round.promised.extend(own);
+            round.promised.extend(shards.iter().filter(is_there));
         }
         true
     }
 
     /// Ends a round: what may go goes.
-    fn decide(&mut self, state: &mut State, roll: RollId, step: &mut Step) {
-        let Some(round) = self.rounds.remove(&roll) else { return };
-        let due = state.ledger.of_roll(&roll).filter(|(v, s)| state.may_be_dropped(&(*v, s.hash)));
+    fn decide(&mut self, cx: &mut Context<Self>, roll: RollId, round: &Round) {
+        let due = cx.shards().of_roll(&roll).filter(|(v, s)| may_be_dropped(cx, &(*v, s.hash)));
         let due: Vec<(VolumeId, Shard)> = due.map(|(volume, shard)| (volume, *shard)).collect();
-        if due.is_empty() || state.braked().is_some() {
+        if due.is_empty() || cx.braked().is_some() {
             return;
         }
-        if !state.is_enough(&roll, &round.promised) {
-            self.later.retain(|_, due| *due > state.now.steady);
-            self.later.insert(roll, state.now.steady + RETRY_MS.min(state.settings.quarantine));
+        if !is_enough(cx, &roll, &round.promised) {
+            self.later.retain(|_, due| *due > cx.now().steady);
+            self.later.insert(roll, cx.now().steady + RETRY_MS.min(cx.settings().quarantine));
             return;
         }
-        let files = due.iter().map(|(volume, shard)| Effect::Unlink(*volume, shard.hash)).collect::<Vec<_>>();
-        state.give_up(due, step);
+        cx.give_up(due.clone());
         // Until the volume is opened again the rows stay, and say whose files a crash may have left.
-        step.effects.extend(files);
+        due.iter().for_each(|(volume, shard)| cx.emit(Effect::Unlink(*volume, shard.hash)));
     }
 }

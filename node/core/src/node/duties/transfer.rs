@@ -5,144 +5,148 @@
 
 use std::collections::BTreeSet;
 
-use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::id::{Hash, NodeId, RollId, VolumeId};
 
-use crate::event::{Effect, PullError, Shard, Step, Want, Write};
-use crate::node::duties::refusal::Refusals;
-use crate::node::duties::wants::Wants;
-use crate::node::state::State;
+use crate::event::{Effect, PullError, Shard, Want};
+use crate::node::state::{Context, State};
+use crate::time::Now;
+
+mod refusal;
+mod staging;
+mod wants;
+
+use self::refusal::Refusals;
+use self::staging::review_staging;
+use self::wants::Wants;
 
 /// Wants that are looked at in one step, so that many that must wait do not slow down all else.
 const MAX_LOOKS: usize = 64;
 
 /// A failed pull is tried again after this long, milliseconds, doubled with every failure.
-pub(crate) const RETRY_MS: u64 = 1_000;
+const RETRY_MS: u64 = 1_000;
+const MAX_RETRY_MS: u64 = 60_000;
+const OFF_HOURS_RETRY_MS: u64 = 5_000;
+const NO_ROOM_RETRY_MS: u64 = 5_000;
+const VOLUME_RETRY_MS: u64 = 15_000;
 
-/// But no longer than this.
-const LONGEST_RETRY_MS: u64 = 60_000;
-
-/// What waits for hours is looked at again after this long: they may have begun.
-const HOURS_LOOK_MS: u64 = 5_000;
-
-/// What waits for room is looked at again after this long.
-const ROOM_LOOK_MS: u64 = 5_000;
-
-/// A volume that could not take a shard is left alone for this long.
-pub(crate) const VOLUME_RETRY_MS: u64 = 15_000;
-
-/// The shards that are wanted here, and the volumes that had no room for them.
 #[derive(Debug, Default)]
 pub(crate) struct Transfer {
-    pub(crate) wants: Wants,
-    pub(super) refusals: Refusals,
+    wants: Wants,
+    refusals: Refusals,
 }
 
 impl Transfer {
-    /// What of `roll` is wanted here, and what was staged here for others.
-    pub(crate) fn review(&mut self, state: &mut State, roll: RollId, step: &mut Step) {
-        self.review_wants(state, roll, step);
-        review_staging(state, roll, step);
+    pub(crate) fn wants(&self) -> impl Iterator<Item = &Want> {
+        self.wants.iter()
     }
 
-    /// A volume is not open any more.
-    pub(crate) fn close(&mut self, volume: &VolumeId) {
-        self.refusals.remove(volume);
-        self.wants.close(volume);
+    pub(crate) fn is_wanted(&self, state: &State, volume: &VolumeId, hash: &Hash) -> bool {
+        let on_volume = self.wants.iter().filter(|want| want.volume == *volume);
+        on_volume.filter_map(|want| state.shard_of(want)).any(|(of, _)| of == *hash)
     }
 
-    /// A pull came to its end.
-    pub(crate) fn pulled(
-        &mut self,
-        state: &mut State,
-        want: Want,
-        outcome: Result<(), PullError>,
-        step: &mut Step,
-    ) {
-        match outcome {
-            Ok(()) => {
-                self.wants.remove(&want);
-                if let Some((hash, bytes)) = state.shard_of(&want) {
-                    self.found_room(&want.volume, bytes);
-                    let Want { volume, roll, coding, index } = want;
-                    let shard = Shard { hash, bytes, roll, coding, index, staged: false };
-                    state.keep(vec![(volume, shard)], step);
-                }
-            }
-            Err(error) => {
-                let jitter = state.below(RETRY_MS);
-                if !self.wants.has(&want) {
-                    self.forget_parts(state, &want, step);
-                    return;
-                }
-                let backoff =
-                    RETRY_MS.saturating_mul(2 << self.wants.failures(&want).min(5)).min(LONGEST_RETRY_MS);
-                let wait = match error {
-                    PullError::Source => backoff,
-                    PullError::Volume => VOLUME_RETRY_MS,
-                    // Its volume says when it may try again.
-                    PullError::Full => 0,
-                };
-                self.wants.fail(&want, state.now.steady + wait + jitter);
-                if let (PullError::Full, Some((_, bytes))) = (error, state.shard_of(&want)) {
-                    self.found_no_room(state, want, bytes);
-                }
-            }
-        }
+    /// Schedules a retry of the pulls from a peer that disconnected.
+    pub(crate) fn part(&mut self, peer: &NodeId, now: Now) {
+        self.wants.part(peer, now.steady + RETRY_MS);
     }
 
     /// Which of this node's open volumes are to hold a shard of `roll` that they lack. One that is staged where it is
     /// wanted by now is there to stay. Of a roll that may go nothing more is brought.
-    fn review_wants(&mut self, state: &mut State, roll: RollId, step: &mut Step) {
-        let mut wanted = BTreeSet::new();
-        let laid_out = state.manifest.laid_out(&roll);
-        if let Some((layout, coding)) = laid_out.filter(|_| !state.is_dead(&roll)) {
+    pub(crate) fn review(&mut self, cx: &mut Context<Self>, roll: RollId) {
+        let (mut wanted, mut staged) = (BTreeSet::new(), Vec::new());
+        let laid_out = cx.manifest().laid_out(&roll);
+        if let Some((layout, coding)) = laid_out.filter(|_| !cx.is_dead(&roll)) {
             for (index, (volume, hash)) in (0u8..).zip(layout.volumes.iter().zip(&coding.shards)) {
-                match state.ledger.get(volume, hash).copied() {
-                    Some(shard) if shard.staged => {
-                        let shard = Shard { staged: false, ..shard };
-                        state.ledger.put(*volume, shard);
-                        step.writes.push(Write::PutShard(*volume, shard));
+                match cx.shards().get(volume, hash).copied() {
+                    Some(shard) if shard.staged && !staged.contains(&(*volume, shard)) => {
+                        staged.push((*volume, shard))
                     }
-                    None if state.ledger.is_open(volume) && !state.inbox_stops(&roll, volume) => {
+                    None if cx.shards().is_open(volume) && !cx.inbox_stops(&roll, volume) => {
                         wanted.insert(Want { volume: *volume, roll, coding: layout.coding, index });
                     }
                     _ => {}
                 }
             }
         }
+        staged.into_iter().for_each(|(volume, shard)| cx.unstage(volume, shard));
         for want in self.wants.set(roll, &wanted) {
-            self.forget_parts(state, &want, step);
+            self.forget_parts(cx, &want);
+        }
+        review_staging(cx, roll);
+    }
+
+    pub(crate) fn close(&mut self, volume: &VolumeId) {
+        self.refusals.remove(volume);
+        self.wants.close(volume);
+    }
+
+    pub(crate) fn pulled(&mut self, cx: &mut Context<Self>, want: Want, outcome: Result<(), PullError>) {
+        match outcome {
+            Ok(()) => {
+                self.wants.remove(&want);
+                if let Some((hash, bytes)) = cx.shard_of(&want) {
+                    self.found_room(&want.volume, bytes);
+                    let Want { volume, roll, coding, index } = want;
+                    let shard = Shard { hash, bytes, roll, coding, index, staged: false };
+                    cx.keep(volume, shard);
+                }
+            }
+            Err(error) => {
+                let jitter = cx.random_below(RETRY_MS);
+                if !self.wants.has(&want) {
+                    self.forget_parts(cx, &want);
+                    return;
+                }
+                let backoff =
+                    RETRY_MS.saturating_mul(2 << self.wants.failures(&want).min(5)).min(MAX_RETRY_MS);
+                let wait = match error {
+                    PullError::Source => backoff,
+                    PullError::Volume => VOLUME_RETRY_MS,
+                    // Its volume says when it may try again.
+                    PullError::Full => 0,
+                };
+                self.wants.fail(&want, cx.now().steady + wait + jitter);
+                if let (PullError::Full, Some((_, bytes))) = (error, cx.shard_of(&want)) {
+                    self.found_no_room(cx, want, bytes);
+                }
+            }
         }
     }
 
-    /// What came of a shard that is not wanted any more only takes room. Of a deleted roll it goes with the rest.
-    fn forget_parts(&self, state: &State, want: &Want, step: &mut Step) {
-        if let Some((hash, _)) = state.shard_of(want).filter(|_| !state.is_dead(&want.roll)) {
-            step.effects.push(Effect::Forget(want.volume, hash));
+    /// Removes the partial download of an unwanted shard. That of a deleted roll goes with the roll.
+    fn forget_parts(&self, cx: &mut Context<Self>, want: &Want) {
+        if let Some((hash, _)) = cx.shard_of(want).filter(|_| !cx.is_dead(&want.roll)) {
+            cx.emit(Effect::Forget(want.volume, hash));
         }
+    }
+
+    /// Counts the wanted shards that cannot be pulled or made from connected peers, and names the members they wait for.
+    pub(crate) fn stuck(&self, state: &State) -> (usize, BTreeSet<NodeId>) {
+        let missed: Vec<_> = self.wants.iter().filter_map(|want| missed_for(state, want)).collect();
+        (missed.len(), missed.into_iter().flatten().collect())
     }
 
     /// Starts pulls, as many as may be under way.
-    pub(crate) fn start_due(&mut self, state: &mut State, step: &mut Step) {
+    pub(crate) fn start_due(&mut self, cx: &mut Context<Self>) {
         for _ in 0..MAX_LOOKS {
-            let Some(want) = self.wants.next(state.now.steady) else { return };
-            let Some((hash, bytes)) = state.shard_of(&want) else {
+            let Some(want) = self.wants.next(cx.now().steady) else { return };
+            let Some((hash, bytes)) = cx.shard_of(&want) else {
                 self.wants.wait_for(&want, Vec::new());
                 continue;
             };
-            let holders = state.holders_near(&want);
+            let holders = holders_near(cx, &want);
             let Some(from) = self.source(&want, &holders) else {
                 self.wants.wait_for(&want, holders);
                 continue;
             };
-            if self.waits_for_room(&want, bytes, state.now) {
-                self.wants.rest(&want, state.now.steady + ROOM_LOOK_MS);
-            } else if !state.may_bring(&want.roll, from) {
-                self.wants.rest(&want, state.now.steady + HOURS_LOOK_MS);
+            if self.waits_for_room(&want, bytes, cx.now()) {
+                self.wants.rest(&want, cx.now().steady + NO_ROOM_RETRY_MS);
+            } else if from != cx.id() && !cx.may_move(&want.roll) {
+                self.wants.rest(&want, cx.now().steady + OFF_HOURS_RETRY_MS);
             } else {
                 self.wants.start(&want, from);
-                let urgent = state.is_endangered(&want.roll);
-                step.effects.push(Effect::Pull { want, hash, bytes, from, urgent });
+                let urgent = cx.is_endangered(&want.roll);
+                cx.emit(Effect::Pull { want, hash, bytes, from, urgent });
             }
         }
     }
@@ -154,45 +158,44 @@ impl Transfer {
         let turn = self.wants.failures(want).checked_rem(free.len())?;
         free.get(turn).map(|node| **node)
     }
+}
 
-    /// The shards that this node's volumes lack and that cannot be brought or made out of what is within reach, with the
-    /// members that would have to come back for it.
-    pub(crate) fn stuck(&self, state: &State) -> (usize, BTreeSet<NodeId>) {
-        let (mut stuck, mut awaited) = (0, BTreeSet::new());
-        for want in self.wants.iter() {
-            if let Some(holders) = state.missed_for(want) {
-                stuck += 1;
-                awaited.extend(holders);
+/// The nodes within reach that hold the wanted shard on another volume. Drives that are away and claims that did not
+/// prove true are left out.
+fn holders_near(state: &State, want: &Want) -> Vec<NodeId> {
+    let holdings = state.manifest().holdings(&want.roll);
+    let holders = holdings.get(&want.coding).into_iter().flatten().filter(|(volume, indexes)| {
+        **volume != want.volume
+            && indexes.contains(&want.index)
+            && !state.manifest().is_disproved(&want.roll, volume)
+    });
+    let there = |(volume, _): (&VolumeId, _)| {
+        let (host, info) = state.manifest().volume(volume)?;
+        (info.absent == 0 && state.is_near(&host)).then_some(host)
+    };
+    holders.filter_map(there).collect::<BTreeSet<NodeId>>().into_iter().collect()
+}
+
+/// Members out of reach that hold something of what `want` could be made from; nothing when it can be had now.
+fn missed_for(state: &State, want: &Want) -> Option<BTreeSet<NodeId>> {
+    let host = |volume: &VolumeId| state.manifest().host_of(volume).filter(|host| state.counts(host));
+    let (held, mut missed) = (state.manifest().holdings(&want.roll), BTreeSet::new());
+    for (coding, held) in &held {
+        let mut near: BTreeSet<u8> = BTreeSet::new();
+        for (volume, indexes) in held {
+            match host(volume) {
+                Some(host) if state.is_near(&host) => near.extend(indexes),
+                Some(host) => drop(missed.insert(host)),
+                None => {}
             }
         }
-        (stuck, awaited)
-    }
-}
-
-/// Frees what was staged here for a volume that has it now, durably and believed; never what would leave the roll
-/// below its rule when it met that before.
-fn review_staging(state: &mut State, roll: RollId, step: &mut Step) {
-    if !state.ledger.of_roll(&roll).any(|(_, shard)| shard.staged) {
-        return;
-    }
-    let Some((layout, _)) = state.manifest.laid_out(&roll) else { return };
-    let holdings = state.manifest.holdings(&roll);
-    let Some(held) = holdings.get(&layout.coding) else { return };
-    let arrived = |index: u8| {
-        layout.volumes.get(usize::from(index)).is_some_and(|wanted| {
-            held.get(wanted).is_some_and(|indexes| indexes.contains(&index))
-                && state.manifest.believed(&roll, wanted)
-                && state.volume_counts(wanted)
-        })
-    };
-    let of_layout = |shard: &Shard| shard.staged && shard.coding == layout.coding;
-    let staged = state.ledger.of_roll(&roll).filter(|(_, s)| of_layout(s) && arrived(s.index));
-    let staged: Vec<(VolumeId, Shard)> = staged.map(|(volume, shard)| (volume, *shard)).collect();
-    let complete = (0u8..).take(layout.volumes.len()).all(arrived);
-    for (volume, shard) in staged {
-        if state.may_go(&volume, &shard, complete) {
-            state.drop_shard(volume, shard.hash, step);
-            step.effects.push(Effect::Unlink(volume, shard.hash));
+        let enough = state.manifest().coding(&want.roll, coding).map_or(u8::MAX, |coding| coding.k);
+        if near.len() >= usize::from(enough) || (*coding == want.coding && near.contains(&want.index)) {
+            return None;
         }
     }
+    Some(missed)
 }
+
+#[cfg(test)]
+mod tests;

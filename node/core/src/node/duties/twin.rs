@@ -12,17 +12,17 @@
 //! of each other and a clock is hours off. It is never both: who has named another begins no later any more, so the two
 //! compare the same numbers.
 
-use safelight_proto::record::{Body, Hlc, NodeInfo, Process};
+use safelight_proto::record::{Body, NodeInfo};
 
-use crate::event::{Effect, Step};
-use crate::node::duties::exchange::Exchange;
-use crate::node::state::State;
+use crate::event::Effect;
+use crate::node::facts::process::Encounter;
+use crate::node::state::Context;
 
-/// Who is to end goes on for so long, milliseconds, so that the other hears that it was there.
+/// The process that gives way runs on for so long, milliseconds, so that the other hears that it was there.
 const PARTING_MS: u64 = 5_000;
 
 /// And until some member has heard it, but for no longer than this.
-const LONGEST_PARTING_MS: u64 = 60_000;
+const MAX_PARTING_MS: u64 = 60_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Twin {
@@ -41,43 +41,25 @@ struct Parting {
     why: Option<String>,
 }
 
-/// Of two processes the one that is lower came first.
-fn place(process: &Process) -> (Hlc, u64) {
-    (process.began, process.number)
-}
-
 impl Twin {
-    /// Answers another process with this key, or ends for it.
-    pub(crate) fn tick(&mut self, state: &mut State, exchange: &Exchange, step: &mut Step) {
+    /// Answers another process with this key, or ends for it. `was_synced` tells whether a peer has seen a manifest version.
+    pub(crate) fn tick(&mut self, cx: &mut Context<Self>, was_synced: impl Fn(u64) -> bool) {
         if let Some(parting) = &mut self.parting {
-            let lasted = state.now.steady.saturating_sub(parting.since);
-            if lasted >= LONGEST_PARTING_MS || lasted >= PARTING_MS && exchange.has_compared(parting.version)
-            {
-                step.effects.extend(parting.why.take().map(Effect::End));
+            let lasted = cx.now().steady.saturating_sub(parting.since);
+            if lasted >= MAX_PARTING_MS || lasted >= PARTING_MS && was_synced(parting.version) {
+                parting.why.take().into_iter().for_each(|why| cx.emit(Effect::End(why)));
             }
             return;
         }
-        // What is heard before this process's first word is known when it says that.
-        let process = &mut state.process;
-        let (Some(heard), Some(said)) = (process.heard.take(), process.said.clone()) else { return };
-        let (own, theirs) = (&mut process.own, heard.process);
-        let runs = theirs.beside == own.number;
-        if heard.on_meeting && !runs && own.beside == 0 && place(own) < place(&theirs) {
-            own.began = heard.at.max(theirs.began).following();
+        let Some(Encounter { own, other, other_number, runs, gives_way }) = cx.meet_twin() else { return };
+        if runs && !gives_way && self.told != other_number {
+            self.told = other_number;
+            cx.emit(Effect::Tell(warning(&other)));
         }
-        own.beside = theirs.number;
-        let gives_way = runs && place(&theirs) < place(own);
-        if runs {
-            own.twin_seen = state.now.wall.max(1);
-        }
-        if runs && !gives_way && self.told != theirs.number {
-            self.told = theirs.number;
-            step.effects.push(Effect::Tell(warning(&heard.info)));
-        }
-        state.say(vec![Body::Node(said)], step);
+        cx.publish(vec![Body::Node(own)]);
         if gives_way {
-            let (since, version) = (state.now.steady, state.manifest.version());
-            self.parting = Some(Parting { since, version, why: Some(ending(&heard.info)) });
+            let (since, version) = (cx.now().steady, cx.manifest().version());
+            self.parting = Some(Parting { since, version, why: Some(ending(&other)) });
         }
     }
 }
@@ -97,7 +79,7 @@ fn warning(other: &NodeInfo) -> String {
     )
 }
 
-/// What the other calls itself, and where it can be reached, so that people find it.
+/// The other's name and address, so that people find it.
 fn whereabouts(other: &NodeInfo) -> String {
     let printable = |address: &&String| address.chars().all(|sign| sign.is_ascii_graphic());
     match other.addresses.iter().find(printable) {

@@ -1,4 +1,4 @@
-//! What vaults took in and no studio has accepted yet: a volume of another node takes only so much of each vault's.
+//! Quotas for rolls that vaults ingested and no studio has accepted yet, per vault and volume.
 //!
 //! What a vault seals nobody but a studio can look at, so its owner could fill everybody's drives with anything. The limit
 //! stands in each volume's own record; so all nodes know alike which rolls wait, and for which volumes. What is there
@@ -12,55 +12,38 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
-use safelight_proto::record::{Body, Hlc, Key, Packed, VolumeInfo};
-
-use crate::event::Step;
-use crate::manifest::Held;
-use crate::node::state::State;
-
-/// So long after a studio accepted the first of an ingest it accepts the rest, milliseconds.
-const ACCEPT_REST_MS: u64 = 24 * 3_600_000;
+use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::record::Hlc;
 
 /// Rolls in the order in which they were taken in.
 type Turn = (Hlc, RollId);
 
-/// What one vault took in and no studio has accepted, as far as it bears on others.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Backlog {
-    /// Bytes of the files that wait until a studio accepts them.
-    pub waiting: u64,
-    /// Some volume has, or is to have, more than half of what it takes.
-    pub fills: bool,
-}
-
-/// See the module's documentation. It follows from the records, and is kept up roll by roll.
+/// Quota usage, derived from the records roll by roll.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     rolls: BTreeMap<RollId, UnacceptedRoll>,
     shelves: BTreeMap<(VolumeId, NodeId), VolumeShare>,
 }
 
-/// A roll that a vault took in and no studio has accepted.
 #[derive(Debug, PartialEq, Eq)]
-struct UnacceptedRoll {
-    by: NodeId,
-    said: Hlc,
+pub(crate) struct UnacceptedRoll {
+    pub(crate) by: NodeId,
+    pub(crate) said: Hlc,
     /// The next dead drive would take it: it waits for nobody's word.
-    urgent: bool,
-    /// What volumes of others have of it, and are to have.
-    on: BTreeMap<VolumeId, Share>,
+    pub(crate) urgent: bool,
+    /// Its held and expected bytes on the volumes of other nodes.
+    pub(crate) on: BTreeMap<VolumeId, Share>,
 }
 
 /// Bytes of one roll on one volume, and what that one takes of all that the vault took in.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Share {
-    held: u64,
-    coming: u64,
-    limit: u64,
+pub(crate) struct Share {
+    pub(crate) held: u64,
+    pub(crate) coming: u64,
+    pub(crate) limit: u64,
 }
 
-/// What one volume has, and is to have, of one vault's rolls. The sum of what others say must not overflow.
+/// Quota usage of one vault on one volume. Sums are wide: the sizes are untrusted.
 #[derive(Debug, Default)]
 struct VolumeShare {
     limit: u64,
@@ -88,29 +71,16 @@ impl VolumeShare {
         self.coming.range((Bound::Included(first), end)).map(|((_, roll), _)| *roll).collect()
     }
 
-    /// Whether nothing more fits, or something waits already.
-    fn is_full(&self) -> bool {
-        self.closed_from.is_some() || self.held >= u128::from(self.limit)
-    }
-
-    fn is_half_full(&self) -> bool {
-        self.taken() > u128::from(self.limit / 2)
-    }
-
     /// Bytes that it has and is to have.
     fn taken(&self) -> u128 {
         self.held + self.coming.values().map(|bytes| u128::from(*bytes)).sum::<u128>()
-    }
-
-    fn room(&self) -> u64 {
-        u128::from(self.limit).saturating_sub(self.taken()) as u64
     }
 }
 
 impl Inbox {
     /// Notes how `roll` stands now; nothing where it is accepted, or gone. Returns the rolls that have to wait now and did
     /// not, or the other way round.
-    fn put(&mut self, roll: RollId, parcel: Option<UnacceptedRoll>) -> BTreeSet<RollId> {
+    pub(crate) fn put(&mut self, roll: RollId, parcel: Option<UnacceptedRoll>) -> BTreeSet<RollId> {
         if self.rolls.get(&roll) == parcel.as_ref() {
             return BTreeSet::new();
         }
@@ -146,160 +116,43 @@ impl Inbox {
         changed
     }
 
-    fn stops(&self, roll: &RollId, volume: &VolumeId) -> bool {
+    pub(crate) fn stops(&self, roll: &RollId, volume: &VolumeId) -> bool {
         let Some(parcel) = self.rolls.get(roll) else { return false };
         let comes = parcel.on.get(volume).is_some_and(|share| share.coming > 0);
         let shelf = self.shelves.get(&(*volume, parcel.by)).filter(|_| comes);
         shelf.and_then(|shelf| shelf.closed_from).is_some_and(|first| first <= (parcel.said, *roll))
     }
-}
 
-impl State {
-    /// Whether a vault took `roll` in, and a studio is still to accept it.
-    pub(crate) fn is_in_inbox(&self, roll: &RollId) -> bool {
-        self.inbox.rolls.contains_key(roll)
+    pub(crate) fn get(&self, roll: &RollId) -> Option<&UnacceptedRoll> {
+        self.rolls.get(roll)
     }
 
-    /// Whether what `volume` lacks of `roll` does not come to it before a studio accepts the roll.
-    pub fn inbox_stops(&self, roll: &RollId, volume: &VolumeId) -> bool {
-        self.inbox.stops(roll, volume)
+    /// Whether any volume holds `roll` back.
+    pub(crate) fn waits(&self, roll: &RollId) -> bool {
+        self.get(roll).is_some_and(|parcel| parcel.on.keys().any(|volume| self.stops(roll, volume)))
     }
 
-    /// Whether any volume waits until a studio accepts `roll`.
-    pub fn waits_in_inbox(&self, roll: &RollId) -> bool {
-        let parcel = self.inbox.rolls.get(roll);
-        parcel.is_some_and(|parcel| parcel.on.keys().any(|volume| self.inbox_stops(roll, volume)))
+    /// Rolls that are held back, each with its vault.
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = (&RollId, NodeId)> {
+        self.rolls.iter().filter(|(roll, _)| self.waits(roll)).map(|(roll, parcel)| (roll, parcel.by))
     }
 
-    /// Whether `node` makes no new shards for `roll`: another took it in, and all volumes of `node` have as much of that
-    /// vault's as they take. Where they are meant to go does not matter, for they would lie on its own volumes first.
-    pub(crate) fn has_enough(&self, roll: &RollId, node: NodeId) -> bool {
-        let Some(parcel) = self.inbox.rolls.get(roll).filter(|p| p.by != node && !p.urgent) else {
-            return false;
-        };
-        let volumes = self.manifest.each_volume().filter(|(host, info)| *host == node && info.absent == 0);
-        let volumes = volumes.map(|(_, info)| info.volume).filter(|volume| !self.is_leaving(volume));
-        let full = |volume| self.inbox.shelves.get(&(volume, parcel.by)).is_some_and(VolumeShare::is_full);
-        // Who has no volume lacks something else.
-        self.waits_in_inbox(roll) || volumes.map(full).min() == Some(true)
+    /// Whether the quota of `vault` on `volume` is used up, or a roll waits already.
+    pub(crate) fn is_full(&self, volume: VolumeId, vault: NodeId) -> bool {
+        let shelf = self.shelves.get(&(volume, vault));
+        shelf.is_some_and(|shelf| shelf.closed_from.is_some() || shelf.held >= u128::from(shelf.limit))
     }
 
-    /// How much more each volume of others takes of what this node takes in, before a studio accepts it: no entry where that is
-    /// not limited.
-    pub fn inbox_room(&self) -> BTreeMap<VolumeId, u64> {
-        if self.is_studio(&self.me) || !self.has_inbox() {
-            return BTreeMap::new();
-        }
-        let limited = self.manifest.each_volume().filter(|(host, info)| *host != self.me && info.inbox > 0);
-        let room = |info: &VolumeInfo| {
-            self.inbox.shelves.get(&(info.volume, self.me)).map_or(info.inbox, VolumeShare::room)
-        };
-        limited.map(|(_, info)| (info.volume, room(info))).collect()
+    /// The remaining quota of `vault` on `volume`; `None` if it uses none.
+    pub(crate) fn room(&self, volume: VolumeId, vault: NodeId) -> Option<u64> {
+        let shelf = self.shelves.get(&(volume, vault))?;
+        Some(u128::from(shelf.limit).saturating_sub(shelf.taken()) as u64)
     }
 
-    /// What each vault took in that no studio has accepted, where that is much.
-    pub fn backlogs(&self) -> BTreeMap<NodeId, Backlog> {
-        let mut backlogs: BTreeMap<NodeId, Backlog> = BTreeMap::new();
-        for ((_, by), _) in self.inbox.shelves.iter().filter(|(_, shelf)| shelf.is_half_full()) {
-            backlogs.entry(*by).or_default().fills = true;
-        }
-        for (roll, parcel) in self.inbox.rolls.iter().filter(|(roll, _)| self.waits_in_inbox(roll)) {
-            let bytes = self.manifest.roll(roll).map_or(0, |(body, _)| self.real_bytes(body));
-            let backlog = backlogs.entry(parcel.by).or_default();
-            backlog.waiting = backlog.waiting.saturating_add(bytes);
-        }
-        backlogs
-    }
-
-    /// Notes how `roll` stands. Others that have to wait for it, or need not any more, are looked at again.
-    pub(crate) fn review_inbox(&mut self, roll: RollId) {
-        let parcel = self.parcel(&roll);
-        let mut changed = self.inbox.put(roll, parcel);
-        changed.remove(&roll);
-        self.changes.rolls.extend(changed);
-    }
-
-    /// Accepts `roll` where this studio accepted something of the same ingest within the last day, which is not deleted since.
-    pub(crate) fn accept_the_rest(&mut self, roll: RollId, step: &mut Step) {
-        let own_word = |roll: &RollId| self.manifest.get(&Key::Packed(*roll, self.me));
-        let by = self.inbox.rolls.get(&roll).filter(|_| own_word(&roll).is_none()).map(|parcel| parcel.by);
-        let (Some(by), Some((body, _))) = (by, self.manifest.roll(&roll)) else { return };
-        let ingest = self.manifest.rolls_of(body.shoot).map(|other| &other.roll);
-        let ingest =
-            ingest.filter(|other| self.manifest.taken_in_by(other) == Some(by) && !self.is_dead(other));
-        let words = ingest.filter_map(own_word);
-        let accepted = words
-            .filter(|entry| matches!(entry.body, Body::Packed(Packed { stands: true, .. })))
-            .map(|entry| entry.hlc.millis())
-            .min();
-        if accepted.is_some_and(|at| self.now.wall < at.saturating_add(ACCEPT_REST_MS)) {
-            self.say(vec![Body::Packed(Packed { roll, stands: true })], step);
-        }
-    }
-
-    /// Takes `roll` back from the trash if one studio refused it while another, out of touch, accepted it.
-    pub(crate) fn keep_accepted(&mut self, roll: RollId, step: &mut Step) {
-        if let Some(trash) = self.manifest.undoing_refusal(&roll).filter(|_| self.is_studio(&self.me)) {
-            self.say(vec![Body::Packed(Packed { roll, stands: true }), Body::Trash(trash)], step);
-        }
-    }
-
-    fn parcel(&self, roll: &RollId) -> Option<UnacceptedRoll> {
-        let by = self.manifest.unaccepted_from(roll).filter(|_| !self.is_dead(roll) && self.has_inbox())?;
-        let holdings = self.manifest.holdings(roll);
-        let mut on: BTreeMap<VolumeId, Share> = BTreeMap::new();
-        for (volume, bytes) in self.missing(roll, &holdings) {
-            on.entry(volume).or_default().coming = bytes;
-        }
-        for (coding, held) in &holdings {
-            let bytes = self.manifest.coding(roll, coding).map_or(0, |coding| coding.shard_bytes);
-            for (volume, indexes) in held {
-                let share = on.entry(*volume).or_default();
-                share.held = share.held.saturating_add(bytes.saturating_mul(indexes.len() as u64));
-            }
-        }
-        on.retain(|volume, share| {
-            let other = self.manifest.volume(volume).filter(|(host, _)| *host != by);
-            share.limit = other.map_or(0, |(_, info)| info.inbox);
-            share.limit > 0
-        });
-        let urgent = self.is_needed_at_once(roll, &holdings, by);
-        if urgent {
-            on.values_mut().for_each(|share| share.coming = 0);
-        }
-        Some(UnacceptedRoll { by, said: self.manifest.roll_said(roll)?, urgent, on })
-    }
-
-    /// What is to be said so that these rolls are accepted: nothing of those that are.
-    pub fn accepting(&self, rolls: impl IntoIterator<Item = RollId>) -> Vec<Body> {
-        let unaccepted = rolls.into_iter().filter(|roll| self.manifest.unaccepted_from(roll).is_some());
-        unaccepted.map(|roll| Body::Packed(Packed { roll, stands: true })).collect()
-    }
-
-    /// What this node says before it first tells what its volumes take of a vault's. The first studio that does so accepts
-    /// all that vaults took in until then, for nobody could accept it before. `None` as long as it has not heard what there
-    /// is.
-    pub fn opening_inbox(&self) -> Option<Vec<Body>> {
-        if !self.is_studio(&self.me) || self.has_inbox() {
-            return Some(Vec::new());
-        }
-        let alone = self.manifest.members().iter().all(|(node, _)| *node == self.me);
-        let knows = alone || self.has_heard_anybody();
-        knows.then(|| self.accepting(self.manifest.rolls().map(|(roll, _)| roll.roll)))
-    }
-
-    /// Whether any studio can accept something: one of a version that knows no inbox says nothing of it.
-    fn has_inbox(&self) -> bool {
-        self.manifest.each_volume().any(|(host, info)| info.inbox > 0 && self.is_studio(&host))
-    }
-
-    /// Whether `roll`, which `by` took in, waits for nobody's word: the next dead drive would take it, and another has some of
-    /// it for certain, so that it was within the limit once.
-    fn is_needed_at_once(&self, roll: &RollId, holdings: &BTreeMap<CodingId, Held>, by: NodeId) -> bool {
-        let mut volumes = holdings.values().flat_map(BTreeMap::keys);
-        let has_some =
-            |volume| self.manifest.host_of(volume) != Some(by) && self.manifest.believed(roll, volume);
-        volumes.any(has_some) && self.is_endangered(roll)
+    /// Vaults that use more than half of their quota on some volume.
+    pub(crate) fn over_half(&self) -> impl Iterator<Item = NodeId> {
+        let shelves = self.shelves.iter().filter(|(_, shelf)| shelf.taken() > u128::from(shelf.limit / 2));
+        shelves.map(|((_, vault), _)| *vault)
     }
 }
 

@@ -1,4 +1,4 @@
-//! What lies on this node's open volumes, by volume and by roll.
+//! The shards on this node's open volumes, by volume and by roll.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +27,10 @@ impl Ledger {
         self.volumes.get(volume)?.get(hash)
     }
 
+    pub(crate) fn on(&self, volume: &VolumeId) -> impl Iterator<Item = &Shard> {
+        self.volumes.get(volume).into_iter().flat_map(BTreeMap::values)
+    }
+
     /// The shards of `roll`, with the volume that each lies on.
     pub(crate) fn of_roll(&self, roll: &RollId) -> impl Iterator<Item = (VolumeId, &Shard)> {
         let places = self.rolls.get(roll).into_iter().flatten();
@@ -36,9 +40,7 @@ impl Ledger {
     pub(crate) fn open(&mut self, volume: VolumeId, shards: Vec<Shard>) {
         self.close(&volume);
         self.volumes.entry(volume).or_default();
-        for shard in shards {
-            self.put(volume, shard);
-        }
+        shards.into_iter().for_each(|shard| self.put(volume, shard));
     }
 
     pub(crate) fn close(&mut self, volume: &VolumeId) {
@@ -65,5 +67,10 @@ impl Ledger {
                 self.rolls.remove(&roll);
             }
         }
+    }
+
+    /// Whether a shard of `roll` lies here only until its destination has it.
+    pub(crate) fn has_staged(&self, roll: &RollId) -> bool {
+        self.of_roll(roll).any(|(_, shard)| shard.staged)
     }
 }

@@ -1,13 +1,13 @@
-//! What a node finds out by itself, beside the records: each file keeps one kind of fact.
+//! Local knowledge beside the records. Each fact has private fields, changes through its own methods, and knows nothing of
+//! [`State`](super::State).
 
-pub(crate) mod brake;
-pub(crate) mod deletions;
-pub(crate) mod failing;
-pub(crate) mod ground;
+pub(crate) mod dirty;
 pub(crate) mod inbox;
 pub(crate) mod ledger;
 pub(crate) mod memory;
+pub(crate) mod pool;
 pub(crate) mod presence;
 pub(crate) mod process;
 pub(crate) mod room;
 pub(crate) mod shoots;
+pub(crate) mod trouble;

@@ -1,16 +1,14 @@
-//! When each member last answered this node, kept over restarts.
+//! Peer presence: who is connected, who has been synced with, and how long the others have been silent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::NodeId;
-use safelight_proto::record::{Body, Lost};
 
-use crate::event::{Heard, Step, Write};
-use crate::node::state::State;
+use crate::event::Memory;
 use crate::time::Now;
 
-/// Who is within reach is written down this often, milliseconds: a home at rest is left alone meanwhile.
-const NOTE_EVERY_MS: u64 = 600_000;
+/// Presence is saved this often, milliseconds: a home at rest is left alone meanwhile.
+const SAVE_INTERVAL_MS: u64 = 600_000;
 
 /// The wall clock running ahead of the steady one by so much, milliseconds, means that this machine slept. Who answered before
 /// a shorter sleep did so lately.
@@ -19,10 +17,14 @@ const SLEEP_MS: u64 = 9 * 60_000;
 /// A connection from before that is still there after so long is alive, milliseconds: others are closed by then.
 const PROVEN_ALIVE_MS: u64 = 60_000;
 
-/// See the module's documentation. Only time in which this node ran counts: nobody is given up for the time that this
-/// node itself was away.
+/// Only time in which this node ran counts as a peer's absence.
 #[derive(Debug, Default)]
 pub(crate) struct Presence {
+    connected: BTreeSet<NodeId>,
+    /// Members whose whole record set was fetched at least once since the start.
+    synced: BTreeSet<NodeId>,
+    /// Connected members whose records are awaited: not fetched since they connected, and not given up on.
+    awaited: BTreeSet<NodeId>,
     /// When each last came within reach since the start, milliseconds of the steady clock.
     met: BTreeMap<NodeId, u64>,
     /// When each was last within reach since the start, milliseconds of the steady clock.
@@ -33,11 +35,56 @@ pub(crate) struct Presence {
     /// When this machine last woke up, and what the clocks said since, as far as something happened.
     woke: u64,
     latest: Now,
-    note_due: u64,
+    save_due: u64,
 }
 
 impl Presence {
-    /// Something happens. Whether it is the first since the start.
+    /// A member that never answered counts as silent since it appeared in the records.
+    pub(crate) fn restore(&mut self, Memory { heard, met, running, .. }: &Memory) {
+        let heard = heard.iter().map(|(node, heard)| (node, heard.running));
+        let since = met.iter().map(|(node, since)| (node, *since)).chain(heard);
+        self.silent_before = since.map(|(node, since)| (*node, running.saturating_sub(since))).collect();
+    }
+
+    pub(crate) fn connected(&self) -> &BTreeSet<NodeId> {
+        &self.connected
+    }
+
+    pub(crate) fn synced(&self) -> &BTreeSet<NodeId> {
+        &self.synced
+    }
+
+    pub(crate) fn awaited(&self) -> &BTreeSet<NodeId> {
+        &self.awaited
+    }
+
+    /// Returns whether this is the first connection to `peer` since the start.
+    pub(crate) fn connect(&mut self, peer: NodeId, now: Now) -> bool {
+        if self.connected.insert(peer) {
+            self.awaited.insert(peer);
+        }
+        self.met.insert(peer, now.steady).is_none()
+    }
+
+    pub(crate) fn disconnect(&mut self, peer: NodeId, now: Now) {
+        self.connected.remove(&peer);
+        self.awaited.remove(&peer);
+        self.parted.insert(peer, now.steady);
+    }
+
+    /// Stops waiting for the records of `peer`; `synced` tells whether they came.
+    pub(crate) fn end_wait(&mut self, peer: NodeId, synced: bool) {
+        self.awaited.remove(&peer);
+        self.synced.extend(synced.then_some(peer));
+    }
+
+    /// If presence is due to be saved, schedules the next time and returns whether this is the first.
+    pub(crate) fn take_due_save(&mut self, now: Now) -> Option<bool> {
+        let is_due = now.steady >= self.save_due;
+        is_due.then(|| std::mem::replace(&mut self.save_due, now.steady + SAVE_INTERVAL_MS) == 0)
+    }
+
+    /// Notes the time of an event; returns whether it is the first.
     pub(crate) fn start(&mut self, now: Now) -> bool {
         let passed = now.steady.saturating_sub(self.latest.steady);
         let slept = now.wall.saturating_sub(self.latest.wall) > passed.saturating_add(SLEEP_MS);
@@ -48,28 +95,15 @@ impl Presence {
         self.started.replace(self.started.unwrap_or(now.steady)).is_none()
     }
 
-    /// How long this node has been running, milliseconds.
     pub(crate) fn running_for(&self, now: Now) -> u64 {
         now.steady.saturating_sub(self.started.unwrap_or(now.steady))
     }
 
-    /// Goes on from what was written down, by a node that had run for `running` milliseconds.
-    /// Whoever never answered is silent since it was `met` in the records.
-    pub(crate) fn remember(
-        &mut self,
-        heard: &BTreeMap<NodeId, Heard>,
-        met: &BTreeMap<NodeId, u64>,
-        running: u64,
-    ) {
-        let heard = heard.iter().map(|(node, heard)| (node, heard.running));
-        let since = met.iter().map(|(node, since)| (node, *since)).chain(heard);
-        self.silent_before = since.map(|(node, since)| (*node, running.saturating_sub(since))).collect();
-    }
-
     /// Whether `peer` answered within the last `most` milliseconds, by time that passed for everybody.
-    pub(crate) fn answered_within(&self, most: u64, peer: &NodeId, is_near: bool, now: Now) -> bool {
+    pub(crate) fn answered_within(&self, most: u64, peer: &NodeId, now: Now) -> bool {
         let Some(met) = self.met.get(peer) else { return false };
-        let last = if is_near { Some(now.steady) } else { self.parted.get(peer).copied() };
+        let last =
+            if self.connected.contains(peer) { Some(now.steady) } else { self.parted.get(peer).copied() };
         last.is_some_and(|last| {
             let since_waking = *met >= self.woke || last >= self.woke.saturating_add(PROVEN_ALIVE_MS);
             since_waking && now.steady.saturating_sub(last) < most
@@ -82,56 +116,5 @@ impl Presence {
             Some(parted) => now.steady.saturating_sub(*parted),
             None => self.running_for(now) + self.silent_before.get(peer).copied().unwrap_or_default(),
         }
-    }
-}
-
-impl State {
-    pub(crate) fn hear(&mut self, peer: NodeId, step: &mut Step) {
-        let first = self.presence.met.insert(peer, self.now.steady).is_none();
-        if first || self.heard().get(&peer).is_none_or(|heard| !heard.near) {
-            self.note_heard(peer, true, step);
-        }
-    }
-
-    pub(crate) fn part(&mut self, peer: NodeId, step: &mut Step) {
-        self.presence.parted.insert(peer, self.now.steady);
-        self.note_heard(peer, false, step);
-    }
-
-    /// Writes down who is within reach, so that a crash forgets little.
-    pub(crate) fn note_presence(&mut self, step: &mut Step) {
-        if self.now.steady < self.presence.note_due {
-            return;
-        }
-        let begins = self.presence.note_due == 0;
-        self.presence.note_due = self.now.steady + NOTE_EVERY_MS;
-        if begins {
-            // What was concluded from a home of an earlier version is written down once.
-            let concluded = self.heard().iter().filter(|(_, heard)| heard.wall == 0);
-            step.writes.extend(concluded.map(|(node, heard)| Write::Heard(*node, *heard)));
-            return;
-        }
-        for peer in self.connected.clone() {
-            self.note_heard(peer, true, step);
-        }
-        self.keep_time(step);
-    }
-
-    fn note_heard(&mut self, peer: NodeId, near: bool, step: &mut Step) {
-        let heard = Heard { running: self.memory.running, wall: self.now.wall, near };
-        self.memory.heard.insert(peer, heard);
-        step.writes.push(Write::Heard(peer, heard));
-    }
-
-    /// Who was declared lost and is within reach is not: what it holds counts again once it is proven anew.
-    pub(crate) fn find_again(&mut self, step: &mut Step) {
-        if !self.is_studio(&self.me) {
-            return;
-        }
-        let lost = |peer: &&NodeId| self.manifest.is_lost(peer);
-        let found =
-            self.connected.iter().filter(lost).map(|node| Body::Lost(Lost { node: *node, lost: false }));
-        let found = found.collect();
-        self.say(found, step);
     }
 }

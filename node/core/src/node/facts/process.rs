@@ -1,69 +1,82 @@
-//! This process, as it says it in the record of its node: a copy of its home may run elsewhere with the same key.
-//! `duties/twin.rs` says what comes of that.
+//! This process, as announced in the node record. A copy of the home may run elsewhere with the same key; `duties/twin.rs`
+//! describes the protocol that settles which one goes on.
 
-use safelight_proto::record::{Body, Hlc, Key, NodeInfo, Process, Record};
-
-use crate::node::state::State;
+use safelight_proto::record::{Hlc, NodeInfo, Process};
 
 #[derive(Debug)]
 pub(crate) struct ThisProcess {
-    pub(crate) own: Process,
-    /// What this process last said of its node; nothing before its first word.
-    pub(crate) said: Option<NodeInfo>,
-    /// The latest word of another process with this key that was not looked at yet.
-    pub(crate) heard: Option<OtherProcess>,
+    own: Process,
+    /// The node record that this process last published.
+    announced: Option<NodeInfo>,
+    /// The latest unanswered announcement of another process with this key.
+    heard: Option<OtherProcess>,
 }
 
-/// What another process with this node's key said.
 #[derive(Debug)]
-pub(crate) struct OtherProcess {
-    pub(crate) info: NodeInfo,
-    pub(crate) process: Process,
-    pub(crate) at: Hlc,
-    /// It came before all was heard that some member knows.
-    pub(crate) on_meeting: bool,
+struct OtherProcess {
+    info: NodeInfo,
+    process: Process,
+    at: Hlc,
+    /// Heard before the first complete sync with any member.
+    on_meeting: bool,
+}
+
+/// Outcome of comparing this process with another that has its key.
+#[derive(Debug)]
+pub(crate) struct Encounter {
+    /// The own node record, to publish again as the answer.
+    pub(crate) own: NodeInfo,
+    pub(crate) other: NodeInfo,
+    pub(crate) other_number: u64,
+    /// The other has named this process, so it is certain to run.
+    pub(crate) runs: bool,
+    /// The other runs and came first.
+    pub(crate) gives_way: bool,
 }
 
 impl ThisProcess {
-    /// A number of its own for each seed.
+    /// Derives the process number from `seed`.
     pub(crate) fn new(seed: &[u8; 32]) -> Self {
         let drawn = blake3::derive_key("safelight process number v1", seed);
         let number = drawn.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte));
         let own = Process { number: number.max(1), began: Hlc::default(), beside: 0, twin_seen: 0 };
-        Self { own, said: None, heard: None }
-    }
-}
-
-impl State {
-    /// Whether this process has said just that of its node.
-    pub fn has_introduced(&self, info: &NodeInfo) -> bool {
-        self.process.said.as_ref() == Some(info)
+        Self { own, announced: None, heard: None }
     }
 
-    /// Puts this process's number to what it says of its node.
-    pub(crate) fn introduce(&mut self, body: Body) -> Body {
-        let Body::Node(info) = body else { return body };
-        let info = NodeInfo { process: None, ..info };
-        if self.process.said.is_none() {
-            let known = self.manifest.get(&Key::Node(self.me)).map_or(Hlc::default(), |entry| entry.hlc);
-            self.process.own.began = known.following().max(self.clock.last()).max(Hlc::at(self.now.wall));
-            // A restart does not make it known any less.
-            self.process.own.twin_seen = self.twin_seen(&self.me).unwrap_or_default();
+    pub(crate) fn announced(&self) -> Option<&NodeInfo> {
+        self.announced.as_ref()
+    }
+
+    /// Adds this process to a node record. `began` and `twin_seen` count for the first one only.
+    pub(crate) fn announce(&mut self, info: NodeInfo, began: Hlc, twin_seen: u64) -> NodeInfo {
+        if self.announced.replace(NodeInfo { process: None, ..info.clone() }).is_none() {
+            (self.own.began, self.own.twin_seen) = (began, twin_seen);
         }
-        self.process.said = Some(info.clone());
-        Body::Node(NodeInfo { process: Some(self.process.own), ..info })
+        NodeInfo { process: Some(self.own), ..info }
     }
 
-    /// Takes note of what another process says by this node's key.
-    pub(crate) fn hear_twin(&mut self, record: &Record) {
-        if let Body::Node(info) = &record.body
-            && let Some(process) = info.process
-            && record.author == self.me
-            && process.number != self.process.own.number
-        {
-            let on_meeting = !self.has_heard_anybody();
-            self.process.heard =
-                Some(OtherProcess { info: info.clone(), process, at: record.hlc, on_meeting });
+    /// Notes a node record signed with this node's key, if another process published it.
+    pub(crate) fn hear(&mut self, info: &NodeInfo, at: Hlc, on_meeting: bool) {
+        if let Some(process) = info.process.filter(|process| process.number != self.own.number) {
+            self.heard = Some(OtherProcess { info: info.clone(), process, at, on_meeting });
         }
+    }
+
+    /// Compares with the process last heard, and names it in later announcements. One heard before the first announcement
+    /// needs no answer: that announcement comes after it.
+    pub(crate) fn meet_twin(&mut self, wall: u64) -> Option<Encounter> {
+        let (heard, announced) = (self.heard.take()?, self.announced.clone()?);
+        let (own, theirs) = (&mut self.own, heard.process);
+        let order = |process: &Process| (process.began, process.number);
+        let runs = theirs.beside == own.number;
+        if heard.on_meeting && !runs && own.beside == 0 && order(own) < order(&theirs) {
+            own.began = heard.at.max(theirs.began).following();
+        }
+        own.beside = theirs.number;
+        if runs {
+            own.twin_seen = wall.max(1);
+        }
+        let gives_way = runs && order(&theirs) < order(own);
+        Some(Encounter { own: announced, other: heard.info, other_number: theirs.number, runs, gives_way })
     }
 }

@@ -9,7 +9,7 @@ use crate::event::Ending;
 fn studio_invited(expected: Option<u8>) -> World {
     let mut world = World::default();
     world.add(1, founding(1));
-    world.node_mut(1).state.identity.reading_key = Some([5; 32]);
+    world.node_mut(1).state.set_reading_key([5; 32]);
     invite_studio(&mut world, SECRET, expected);
     world
 }

@@ -245,7 +245,7 @@ fn work_under_way_says_that_it_is_levelling() {
 fn a_volume_is_relieved_only_where_the_rule_still_holds() {
     let mut world = crowded(19, 20);
     let wishes = world.wishes();
-    let levels = world.node(1).levels(&world.node(1).ground);
+    let levels = world.node(1).levels(world.node(1).pool());
     assert!(
         levels[&volume(2)].is_nearly_full()
             && [1, 3, 4].iter().all(|n| levels[&volume(*n)].could_take(SHARD))

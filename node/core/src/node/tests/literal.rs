@@ -77,7 +77,7 @@ fn two_ids_of_one_name_are_one_shoot_to_a_studio() {
     let mut world = three_sites();
     newcomer(&mut world, 4, 5, Media::Nas, "office");
     let key = ReadingKey::from_secret(&[5; 32]);
-    world.node_mut(1).state.identity.reading_key = Some([5; 32]);
+    world.node_mut(1).state.set_reading_key([5; 32]);
     let mut random = ChaCha20Rng::from_seed([9; 32]);
     let mut named = |world: &mut World, n: u8, seed: u8, staged: u8, shoot: u8| {
         let mut event = stored(seed, staged);

@@ -100,7 +100,7 @@ fn second_studio(world: &mut World) {
     world.tell(1, Event::SayAs(Box::new(key(AUTHORITY)), vec![admit]));
     let records = world.records(1);
     world.add(4, records);
-    world.tell(4, Event::Configure(world.node(1).settings));
+    world.tell(4, Event::Configure(*world.node(1).settings()));
     world.tell(4, Event::Say(vec![volume_info(5, Media::Ssd)]));
     world.tell(4, Event::VolumeOpened { volume: volume(5), shards: vec![] });
     world.meet_all(4);
@@ -175,7 +175,7 @@ fn what_is_referred_to_or_falls_short_or_has_to_wait_is_left_alone() {
     let mut world = library(SECOND, 0);
     say_hidden(&mut world, 1, OLD, 0..5);
     world.pass(5 * SECOND);
-    let settings = world.node(1).settings;
+    let settings = *world.node(1).settings();
     world.tell(1, Event::Configure(Settings { within_hours: false, ..settings }));
     assert_eq!(packing(&mut world, 1), Some(Packing::Hours));
     world.tell(1, Event::Configure(settings));

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use safelight_proto::record::Trash;
 
 use super::*;
-use crate::node::duties::trash::MAX_DROPS;
+use crate::node::duties::trash::MAX_DROPS_PER_STEP;
 use crate::settings::Settings;
 use crate::world::machine::Power;
 
@@ -149,7 +149,7 @@ fn the_list_of_files_goes_when_nobody_holds_anything_more_and_comes_back_with_wh
     world.pass(10 * SECOND);
     let lists = |world: &World, roll: &RollId| {
         let hash = world.node(1).manifest().roll(roll).expect("known").0.catalog_hash;
-        (1..=3).filter(|n| world.node(*n).catalogs.kept.contains(&hash)).collect::<Vec<u8>>()
+        (1..=3).filter(|n| world.node(*n).router.catalogs.kept.contains(&hash)).collect::<Vec<u8>>()
     };
     assert_eq!(lists(&world, &roll), [1, 2, 3]);
     // Vault 3 is away, with a shard and the list.
@@ -160,7 +160,7 @@ fn the_list_of_files_goes_when_nobody_holds_anything_more_and_comes_back_with_wh
     delete(&mut world, 1, roll);
     world.pass(60 * SECOND);
     let hash = world.node(1).manifest().roll(&roll).expect("known").0.catalog_hash;
-    let kept = |world: &World, n: u8| world.node(n).catalogs.kept.contains(&hash);
+    let kept = |world: &World, n: u8| world.node(n).router.catalogs.kept.contains(&hash);
     assert!(kept(&world, 1) && kept(&world, 2), "somebody has a shard: it can still be taken back");
     world.machines[3].power = cloud;
     world.meet(1, 3);
@@ -172,7 +172,7 @@ fn the_list_of_files_goes_when_nobody_holds_anything_more_and_comes_back_with_wh
     assert!((1..=3).all(|n| world.node(n).missing_catalogs() == 0));
     // Started again, nobody asks for it; and a list that a crash left behind goes then.
     world.restart(2);
-    world.node_mut(2).catalogs.kept.insert(hash);
+    world.node_mut(2).router.catalogs.kept.insert(hash);
     world.meet(1, 2);
     world.meet(2, 3);
     world.pass(60 * SECOND);
@@ -394,7 +394,7 @@ fn a_step_gives_up_a_bounded_number() {
     for _ in 0..10 {
         world.pass(500);
         let after = world.disk(1).len();
-        assert!(before - after <= MAX_DROPS, "{before} {after}");
+        assert!(before - after <= MAX_DROPS_PER_STEP, "{before} {after}");
         before = after;
     }
     assert_eq!(before, 0);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId};
 
-use crate::node::facts::ground::Ground;
+use crate::node::facts::pool::{Among, Pool};
 use crate::node::state::State;
 use crate::repair::Repair;
 
@@ -15,55 +15,55 @@ impl State {
     /// The node that sees to `roll` now: of those within reach one that can make shards of it without fetching any, a
     /// studio before a vault, then by a hash that spreads the rolls.
     pub fn caretaker(&self, roll: &RollId) -> Option<NodeId> {
-        self.caretaker_on(roll, &mut self.ground.clone())
+        self.caretaker_on(roll, &mut self.pool().clone())
     }
 
-    /// The same, if the volumes were those of `ground`, which remembers what was planned to find out.
-    pub(crate) fn caretaker_on(&self, roll: &RollId, ground: &mut Ground) -> Option<NodeId> {
-        let first = self.first_in_line(roll, ground, |_| true)?;
+    /// The caretaker of `roll` given `pool`, which caches the plans that this takes.
+    pub(crate) fn caretaker_on(&self, roll: &RollId, pool: &mut Pool) -> Option<NodeId> {
+        let first = self.first_in_line(roll, pool, |_| true)?;
         // Only studios can tell which shoots are one, and so where literal copies belong.
-        let full = self.manifest.roll(roll).is_some_and(|(body, _)| self.rule_of(body).full);
-        match !self.is_studio(&first) && (full || self.takes_a_studio(roll, first, ground)) {
-            true => self.first_in_line(roll, ground, |node| self.is_studio(node)).or(Some(first)),
+        let full = self.manifest().roll(roll).is_some_and(|(body, _)| self.rule_of(body).full);
+        match !self.is_studio(&first) && (full || self.takes_a_studio(roll, first, pool)) {
+            true => self.first_in_line(roll, pool, |node| self.is_studio(node)).or(Some(first)),
             false => Some(first),
         }
     }
 
     /// Whether it can be this node's turn at all. Only two nodes have to plan to know more: the first in line and the first
     /// studio; the other thousand need not.
-    pub(crate) fn may_see_to(&self, roll: &RollId, ground: &Ground) -> bool {
-        let Some(first) = self.first_in_line(roll, ground, |_| true) else { return false };
-        first == self.me
+    pub(crate) fn may_see_to(&self, roll: &RollId, pool: &Pool) -> bool {
+        let Some(first) = self.first_in_line(roll, pool, |_| true) else { return false };
+        first == self.id()
             || !self.is_studio(&first)
-                && self.is_studio(&self.me)
-                && self.first_in_line(roll, ground, |node| self.is_studio(node)) == Some(self.me)
+                && self.am_studio()
+                && self.first_in_line(roll, pool, |node| self.is_studio(node)) == Some(self.id())
     }
 
     /// Whether `roll` falls short and `vault` can do no more for it: it makes no shards that no coding lists.
-    fn takes_a_studio(&self, roll: &RollId, vault: NodeId, ground: &mut Ground) -> bool {
-        let Some((body, _)) = self.manifest.roll(roll).filter(|_| self.unmade(roll, ground).is_empty())
+    fn takes_a_studio(&self, roll: &RollId, vault: NodeId, pool: &mut Pool) -> bool {
+        let Some((body, _)) = self.manifest().roll(roll).filter(|_| self.unmade(roll, pool).is_empty())
         else {
             return false;
         };
         let rule = self.rule_of(body);
-        let Some(planned) = self.plan_on(roll, rule, vault, ground) else { return false };
+        let Some(planned) = self.plan_on(roll, rule, vault, pool) else { return false };
         if planned.anew {
-            ground.remember(&planned);
+            pool.remember(&planned);
         }
-        planned.repair == Repair::Stays && self.is_short(roll, &rule, &planned.condition, ground)
+        planned.repair == Repair::Stays && self.is_short(&rule, &planned.condition, pool)
     }
 
     /// The first in line of those who `may`.
-    fn first_in_line(&self, roll: &RollId, ground: &Ground, may: impl Fn(&NodeId) -> bool) -> Option<NodeId> {
+    fn first_in_line(&self, roll: &RollId, pool: &Pool, may: impl Fn(&NodeId) -> bool) -> Option<NodeId> {
         // Who makes shards has room for all of them, be it for a while: who has it for whatever the roll may be coded to comes
         // first, then who has it for a shard, then who has any. Where nobody has, somebody still says what is to go where.
-        let copies = self.manifest.roll(roll).map_or(1, |(body, _)| usize::from(self.rule_of(body).copies));
-        let (shard, whole) = self.manifest.laid_out(roll).map_or((1, 1), |(layout, coding)| {
+        let copies = self.manifest().roll(roll).map_or(1, |(body, _)| usize::from(self.rule_of(body).copies));
+        let (shard, whole) = self.manifest().laid_out(roll).map_or((1, 1), |(layout, coding)| {
             let shards = layout.volumes.len().max(copies * usize::from(coding.k)) as u64;
             (coding.shard_bytes, coding.shard_bytes.saturating_mul(shards))
         });
         let mut room: BTreeMap<NodeId, (u64, u64)> = BTreeMap::new();
-        for volume in ground.near.volumes() {
+        for volume in pool.of(Among::Near).volumes() {
             let (most, sum) = room.entry(volume.node).or_default();
             (*most, *sum) = ((*most).max(volume.free), sum.saturating_add(volume.free));
         }
@@ -77,7 +77,7 @@ impl State {
         // One that does not prove what it says of the roll cares for it only where nobody else can.
         let doubted = self.doubted(roll);
         let known = |node: &&NodeId| want_of_room(node).is_some() && may(node);
-        let near = || self.connected.iter().chain([&self.me]).filter(known);
+        let near = || self.near().filter(known);
         let trusted = near().any(|node| !doubted.contains(node));
         let all = || near().filter(|node| !trusted || !doubted.contains(node));
         let least = all().filter_map(want_of_room).min()?;
@@ -88,21 +88,21 @@ impl State {
 
     /// The nodes whose word about their shards of `roll` did not hold.
     fn doubted(&self, roll: &RollId) -> BTreeSet<NodeId> {
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let volumes = holdings.values().flat_map(|held| held.keys());
-        let disproved = volumes.filter(|volume| self.manifest.is_disproved(roll, volume));
-        disproved.filter_map(|volume| self.manifest.host_of(volume)).collect()
+        let disproved = volumes.filter(|volume| self.manifest().is_disproved(roll, volume));
+        disproved.filter_map(|volume| self.manifest().host_of(volume)).collect()
     }
 
     /// The studio that packs `roll` anew and says what becomes of that: of those within reach that have `room` bytes on
     /// their volumes one that can read it without fetching anything, then by the same hash.
     pub(crate) fn packer(&self, roll: &RollId, room: u64) -> Option<NodeId> {
-        let volumes = self.ground.near.volumes();
+        let volumes = self.pool().of(Among::Near).volumes();
         let free = |node: &NodeId| -> u64 {
             let own = volumes.iter().filter(|volume| volume.node == *node);
             own.map(|volume| volume.free).fold(0, u64::saturating_add)
         };
-        let near = self.connected.iter().chain([&self.me]);
+        let near = self.near();
         let studios = near.filter(|node| self.is_studio(node) && free(node) >= room);
         let holders = self.holders_of_enough(roll);
         studios.min_by_key(|node| (!holders.contains(node), draw(roll, node))).copied()
@@ -110,12 +110,12 @@ impl State {
 
     /// The nodes that each hold enough of `roll` to rebuild it.
     fn holders_of_enough(&self, roll: &RollId) -> BTreeSet<NodeId> {
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let mut enough = BTreeSet::new();
-        for coding in self.manifest.codings(roll).into_values() {
+        for coding in self.manifest().codings(roll).into_values() {
             let mut held: BTreeMap<NodeId, BTreeSet<u8>> = BTreeMap::new();
             for (volume, indexes) in holdings.get(&coding.coding).into_iter().flatten() {
-                if let Some(host) = self.manifest.host_of(volume) {
+                if let Some(host) = self.manifest().host_of(volume) {
                     held.entry(host).or_default().extend(indexes);
                 }
             }

@@ -1,4 +1,4 @@
-//! What goes only when this node's owner has agreed.
+//! Surplus that is dropped only with the consent of this node's owner.
 //!
 //! Surplus goes by itself where others keep as much as was asked for. But what is asked for is a studio's word, and so is who
 //! is lost, where machines stand and where everything is wanted: an owner may silence a red status by it, and a thief may sit
@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use safelight_proto::id::{RollId, ShootId, VolumeId};
+use safelight_proto::id::{Hash, RollId, ShootId, VolumeId};
 use safelight_proto::record::{self, Roll};
 use safelight_proto::vocabulary::{Role, Rule, Site};
 
@@ -31,9 +31,9 @@ pub(crate) struct Guard {
 impl State {
     /// The strictest rule that was given up of late.
     pub(crate) fn former_rule(&self, shoot: Option<ShootId>) -> Option<Rule> {
-        let (rule, ended) = self.memory.former_rules.get(&shoot)?;
-        let remembered = self.settings.quarantine.saturating_mul(REMEMBERED_QUARANTINES);
-        (ended.saturating_add(remembered) >= self.memory.running).then_some(*rule)
+        let (rule, ended) = self.memory().former_rules.get(&shoot)?;
+        let remembered = self.settings().quarantine.saturating_mul(REMEMBERED_QUARANTINES);
+        (ended.saturating_add(remembered) >= self.memory().running).then_some(*rule)
     }
 
     /// By what rule the surplus of `roll` here is judged.
@@ -46,14 +46,14 @@ impl State {
         former.fold(now, Rule::stricter)
     }
 
-    fn has_surplus(&self, roll: &RollId) -> bool {
-        let mut here = self.ledger.of_roll(roll);
-        here.any(|(volume, shard)| self.memory.surplus.contains_key(&(volume, shard.hash)))
+    pub(crate) fn has_surplus(&self, roll: &RollId) -> bool {
+        let mut here = self.shards().of_roll(roll);
+        here.any(|(volume, shard)| self.memory().surplus.contains_key(&(volume, shard.hash)))
     }
 
     /// Whether this node's owner has released the brake since `roll` would survive less without its surplus.
     fn is_agreed(&self, roll: &RollId) -> bool {
-        let memory = &self.memory;
+        let memory = self.memory();
         memory.weakened.get(roll).is_some_and(|since| *since < memory.brake.released)
     }
 
@@ -71,13 +71,13 @@ impl State {
     /// On a studio the volumes that count: it has its own people. On a vault each machine is a place of its own, with the drives
     /// that it says to have itself: nothing of it is another studio's word.
     pub(crate) fn guard(&self) -> Guard {
-        if self.is_studio(&self.me) {
+        if self.am_studio() {
             return Guard { all: self.topology(), staying: self.staying() };
         }
         let mut drives: BTreeMap<VolumeId, _> = BTreeMap::new();
-        for (host, info) in self.manifest.claimed_volumes().filter(|(_, info)| info.absent != GIVEN_UP) {
-            let Some(member) = self.manifest.members().get(&host) else { continue };
-            let standing = self.manifest.host_of(&info.volume) == Some(host);
+        for (host, info) in self.manifest().claimed_volumes().filter(|(_, info)| info.absent != GIVEN_UP) {
+            let Some(member) = self.manifest().members().get(&host) else { continue };
+            let standing = self.manifest().host_of(&info.volume) == Some(host);
             let rank = (member.role == Role::Vault, standing);
             let view = || self.volume_view(host, info).and_then(at_its_machine);
             if drives.get(&info.volume).is_none_or(|(known, _)| *known < rank)
@@ -87,8 +87,8 @@ impl State {
             }
         }
         let stays = |view: &&VolumeView| {
-            let hangs_there = self.manifest.host_of(&view.id) == Some(view.node);
-            hangs_there && self.takes(&view.id) && !self.manifest.is_lost(&view.node)
+            let hangs_there = self.manifest().host_of(&view.id) == Some(view.node);
+            hangs_there && self.takes(&view.id) && !self.manifest().is_lost(&view.node)
         };
         let all: Vec<VolumeView> = drives.into_values().map(|(_, view)| view).collect();
         let staying = Topology::new(all.iter().filter(stays).cloned());
@@ -99,8 +99,8 @@ impl State {
         let is_there = |host: &_, held: &record::Holding| {
             guard.all.volume(held.volume).is_some_and(|view| view.node == *host)
         };
-        let mut held = self.manifest.held_by_word_of(&roll.roll, is_there);
-        let codings = self.manifest.shards_needed(&roll.roll).into_iter().map(|(id, needed)| {
+        let mut held = self.manifest().held_by_word_of(&roll.roll, is_there);
+        let codings = self.manifest().shards_needed(&roll.roll).into_iter().map(|(id, needed)| {
             let held = held.remove(&id).unwrap_or_default().into_iter();
             let holdings = held.flat_map(|(volume, indexes)| {
                 indexes.into_iter().map(move |index| Holding { index: index.into(), volume })
@@ -111,8 +111,8 @@ impl State {
     }
 
     pub(crate) fn would_be_weakened(&self, roll: &RollId, guard: &Guard) -> bool {
-        let laid_out = self.manifest.laid_out(roll).filter(|_| !self.is_dead(roll));
-        let (Some((layout, coding)), Some((body, _))) = (laid_out, self.manifest.roll(roll)) else {
+        let laid_out = self.manifest().laid_out(roll).filter(|_| !self.is_dead(roll));
+        let (Some((layout, coding)), Some((body, _))) = (laid_out, self.manifest().roll(roll)) else {
             return false;
         };
         if !self.has_surplus(roll) {
@@ -122,7 +122,7 @@ impl State {
         let holdings: Vec<Holding> =
             wanted.map(|(index, volume)| Holding { index, volume: *volume }).collect();
         let k =
-            self.manifest.shards_needed(roll).get(&coding.coding).map_or(coding.k, |needed| *needed.end());
+            self.manifest().shards_needed(roll).get(&coding.coding).map_or(coding.k, |needed| *needed.end());
         let rule = self.rule_of_surplus(body);
         let codings = vec![CodingView { k, holdings, known_anywhere: 0 }];
         let rest = evaluate_roll(&guard.staying, &rule, &view(body, codings));
@@ -135,17 +135,22 @@ impl State {
         if self.braked().is_none() {
             return self.held_back_on(volume);
         }
-        let held = self.ledger.volumes().get(volume).into_iter().flat_map(|held| held.values());
-        self.surplus_on(volume)
-            + held.filter(|shard| self.is_dead(&shard.roll)).map(|shard| shard.bytes).sum::<u64>()
+        let dead = self.shards().on(volume).filter(|shard| self.is_dead(&shard.roll));
+        self.surplus_on(volume) + dead.map(|shard| shard.bytes).sum::<u64>()
     }
 
     /// Bytes on `volume` that are wanted there no longer, and stay until this node's owner agrees.
     pub fn held_back_on(&self, volume: &VolumeId) -> u64 {
-        let waits = |roll: &RollId| self.memory.weakened.contains_key(roll) && !self.is_agreed(roll);
-        let held = self.ledger.volumes().get(volume).into_iter().flat_map(|held| held.values());
-        let surplus = held.filter(|shard| self.memory.surplus.contains_key(&(*volume, shard.hash)));
+        let waits = |roll: &RollId| self.memory().weakened.contains_key(roll) && !self.is_agreed(roll);
+        let held = self.shards().on(volume);
+        let surplus = held.filter(|shard| self.memory().surplus.contains_key(&(*volume, shard.hash)));
         surplus.filter(|shard| waits(&shard.roll)).map(|shard| shard.bytes).sum()
+    }
+
+    /// Bytes of shards on an open volume of this node that nobody wants there any more.
+    pub fn surplus_on(&self, volume: &VolumeId) -> u64 {
+        let rows = self.memory().surplus.range((*volume, Hash([0; 32]))..=(*volume, Hash([0xff; 32])));
+        rows.filter_map(|((volume, hash), _)| self.shards().get(volume, hash)).map(|shard| shard.bytes).sum()
     }
 }
 

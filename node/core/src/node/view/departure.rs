@@ -1,10 +1,9 @@
 //! Volumes that have left for good: emptied ones that were unplugged, and those that were given up.
 
 use safelight_proto::id::{RollId, VolumeId};
-use safelight_proto::record::{Body, Holding, Key, Leaver, Retired, VolumeInfo};
+use safelight_proto::record::{Body, Holding, Key, Leaver, Retired, Roll, VolumeInfo};
 
 use crate::node::state::State;
-use crate::place::meets;
 
 /// The time since when a volume is absent that was given up or has died: so long ago that nobody trusts in it, and no clock says so.
 pub(crate) const GIVEN_UP: u64 = 1;
@@ -12,52 +11,45 @@ pub(crate) const GIVEN_UP: u64 = 1;
 impl State {
     /// Whether `volume` was given up, and has not come back.
     pub fn is_given_up(&self, volume: &VolumeId) -> bool {
-        self.manifest.volume(volume).is_some_and(|(_, info)| info.absent == GIVEN_UP)
+        self.manifest().volume(volume).is_some_and(|(_, info)| info.absent == GIVEN_UP)
     }
 
     /// Whether `volume` is away and nobody waits for it: it was given up, or it was to leave and all that it holds is safe
     /// without it.
     pub fn drive_has_left(&self, volume: &VolumeId) -> bool {
-        let Some((host, info)) = self.manifest.volume(volume) else { return false };
+        let Some((host, info)) = self.manifest().volume(volume) else { return false };
         if info.absent == 0 && self.counts(&host) || !self.is_leaving(volume) {
             return false;
         }
         let topology = self.topology();
-        let held =
-            |roll: &RollId| self.manifest.holdings(roll).values().any(|held| held.contains_key(volume));
-        let mut rolls = self.manifest.rolls().map(|(roll, _)| roll);
-        info.absent == GIVEN_UP
-            || rolls.all(|roll| {
-                self.is_dead(&roll.roll)
-                    || !held(&roll.roll)
-                    || meets(&topology, &self.rule_of(roll), &self.roll_view(roll))
-            })
+        let is_safe = |roll: &Roll| self.is_dead(&roll.roll) || self.meets(&roll.roll, &topology);
+        info.absent == GIVEN_UP || self.rolls_on(volume).all(is_safe)
     }
 
-    /// What this node is to say of a volume of its own that has died: nobody waits for it, or puts anything on it. It stays in
+    /// Builds the record that declares a local volume dead: nobody waits for it, or puts anything on it. It stays in
     /// the lists until its owner gives it up.
     pub fn word_of_death(&self, volume: &VolumeId) -> Option<Body> {
-        let (host, info) = self.manifest.volume(volume)?;
+        let (host, info) = self.manifest().volume(volume)?;
         let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
-        (host == self.me && *info != dead).then_some(Body::Volume(dead))
+        (host == self.id() && *info != dead).then_some(Body::Volume(dead))
     }
 
     /// Since when `volume` is missed, milliseconds since 1970, where that is known.
     pub fn missed_since(&self, volume: &VolumeId) -> Option<u64> {
-        self.manifest.volume(volume).map(|(_, info)| info.absent).filter(|since| *since > GIVEN_UP)
+        self.manifest().volume(volume).map(|(_, info)| info.absent).filter(|since| *since > GIVEN_UP)
     }
 
-    /// What this node is to say so that nothing on `volume` counts any more, for anybody. Who gives up another's volume
+    /// Builds the records after which nothing on `volume` counts any more, for anybody. Who gives up another's volume
     /// takes it over: what its node said of it then counts no longer. Should it come back, its node says all of it anew.
     pub fn words_to_give_up(&self, volume: &VolumeId) -> Vec<Body> {
-        let Some((_, info)) = self.manifest.volume(volume) else { return Vec::new() };
+        let Some((_, info)) = self.manifest().volume(volume) else { return Vec::new() };
         let gone = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
         let retired = Retired { what: Leaver::Volume(*volume), retired: true };
         let holds = |roll: &RollId| {
-            let said = self.manifest.get(&Key::Holding(*roll, *volume, self.me)).map(|entry| &entry.body);
+            let said = self.manifest().get(&Key::Holding(*roll, *volume, self.id())).map(|entry| &entry.body);
             matches!(said, Some(Body::Holding(holding)) if !holding.held.is_empty())
         };
-        let rolls = self.manifest.rolls().map(|(roll, _)| roll.roll).filter(holds);
+        let rolls = self.manifest().rolls().map(|(roll, _)| roll.roll).filter(holds);
         let nothing = |roll| Body::Holding(Holding { roll, volume: *volume, held: Default::default() });
         [Body::Volume(gone), Body::Retired(retired)].into_iter().chain(rolls.map(nothing)).collect()
     }

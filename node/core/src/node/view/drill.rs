@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use safelight_proto::id::NodeId;
-use safelight_proto::record::Roll;
-use safelight_proto::vocabulary::{Rule, Site};
+use safelight_proto::vocabulary::Site;
 
 use crate::node::state::State;
-use crate::place::{Topology, VolumeView, evaluate_roll};
-use crate::time::FAR_AHEAD_MS;
+use crate::place::{Topology, VolumeView};
 
 /// After a drill that failed the next one comes after this long, milliseconds, or a period if that is shorter.
 const AFTER_FAILURE_MS: u64 = 24 * 3_600_000;
@@ -26,41 +24,40 @@ impl State {
     /// in line for it, and the others who would be needed are within reach. Those are not waited for beyond half a
     /// period: that they are away is then what the drill has to say.
     pub fn drill_due(&self, skip: &BTreeSet<Site>) -> Option<Site> {
-        let period = self.settings.drill_period;
-        let blind = !self.connected.is_empty() && !self.has_heard_anybody();
-        if period == 0 || blind || !self.settings.within_hours || !self.is_studio(&self.me) {
+        let period = self.settings().drill_period;
+
+        if period == 0 || self.is_blind() || !self.settings().within_hours || !self.am_studio() {
             return None;
         }
         let sites = self.drill_sites();
         if sites.len() < 2 {
             return None;
         }
-        let settled = self.presence.running_for(self.now) >= SETTLING_MS;
+        let settled = self.presence().running_for(self.now()) >= SETTLING_MS;
         // To say when the first photos came takes a look at every roll.
         let mut first = None;
         let mut due: Vec<(u64, Site)> = Vec::new();
         for site in sites.into_iter().filter(|site| !skip.contains(site) && self.is_first_for_drill(site)) {
             let since = self.drill_next(&site).or_else(|| {
-                let standing = *first.get_or_insert_with(|| self.manifest.standing());
+                let standing = *first.get_or_insert_with(|| self.manifest().standing());
                 (standing.files > 0).then(|| standing.oldest.millis().saturating_add(period))
             });
-            let Some(over) = since.and_then(|since| self.now.wall.checked_sub(since)) else { continue };
+            let Some(over) = since.and_then(|since| self.now().wall.checked_sub(since)) else { continue };
             let time = (settled || over >= period) && (over >= period / 2 || self.all_near_but(&site));
             if time && self.travellers_can_be_spared(&site) {
                 due.push((over, site));
             }
         }
         let longest = due.into_iter().max_by(|a, b| (a.0, &b.1).cmp(&(b.0, &a.1)));
-        longest.map(|(_, site)| site).filter(|_| self.manifest.standing().files > 0)
+        longest.map(|(_, site)| site).filter(|_| self.manifest().standing().files > 0)
     }
 
     /// When the next drill without `site` is due by the last one, milliseconds since 1970; nothing when there was none.
     /// One that stands in the future by a broken clock says nothing.
     fn drill_next(&self, site: &Site) -> Option<u64> {
-        let credible = |at: u64| at <= self.now.wall.saturating_add(FAR_AHEAD_MS);
-        let past = self.manifest.drills(site).filter(|drill| credible(drill.at.millis()));
+        let past = self.manifest().drills(site).filter(|drill| self.now().is_credible(drill.at.millis()));
         let last = past.max_by_key(|drill| (drill.at, drill.author))?;
-        let period = self.settings.drill_period;
+        let period = self.settings().drill_period;
         let wait = if last.drill.passed { period } else { period.min(AFTER_FAILURE_MS) };
         Some(last.at.millis().saturating_add(wait))
     }
@@ -68,13 +65,13 @@ impl State {
     /// Whether this node is the one to rehearse the loss of `site`: of the studios within reach one that stands elsewhere,
     /// for it has shards of its own that it may read, then by a hash. Two that think so do no harm.
     fn is_first_for_drill(&self, site: &Site) -> bool {
-        let near = self.connected.iter().chain([&self.me]);
+        let near = self.near();
         let studios = near.filter(|node| self.is_studio(node));
         let rank = |node: &&NodeId| {
             let draw = *blake3::hash(&[site.key().as_bytes(), &node.0].concat()).as_bytes();
-            (self.manifest.stands_at(node).as_ref() == Some(site), draw)
+            (self.manifest().stands_at(node).as_ref() == Some(site), draw)
         };
-        studios.min_by_key(rank) == Some(&self.me)
+        studios.min_by_key(rank) == Some(&self.id())
     }
 
     /// Whether all can be read without `site` though some drives lie somewhere unplugged. Where it cannot, there is nothing
@@ -82,16 +79,15 @@ impl State {
     fn travellers_can_be_spared(&self, site: &Site) -> bool {
         let topology = self.topology();
         let away =
-            |view: &&VolumeView| self.manifest.volume(&view.id).is_some_and(|(_, info)| info.absent != 0);
+            |view: &&VolumeView| self.manifest().volume(&view.id).is_some_and(|(_, info)| info.absent != 0);
         if topology.volumes().iter().find(away).is_none() {
             return true;
         }
         let there = topology.volumes().iter().filter(|view| view.site != *site && !away(view));
         let there = Topology::new(there.cloned());
         let standing =
-            self.manifest.rolls().map(|(roll, _)| roll).filter(|roll| self.manifest.is_shown(roll));
-        let readable = |roll: &Roll| evaluate_roll(&there, &Rule::default(), &self.roll_view(roll)).readable;
-        standing.into_iter().all(readable)
+            self.manifest().rolls().map(|(roll, _)| roll).filter(|roll| self.manifest().is_shown(roll));
+        standing.into_iter().all(|roll| self.is_readable(&roll.roll, &there))
     }
 
     /// Whether every node that would be needed without `site` is within reach.

@@ -1,4 +1,4 @@
-//! What would happen if volumes came, left or were lost, and what repairs have still to do.
+//! Forecasts for added, retired or lost volumes, and the repair work that is pending.
 //!
 //! The answer comes from the planner that repair uses, on the volumes that there would be; nothing is said or moved.
 
@@ -8,13 +8,13 @@ use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::vocabulary::{Rule, Site};
 
 use crate::manifest::Stage;
-use crate::node::facts::ground::Ground;
+use crate::node::facts::pool::Pool;
 use crate::node::state::State;
 use crate::node::view::survey::Survey;
 use crate::place::{LossRates, RollView, Topology, VolumeView, evaluate};
 use crate::repair::{Loss, unhealable};
 
-/// What is supposed. Volumes that are not known are ignored.
+/// A hypothetical change to the volumes. Volumes that are not known are ignored.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WhatIf {
     /// Volumes that there are not yet.
@@ -32,7 +32,7 @@ pub enum Why {
     Spread,
     /// A shard was lost or damaged.
     Remade,
-    /// It lies on a volume that leaves.
+    /// The shard lies on a volume that leaves.
     Moved,
     /// More shards protect the roll better.
     Better,
@@ -52,7 +52,7 @@ pub struct Route {
     pub why: Why,
 }
 
-/// What goes one way.
+/// The traffic on one route.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Load {
     /// Rolls that it is about.
@@ -75,7 +75,7 @@ impl Load {
     }
 }
 
-/// What all rolls survive when what was supposed has happened and nothing is repaired yet.
+/// The fault tolerance of all rolls right after the change, before any repair.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Lowest {
     /// Any so many drives may be lost; none where something cannot even be read.
@@ -88,7 +88,7 @@ pub struct Lowest {
     pub files_lost: u64,
 }
 
-/// What would be.
+/// The predicted outcome of a [`WhatIf`].
 #[derive(Debug, Clone, Default)]
 pub struct Forecast {
     /// Each roll as it is now.
@@ -97,7 +97,7 @@ pub struct Forecast {
     pub after: BTreeMap<RollId, RollView>,
     /// The volumes when all is done, with the room that is left.
     pub topology: Topology,
-    /// What goes where, and why.
+    /// The traffic that it takes, by route.
     pub loads: BTreeMap<Route, Load>,
     /// Rolls that something moves or is made of.
     pub rolls: u64,
@@ -110,7 +110,7 @@ pub struct Forecast {
 }
 
 impl State {
-    /// What would be if `what` happened. Changes nothing.
+    /// Predicts the outcome of `what`.
     pub fn forecast(&self, what: &WhatIf) -> Forecast {
         let counting = self.topology();
         let supposed = counting.volumes().iter().filter(|view| !what.lost.contains(&view.id));
@@ -121,18 +121,18 @@ impl State {
         let near = |view: &&VolumeView| self.is_near(&view.node) || added(&view.id);
         let near = Topology::new(all.volumes().iter().filter(near).cloned());
         let silent = self.silent_volumes(&all).into_iter().filter(|id| !added(id)).collect();
-        let ground = Ground::new(all, near, self.refusing()).with_silent(silent).without(what.lost.clone());
-        let mut survey = Survey::new(self, ground, &counting, what);
+        let pool = Pool::new(all, near, silent, self.refusing()).without(what.lost.clone());
+        let mut survey = Survey::new(self, pool, &counting, what);
         let (mut rules, mut before, mut after) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         let (mut right_after, mut waiting) = (Vec::new(), BTreeSet::new());
-        for (body, _) in self.manifest.rolls().filter(|(body, _)| !self.is_dead(&body.roll)) {
-            let held = self.manifest.holdings(&body.roll);
+        for (body, _) in self.manifest().rolls().filter(|(body, _)| !self.is_dead(&body.roll)) {
+            let held = self.manifest().holdings(&body.roll);
             let now = self.view_of(body, &held, |volume| counting.volume(*volume).is_some());
             let rule = self.rule_of(body);
             rules.insert(body.roll, rule);
             let wish = survey.look_at(body, rule, &held);
             // What waits for its turn shows nothing: it may be lost, and nobody misses a file.
-            if self.manifest.stage(body) == Stage::Waiting {
+            if self.manifest().stage(body) == Stage::Waiting {
                 waiting.insert(body.roll);
             } else {
                 right_after.push(survey.without_what_is_gone(&now, &held));
@@ -141,25 +141,26 @@ impl State {
             before.insert(body.roll, now);
         }
         for (roll, wish) in survey.relieve() {
-            if let Some((body, _)) = self.manifest.roll(&roll) {
-                let held = self.manifest.holdings(&roll);
+            if let Some((body, _)) = self.manifest().roll(&roll) {
+                let held = self.manifest().holdings(&roll);
                 after.insert(roll, survey.afterwards(body, &held, Some(&wish)));
             }
         }
-        let Survey { ground, loads, rolls, planned, .. } = survey;
+        let Survey { pool, loads, rolls, planned, .. } = survey;
         let stand = after.iter().filter(|(roll, _)| !waiting.contains(*roll));
         let rated = stand.map(|(roll, view)| (rules.get(roll).copied().unwrap_or_default(), view));
-        let unhealable = unhealable(&ground.all, &LossRates::default(), rated);
+        let unhealable = unhealable(pool.all(), &LossRates::default(), rated);
         let lowest = lowest(&Topology::new(supposed), &right_after);
-        Forecast { before, after, topology: ground.all, loads, rolls, lowest, unhealable, planned }
+        Forecast { before, after, topology: pool.all().clone(), loads, rolls, lowest, unhealable, planned }
     }
 
-    /// What caretaking has to do as things are: what is on its way, and what will be.
+    /// The pending repair traffic, under way or still to be planned.
     pub fn work(&self) -> BTreeMap<Route, Load> {
-        let (ground, nothing) = (self.present_ground(), WhatIf::default());
-        let mut survey = Survey::new(self, ground, &self.topology(), &nothing);
-        for (body, _) in self.manifest.rolls().filter(|(body, _)| !self.is_dead(&body.roll)) {
-            let held = self.manifest.holdings(&body.roll);
+        let (new, nothing) = (self.new_pool(), WhatIf::default());
+        let pool = if self.pool().is_like(&new) { self.pool().clone() } else { new };
+        let mut survey = Survey::new(self, pool, &self.topology(), &nothing);
+        for (body, _) in self.manifest().rolls().filter(|(body, _)| !self.is_dead(&body.roll)) {
+            let held = self.manifest().holdings(&body.roll);
             survey.look_at(body, self.rule_of(body), &held);
         }
         survey.relieve();

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use safelight_proto::id::{RollId, VolumeId};
-use safelight_proto::record::Roll;
+use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::record::{Body, Roll};
 
 use crate::manifest::Stage;
 use crate::node::state::State;
@@ -14,7 +14,7 @@ use crate::place::{RollStanding, evaluate_roll};
 impl State {
     /// Whether files that `old` lists are at least as safe when `new` lists them instead.
     pub fn can_take_over(&self, new: &RollId, old: &RollId) -> bool {
-        let (Some((new, _)), Some((old, _))) = (self.manifest.roll(new), self.manifest.roll(old)) else {
+        let (Some((new, _)), Some((old, _))) = (self.manifest().roll(new), self.manifest().roll(old)) else {
             return false;
         };
         let mut added = new.references.difference(&old.references).chain([&new.roll]);
@@ -22,15 +22,15 @@ impl State {
     }
 
     /// Silent drives count here: a laptop on the road must not conclude that `old` has nothing to lose.
-    fn is_as_safe(&self, new: &RollId, old: &Roll) -> bool {
-        let Some((new, _)) = self.manifest.roll(new) else { return false };
+    pub(crate) fn is_as_safe(&self, new: &RollId, old: &Roll) -> bool {
+        let Some(new) = self.manifest().body(new) else { return false };
         let topology = self.topology_of(|_, info| self.still_exists(&info.volume));
-        let rule = self.manifest.rule(Some(old.shoot));
+        let rule = self.manifest().rule(Some(old.shoot));
         let [new, old] = [new, old].map(|roll| {
             evaluate_roll(
                 &topology,
                 &rule,
-                &self.view_of(roll, &self.manifest.holdings(&roll.roll), |_| true),
+                &self.view_of(roll, &self.manifest().holdings(&roll.roll), |_| true),
             )
         });
         let is_safe = |roll: &RollStanding| roll.readable && roll.met();
@@ -38,31 +38,20 @@ impl State {
     }
 
     fn still_exists(&self, volume: &VolumeId) -> bool {
-        let known = self.manifest.volume(volume);
-        known.is_some_and(|(host, info)| info.absent != GIVEN_UP && !self.manifest.is_lost(&host))
+        let known = self.manifest().volume(volume);
+        known.is_some_and(|(host, info)| info.absent != GIVEN_UP && !self.manifest().is_lost(&host))
     }
 
     /// Whether `roll` could not be rebuilt even if every silent drive answered again.
     pub fn is_beyond_repair(&self, roll: &RollId) -> bool {
-        !self.manifest.has_enough_on(roll, |volume| self.still_exists(volume))
-    }
-
-    /// Whether a dead roll has to stay: a standing list still points into a roll that it was packed from, and that one is
-    /// less safe by now.
-    pub(crate) fn backs_a_reference(&self, roll: &RollId) -> bool {
-        let manifest = &self.manifest;
-        let (Some(relative), Some((roll, _))) = (manifest.relative(roll), manifest.roll(roll)) else {
-            return false;
-        };
-        let is_needed = |old: &&RollId| manifest.referring_to(old).any(|list| !manifest.is_trashed(list));
-        relative.ancestors.iter().filter(is_needed).any(|old| !self.is_as_safe(old, roll))
+        !self.manifest().has_enough_on(roll, |volume| self.still_exists(volume))
     }
 
     /// The lists that this studio should try to write anew, each with the rolls that it needs and that are beyond repair.
     /// No studio leaves it to another, which may run a version that cannot. Two replacements settle like two packings.
     pub fn broken_lists(&self) -> Vec<(Roll, BTreeSet<RollId>)> {
-        let broken = self.manifest.rolls().filter_map(|(roll, _)| {
-            if !self.manifest.is_shown(roll) {
+        let broken = self.manifest().rolls().filter_map(|(roll, _)| {
+            if !self.manifest().is_shown(roll) {
                 return None;
             }
             let needed = roll.references.iter().chain([&roll.roll]).copied();
@@ -71,7 +60,7 @@ impl State {
                 && !self.is_readable_now(&roll.roll)
                 && roll.references.iter().all(|roll| self.is_readable_now(roll));
             let is_due = (!lost.is_empty() || lacks_only_its_list)
-                && self.manifest.unaccepted_from(&roll.roll).is_none();
+                && self.manifest().unaccepted_from(&roll.roll).is_none();
             is_due.then(|| (roll.clone(), lost))
         });
         broken.collect()
@@ -79,7 +68,27 @@ impl State {
 
     /// A readable roll that was written to replace `roll` and waits for its turn.
     pub fn waiting_replacement(&self, roll: &RollId) -> Option<RollId> {
-        let waiting = self.manifest.replacements(roll).filter(|(_, new)| new.stage == Stage::Waiting);
+        let waiting = self.manifest().replacements(roll).filter(|(_, new)| new.stage == Stage::Waiting);
         waiting.map(|(new, _)| *new).find(|new| self.is_readable_now(new))
+    }
+
+    /// Whether `body` deletes something, or puts another roll in its place, that can still be rebuilt without `gone`. Then nothing
+    /// is lost when it goes with who said it.
+    pub fn can_be_taken_back(&self, body: &Body, gone: &NodeId) -> bool {
+        let roll = match body {
+            Body::Trash(trash) => Some(trash.roll),
+            Body::Packed(packed) => {
+                self.manifest().roll(&packed.roll).and_then(|(roll, _)| self.replaced(roll))
+            }
+            Body::Roll(roll) => self.replaced(roll),
+            _ => None,
+        };
+        roll.is_some_and(|roll| self.manifest().may_be_rebuilt(&roll, gone))
+    }
+
+    /// The roll that `roll` was packed from, unless others refer to `roll` by now.
+    fn replaced(&self, roll: &Roll) -> Option<RollId> {
+        let replaced = roll.replaces.as_ref().map(|replaced| replaced.roll)?;
+        self.manifest().referring_to(&roll.roll).next().is_none().then_some(replaced)
     }
 }

@@ -1,12 +1,10 @@
-//! Who belongs to the library, who answers, and whom this node counts on.
-
-use std::collections::BTreeMap;
+//! Queries on membership, reachability and grace periods.
 
 use safelight_proto::id::NodeId;
-use safelight_proto::record::{Grace, Leaver};
+use safelight_proto::message::{Comparison, JoinRequest, Proof};
+use safelight_proto::record::{Grace, Leaver, Record};
 use safelight_proto::vocabulary::Role;
 
-use crate::event::Heard;
 use crate::node::facts::memory::DAY_MS;
 use crate::node::state::State;
 
@@ -30,37 +28,41 @@ impl State {
     /// Whether this node belongs to the library. One that only a removed node had let in is a stranger, until somebody who
     /// counts lets it in.
     pub fn belongs(&self) -> bool {
-        self.manifest.members().get(&self.me).is_some()
+        self.manifest().members().get(&self.id()).is_some()
     }
 
     /// Whether this node itself was removed from the library.
     pub fn is_removed(&self) -> bool {
-        self.manifest.members().is_removed(&self.me)
+        self.manifest().members().is_removed(&self.id())
     }
 
     pub(crate) fn role_of(&self, node: &NodeId) -> Option<Role> {
-        self.manifest.members().get(node).map(|member| member.role)
+        self.manifest().members().get(node).map(|member| member.role)
+    }
+
+    pub(crate) fn am_studio(&self) -> bool {
+        self.is_studio(&self.id())
     }
 
     pub(crate) fn is_studio(&self, node: &NodeId) -> bool {
         self.role_of(node) == Some(Role::Studio)
     }
 
-    /// What a node is called.
+    /// The display name of a node.
     pub fn name_of(&self, id: &NodeId) -> String {
-        self.manifest.node(id).map_or_else(|| id.short(), |info| info.name.clone())
+        self.manifest().node(id).map_or_else(|| id.short(), |info| info.name.clone())
     }
 
     /// How `who` is; nothing for one that does not belong here.
     pub fn condition(&self, who: &NodeId) -> Option<Condition> {
-        self.manifest.members().get(who)?;
-        Some(if self.manifest.is_lost(who) {
+        self.manifest().members().get(who)?;
+        Some(if self.manifest().is_lost(who) {
             Condition::Lost
-        } else if self.manifest.is_retired(&Leaver::Node(*who)) {
+        } else if self.manifest().is_retired(&Leaver::Node(*who)) {
             Condition::Retired
         } else if self.is_near(who) {
             Condition::Online
-        } else if self.is_waited_for(who) {
+        } else if self.is_within(self.care_grace(), who) {
             Condition::Away
         } else {
             Condition::Lost
@@ -69,35 +71,30 @@ impl State {
 
     /// Whether `who` is this node or within its reach.
     pub fn is_near(&self, who: &NodeId) -> bool {
-        *who == self.me || self.connected.contains(who)
-    }
-
-    /// Whether `who` may still come back, before its shards are made again.
-    fn is_waited_for(&self, who: &NodeId) -> bool {
-        self.is_within(self.care_grace(), who)
+        *who == self.id() || self.connected().contains(who)
     }
 
     /// Whether `who` has been silent for less than `grace`. A node is waited for less long while others of its site answer:
     /// then it is the node, not the line.
     pub(crate) fn is_within(&self, grace: Grace, who: &NodeId) -> bool {
-        let away = self.presence.away_for(who, self.now);
-        let site = |node| self.manifest.members().get(node).map(|member| &member.site);
-        let site_answers = || self.connected.iter().chain([&self.me]).any(|near| site(near) == site(who));
+        let away = self.presence().away_for(who, self.now());
+        let site = |node| self.manifest().members().get(node).map(|member| &member.site);
+        let site_answers = || self.near().any(|near| site(near) == site(who));
         away < grace.node.min(grace.site) || away < if site_answers() { grace.node } else { grace.site }
     }
 
     /// How long silent nodes are expected back, for every verdict.
     pub fn grace(&self) -> Grace {
-        self.manifest.grace().unwrap_or_else(|| self.own_grace())
+        self.manifest().grace().unwrap_or_else(|| self.own_grace())
     }
 
-    /// The same, before this node makes their shards again: a vault's owner may wait for a longer or shorter time.
+    /// The grace periods before this node repairs: a vault's owner may wait for a longer or shorter time.
     pub fn care_grace(&self) -> Grace {
-        if self.settings.own_grace && !self.is_studio(&self.me) { self.own_grace() } else { self.grace() }
+        if self.settings().own_grace && !self.am_studio() { self.own_grace() } else { self.grace() }
     }
 
     fn own_grace(&self) -> Grace {
-        Grace { node: self.settings.grace_node, site: self.settings.grace_site }
+        Grace { node: self.settings().grace_node, site: self.settings().grace_site }
     }
 
     /// Whether what `who` holds counts: it belongs here, is not lost, and may come back. Who was to leave and is gone for
@@ -107,82 +104,96 @@ impl State {
     }
 
     pub(crate) fn counts_within(&self, grace: Grace, who: &NodeId) -> bool {
-        self.manifest.members().get(who).is_some()
-            && !self.manifest.is_lost(who)
+        self.manifest().members().get(who).is_some()
+            && !self.manifest().is_lost(who)
             && (self.is_near(who) || self.is_within(grace, who))
     }
 
     /// Whether `who` has ever answered this node.
     pub fn has_answered(&self, who: &NodeId) -> bool {
-        *who == self.me || self.connected.contains(who) || self.heard().contains_key(who)
+        *who == self.id() || self.connected().contains(who) || self.memory().heard.contains_key(who)
     }
 
     /// When `who` last answered, milliseconds since 1970 by this node's clock; nothing where that is not known, or it does now.
     pub fn last_answer(&self, who: &NodeId) -> Option<u64> {
-        self.heard().get(who).filter(|heard| !self.is_near(who) && heard.wall > 0).map(|heard| heard.wall)
-    }
-
-    pub(crate) fn heard(&self) -> &BTreeMap<NodeId, Heard> {
-        &self.memory.heard
+        let wall = self.memory().heard.get(who)?.wall;
+        (!self.is_near(who) && wall > 0).then_some(wall)
     }
 
     /// Members that belong here, are expected to answer, and do not.
     pub fn silent(&self) -> impl Iterator<Item = NodeId> {
-        let expected = |id: &NodeId| !self.manifest.is_lost(id) && !self.has_left(id);
-        self.manifest.members().iter().map(|(id, _)| *id).filter(move |id| !self.is_near(id) && expected(id))
+        let expected =
+            |id: &NodeId| !self.manifest().is_lost(id) && !self.manifest().is_retired(&Leaver::Node(*id));
+        let members = self.manifest().members().iter().map(|(id, _)| *id);
+        members.filter(move |id| !self.is_near(id) && expected(id))
     }
 
     /// Whether others belong to the library and none of them answers.
     pub fn is_alone(&self) -> bool {
-        self.connected.is_empty() && self.silent().next().is_some()
-    }
-
-    /// Whether `who` was told to leave: nobody waits for it to answer.
-    fn has_left(&self, who: &NodeId) -> bool {
-        self.manifest.is_retired(&Leaver::Node(*who))
+        self.connected().is_empty() && self.silent().next().is_some()
     }
 
     /// Whether everything that `peer` knew at some moment since the start has been taken in here.
     pub fn has_heard(&self, peer: &NodeId) -> bool {
-        self.heard_out.contains(peer)
+        self.presence().synced().contains(peer)
     }
 
     /// Whether all that some member knew at a moment since the start has been taken in here.
     pub(crate) fn has_heard_anybody(&self) -> bool {
-        !self.heard_out.is_empty()
+        !self.presence().synced().is_empty()
     }
 
     /// Whether an undelete that was said while this node was off would be known by now: some member that counts has
     /// told all it knows, or there is nobody to tell anything, or nobody came for as long as a deletion takes.
     pub(crate) fn has_heard_enough(&self) -> bool {
-        let others = || self.manifest.members().iter().map(|(id, _)| id).filter(|id| **id != self.me);
-        let waited = self.memory.running - self.age.started >= self.settings.quarantine.min(DAY_MS);
+        let others = || self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
+        let waited = self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS);
         waited || !others().any(|id| self.counts(id)) || others().any(|id| self.has_heard(id))
     }
 
     /// Whether this node is in touch again and has not heard yet what happened meanwhile.
     pub fn is_behind(&self) -> bool {
-        !self.connected.is_empty() && self.connected.is_subset(&self.unheard)
+        !self.connected().is_empty() && self.connected().is_subset(self.presence().awaited())
     }
 
     /// Whether every connected member has told what it knew when it connected.
     pub fn has_heard_all(&self) -> bool {
-        self.unheard.is_empty()
+        self.presence().awaited().is_empty()
     }
 
     pub(crate) fn is_blind(&self) -> bool {
-        !self.connected.is_empty() && !self.has_heard_anybody()
+        !self.connected().is_empty() && !self.has_heard_anybody()
     }
 
     /// Whether this node may invite a newcomer with `role`: any delegate a vault, the authority alone a studio.
     pub fn may_invite(&self, role: Role) -> bool {
-        role == Role::Studio || self.manifest.members().is_delegate(&self.me)
+        role == Role::Studio || self.manifest().members().is_delegate(&self.id())
     }
 
     /// When a second process with the key of `node` was last certain to run, milliseconds since 1970; nothing when that is
     /// long ago.
     pub fn twin_seen(&self, node: &NodeId) -> Option<u64> {
-        let seen = self.manifest.node(node)?.process?.twin_seen;
-        (seen > 0 && self.now.wall.saturating_sub(seen) < TWIN_REMEMBERED_MS).then_some(seen)
+        let seen = self.manifest().node(node)?.process?.twin_seen;
+        (seen > 0 && self.now().wall.saturating_sub(seen) < TWIN_REMEMBERED_MS).then_some(seen)
+    }
+
+    /// Builds the join request for a member `at` that takes it for a stranger: it shows its admission, and is told why. Should the
+    /// other take itself for removed, by the word of a studio that was removed since, it sees that both belong.
+    pub fn knock(&self, at: &NodeId) -> Option<JoinRequest> {
+        let members = self.manifest().members();
+        let member = members.get(&self.id())?;
+        Some(JoinRequest {
+            library: self.library(),
+            proof: Proof::Admit(members.admission(&self.id())?.bytes.to_vec()),
+            site: member.site.clone(),
+            name: self.name_of(&self.id()),
+            comparison: Comparison::Open,
+            records: members.standing([&self.id(), at]),
+        })
+    }
+
+    /// The records of `node` to adopt when it is removed.
+    pub fn legacy(&self, node: &NodeId) -> Vec<Record> {
+        self.manifest().legacy(node, self.now())
     }
 }

@@ -1,4 +1,4 @@
-//! A roll as the planner of repairs sees it, and what is to be done for it on some ground.
+//! Builds the repair planner's input for a roll, and plans its repair on a given pool.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,8 @@ use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Coding, Layout};
 use safelight_proto::vocabulary::Rule;
 
-use crate::node::facts::ground::{Among, Case, Ground, Planned};
+use crate::manifest::holds;
+use crate::node::facts::pool::{Among, Case, Planned, Pool};
 use crate::node::state::State;
 use crate::node::view::rolls::sealed_len;
 use crate::place::{LossRates, Planner, meets};
@@ -15,104 +16,93 @@ use crate::repair::{NOWHERE, Repair, RollCondition, Stock, plan, plan_whole, wis
 impl State {
     /// Whether the layout of `roll` meets its `rule` by itself on volumes that stay, and every shard that it wants is
     /// somewhere: the quick answer for almost all rolls, remembered.
-    pub(crate) fn is_fine(&self, roll: &RollId, rule: Rule, ground: &mut Ground) -> bool {
-        let Some((body, _)) = self.manifest.roll(roll) else { return false };
+    pub(crate) fn is_fine(&self, roll: &RollId, rule: Rule, pool: &mut Pool) -> bool {
+        let Some(body) = self.manifest().body(roll) else { return false };
         let Some((layout, coding)) = self.wished(roll) else { return false };
-        if !self.unmade(roll, ground).is_empty() || self.waits_for_the_silent(roll, ground) {
+        if !self.unmade(roll, pool).is_empty() || self.waits_for_the_silent(roll, pool) {
             return false;
         }
-        if rule.full && !self.recall_literal_copies(body, ground) {
+        if rule.full && !self.recall_literal_copies(body, pool) {
             return false;
         }
-        let key = (rule, coding.k, self.attainable(roll, layout, coding, ground, Among::All));
-        if ground.fine.contains(&key) {
-            return true;
-        }
-        let wanted = Stock { k: coding.k, held: vec![], wanted: key.2.clone(), may_grow: false };
-        let bare = RollCondition {
-            roll: *roll,
-            sealed_len: sealed_len(body),
-            codings: vec![wanted],
-            laid_out: Some(0),
-            void: false,
-            may_recode: false,
-        };
-        let fine = wish_meets(&ground.all, &key.0, &bare);
-        if fine {
-            ground.fine.insert(key);
-        }
-        fine
+        let key = (rule, coding.k, self.attainable(roll, layout, coding, pool, Among::All));
+        pool.is_fine(key, |all, (rule, k, volumes)| {
+            let wanted = Stock { k: *k, held: vec![], wanted: volumes.clone(), may_grow: false };
+            let bare = RollCondition {
+                roll: *roll,
+                sealed_len: sealed_len(body),
+                codings: vec![wanted],
+                laid_out: Some(0),
+                void: false,
+                may_recode: false,
+            };
+            wish_meets(all, rule, &bare)
+        })
     }
 
     /// The layout of `roll` that repair works for, with its coding. One is passed over when its shards were to be made in
     /// vain, too few of them are anywhere to rebuild the roll, and another coding can: who said it made the coding up.
     pub(crate) fn wished(&self, roll: &RollId) -> Option<(&Layout, &Coding)> {
-        let wished = self.manifest.laid_out(roll)?;
-        if !self.unmakeable.contains(roll) {
+        let wished = self.manifest().laid_out(roll)?;
+        if !self.trouble().is_unmakeable(roll) {
             return Some(wished);
         }
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let can = |coding: &Coding| {
             let held = holdings.get(&coding.coding).into_iter().flatten();
             let held = held.filter(|(volume, _)| {
-                self.volume_counts(volume) && !self.manifest.is_disproved(roll, volume)
+                self.volume_counts(volume) && !self.manifest().is_disproved(roll, volume)
             });
             let indexes: BTreeSet<u8> = held.flat_map(|(_, indexes)| indexes.iter().copied()).collect();
             indexes.len() >= usize::from(coding.k)
         };
-        let made_up = !can(wished.1) && self.manifest.codings(roll).into_values().any(can);
+        let made_up = !can(wished.1) && self.manifest().codings(roll).into_values().any(can);
         (!made_up).then_some(wished)
     }
 
     /// The volumes to plan with. A roll that has lost something already and would not survive the next drive does not
     /// wait for those who are away.
-    fn among(&self, roll: &RollId, ground: &Ground) -> Among {
-        if self.is_endangered_on(roll, ground) { Among::Near } else { Among::All }
+    fn among(&self, roll: &RollId, pool: &Pool) -> Among {
+        if self.is_endangered_on(roll, pool) { Among::Near } else { Among::All }
     }
 
     /// Whether a better layout is to be looked for: the present one does not meet the rule, or not until a node is back that
     /// does not answer.
-    pub(crate) fn is_short(
-        &self,
-        roll: &RollId,
-        rule: &Rule,
-        condition: &RollCondition,
-        ground: &Ground,
-    ) -> bool {
-        let among = self.among(roll, ground);
+    pub(crate) fn is_short(&self, rule: &Rule, condition: &RollCondition, pool: &Pool) -> bool {
+        let roll = &condition.roll;
+        let among = self.among(roll, pool);
         let copied = || {
-            let body = self.manifest.roll(roll).map(|(body, _)| body);
-            !rule.full || body.is_none_or(|body| self.has_literal_copies(body, ground, among))
+            let body = self.manifest().body(roll);
+            !rule.full || body.is_none_or(|body| self.has_literal_copies(body, pool, among))
         };
-        !wish_meets(ground.of(among), rule, condition) || self.waits_for_the_silent(roll, ground) || !copied()
+        !wish_meets(pool.of(among), rule, condition) || self.waits_for_the_silent(roll, pool) || !copied()
     }
 
     /// Whether `roll` falls short of its rule, and something that is wanted on a volume whose node does not answer has not
     /// come there, or is not proven to have. What is safe waits for whoever sleeps.
-    fn waits_for_the_silent(&self, roll: &RollId, ground: &Ground) -> bool {
-        let laid_out = if ground.silent.is_empty() { None } else { self.manifest.laid_out(roll) };
-        let Some((layout, _)) = laid_out.filter(|(l, _)| l.volumes.iter().any(|v| ground.silent.contains(v)))
+    fn waits_for_the_silent(&self, roll: &RollId, pool: &Pool) -> bool {
+        let laid_out = if pool.silent().is_empty() { None } else { self.manifest().laid_out(roll) };
+        let Some((layout, _)) = laid_out.filter(|(l, _)| l.volumes.iter().any(|v| pool.silent().contains(v)))
         else {
             return false;
         };
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let held = holdings.get(&layout.coding);
         let stands = |index: u8, volume: &VolumeId| {
-            held.and_then(|held| held.get(volume)).is_some_and(|indexes| indexes.contains(&index))
-                && self.manifest.believed(roll, volume)
+            holds(held, volume, index) && self.manifest().believed(roll, volume)
         };
-        let waits = (0u8..).zip(&layout.volumes).any(|(at, v)| ground.silent.contains(v) && !stands(at, v));
+        let waits = (0u8..).zip(&layout.volumes).any(|(at, v)| pool.silent().contains(v) && !stands(at, v));
         waits
-            && self.manifest.roll(roll).is_some_and(|(body, _)| {
+            && self.manifest().roll(roll).is_some_and(|(body, _)| {
                 let rule = self.rule_of(body);
-                !meets(&ground.all, &rule, &self.roll_view(body))
-                    || rule.full && !self.literal_copies_are_there(body, &ground.all)
+                !meets(pool.all(), &rule, &self.roll_view(body))
+                    || rule.full && !self.literal_copies_are_there(body, pool.all())
             })
     }
 
-    pub(crate) fn is_endangered_on(&self, roll: &RollId, ground: &Ground) -> bool {
-        self.has_lost(roll, |volume| ground.all.volume(*volume).is_none())
-            && self.is_last_line(roll, &ground.all)
+    pub(crate) fn is_endangered_on(&self, roll: &RollId, pool: &Pool) -> bool {
+        self.has_lost(roll, |volume| pool.all().volume(*volume).is_none())
+            && self.is_last_line(roll, pool.all())
     }
 
     /// Where the shards of a layout are wanted, but for those that are not there and find no room, or nobody who answers.
@@ -121,23 +111,20 @@ impl State {
         roll: &RollId,
         layout: &Layout,
         coding: &Coding,
-        ground: &Ground,
+        pool: &Pool,
         among: Among,
     ) -> Vec<VolumeId> {
         let mut volumes = layout.volumes.clone();
-        let turned_away = |volume: &VolumeId| {
-            ground.refusing.get(volume).is_some_and(|refused| *refused <= coding.shard_bytes)
-                || ground.is_silent(volume, among)
-        };
+        let turned_away =
+            |volume: &VolumeId| pool.refuses(volume, coding.shard_bytes) || pool.is_silent(volume, among);
         if !volumes.iter().any(turned_away) {
             return volumes;
         }
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let held = holdings.get(&coding.coding);
         for (index, volume) in (0u8..).zip(&mut volumes) {
-            let there =
-                held.and_then(|held| held.get(volume)).is_some_and(|indexes| indexes.contains(&index));
-            let there = there && (!ground.is_silent(volume, among) || self.manifest.believed(roll, volume));
+            let there = holds(held, volume, index);
+            let there = there && (!pool.is_silent(volume, among) || self.manifest().believed(roll, volume));
             if turned_away(volume) && !there {
                 *volume = NOWHERE;
             }
@@ -146,48 +133,45 @@ impl State {
     }
 
     /// Indexes that the layout wants and of which nobody who counts has the shard.
-    pub(crate) fn unmade(&self, roll: &RollId, ground: &Ground) -> Vec<(u8, VolumeId)> {
+    pub(crate) fn unmade(&self, roll: &RollId, pool: &Pool) -> Vec<(u8, VolumeId)> {
         let Some((layout, coding)) = self.wished(roll) else { return vec![] };
-        let holdings = self.manifest.holdings(roll);
+        let holdings = self.manifest().holdings(roll);
         let held = holdings.get(&coding.coding);
         // What lies here lies here, whatever others have found.
         let there =
-            |volume: &VolumeId| self.ledger.is_open(volume) || !self.manifest.is_disproved(roll, volume);
+            |volume: &VolumeId| self.shards().is_open(volume) || !self.manifest().is_disproved(roll, volume);
         let somewhere = |index: u8| {
             held.into_iter().flatten().any(|(volume, indexes)| {
                 indexes.contains(&index)
                     && self.volume_counts(volume)
-                    && !ground.gone.contains(volume)
+                    && !pool.is_gone(volume)
                     && there(volume)
             })
         };
         let made = usize::from(u8::MAX).min(coding.shards.len());
-        let wanted = (0u8..).zip(&layout.volumes).take(made);
-        wanted
-            .filter(|(index, volume)| ground.all.volume(**volume).is_some() && !somewhere(*index))
-            .map(|(index, volume)| (index, *volume))
-            .collect()
+        let wanted = (0u8..).zip(layout.volumes.iter().copied()).take(made);
+        wanted.filter(|(index, volume)| pool.all().volume(*volume).is_some() && !somewhere(*index)).collect()
     }
 
     /// `roll` as the planner of repairs sees it, when `by` sees to it.
-    pub(crate) fn roll_condition(&self, roll: &RollId, by: NodeId, ground: &Ground) -> Option<RollCondition> {
-        self.roll_condition_among(roll, by, ground, self.among(roll, ground))
+    pub(crate) fn roll_condition(&self, roll: &RollId, by: NodeId, pool: &Pool) -> Option<RollCondition> {
+        self.roll_condition_among(roll, by, pool, self.among(roll, pool))
     }
 
     pub(crate) fn roll_condition_among(
         &self,
         roll: &RollId,
         by: NodeId,
-        ground: &Ground,
+        pool: &Pool,
         among: Among,
     ) -> Option<RollCondition> {
-        let (body, author) = self.manifest.roll(roll)?;
-        let (holdings, layout) = (self.manifest.holdings(roll), self.wished(roll));
+        let (body, author) = self.manifest().roll(roll)?;
+        let (holdings, layout) = (self.manifest().holdings(roll), self.wished(roll));
         let believed = self.is_studio(&by) || author == by;
-        let (codings, volumes) = (self.manifest.codings(roll), ground.of(among));
-        let wished = layout.map(|(layout, coding)| self.attainable(roll, layout, coding, ground, among));
+        let (codings, volumes) = (self.manifest().codings(roll), pool.of(among));
+        let wished = layout.map(|(layout, coding)| self.attainable(roll, layout, coding, pool, among));
         let made_up =
-            self.manifest.laid_out(roll).filter(|_| layout.is_none()).map(|(layout, _)| layout.coding);
+            self.manifest().laid_out(roll).filter(|_| layout.is_none()).map(|(layout, _)| layout.coding);
         let void = made_up.is_some()
             || layout.zip(wished.as_ref()).is_some_and(|((layout, _), wished)| layout.volumes != *wished);
         let stock = |coding: &Coding| {
@@ -199,8 +183,8 @@ impl State {
             let holders = |index: u8| -> BTreeSet<VolumeId> {
                 let stays = |volume: &VolumeId| {
                     volumes.volume(*volume).is_some()
-                        && !self.manifest.is_disproved(roll, volume)
-                        && (!ground.is_silent(volume, among) || self.manifest.believed(roll, volume))
+                        && !self.manifest().is_disproved(roll, volume)
+                        && (!pool.is_silent(volume, among) || self.manifest().believed(roll, volume))
                 };
                 let held = holdings.get(&coding.coding).into_iter().flatten();
                 held.filter(|(volume, held)| held.contains(&index) && stays(volume))
@@ -222,16 +206,16 @@ impl State {
 
     /// What is to be done for `roll` under `rule` when `by` sees to it. One that waits for somebody who does not answer is
     /// laid out on the others, if they can meet the rule.
-    pub(crate) fn plan_on(&self, roll: &RollId, rule: Rule, by: NodeId, ground: &Ground) -> Option<Planned> {
-        let among = self.among(roll, ground);
-        if among != Among::All || !self.waits_for_the_silent(roll, ground) {
-            return self.plan_among(roll, rule, by, ground, among);
+    pub(crate) fn plan_on(&self, roll: &RollId, rule: Rule, by: NodeId, pool: &Pool) -> Option<Planned> {
+        let among = self.among(roll, pool);
+        if among != Among::All || !self.waits_for_the_silent(roll, pool) {
+            return self.plan_among(roll, rule, by, pool, among);
         }
-        let first = self.plan_among(roll, rule, by, ground, Among::Answering)?;
+        let first = self.plan_among(roll, rule, by, pool, Among::Answering)?;
         if first.repair != Repair::Stays {
             return Some(first);
         }
-        let planned = self.plan_among(roll, rule, by, ground, among)?;
+        let planned = self.plan_among(roll, rule, by, pool, among)?;
         Some(Planned { no_help_from: first.case, anew: first.anew || planned.anew, ..planned })
     }
 
@@ -241,13 +225,13 @@ impl State {
         roll: &RollId,
         rule: Rule,
         by: NodeId,
-        ground: &Ground,
+        pool: &Pool,
         among: Among,
     ) -> Option<Planned> {
-        let (body, _) = self.manifest.roll(roll)?;
-        let condition = self.roll_condition_among(roll, by, ground, among)?;
+        let body = self.manifest().body(roll)?;
+        let condition = self.roll_condition_among(roll, by, pool, among)?;
         if rule.full {
-            let copies = self.plan_copies(body, &condition, ground, among);
+            let copies = self.plan_copies(body, &condition, pool, among);
             let strict = (among == Among::Answering).then_some(Repair::Stays);
             if let Some(repair) = copies.or(strict) {
                 return Some(Planned { condition, repair, case: None, no_help_from: None, anew: true });
@@ -255,13 +239,13 @@ impl State {
         }
         // Where there is no room for literal copies, the roll is at least to survive what the rule names.
         let rule = Rule { full: false, ..rule };
-        let from = self.manifest.members().get(&by).map(|member| member.site.clone());
+        let from = self.manifest().members().get(&by).map(|member| member.site.clone());
         let nameless = RollCondition { roll: RollId([0; 32]), sealed_len: 0, ..condition.clone() };
         let case = Case { rule, among, from, condition: nameless };
-        if let Some(repair) = ground.known(&case, &condition) {
+        if let Some(repair) = pool.known(&case, &condition) {
             return Some(Planned { condition, repair, case: Some(case), no_help_from: None, anew: false });
         }
-        let (volumes, rates) = (ground.of(among), LossRates::default());
+        let (volumes, rates) = (pool.of(among), LossRates::default());
         let mut planner = Planner::new(volumes, rule, &rates, case.from.as_ref());
         let repair = match among {
             // Less than the rule is no reason to give up a node that will be back.

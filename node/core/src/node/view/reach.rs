@@ -1,4 +1,4 @@
-//! What verdicts are about: the drives that answer now, those that are expected back, and those that answered lately
+//! The sets of drives behind verdicts: the drives that answer now, those that are expected back, and those that answered lately
 //! enough to format a card by. Repairs have their own patience ([`State::counts`]).
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
@@ -14,13 +14,13 @@ pub const RECENT_ANSWER_MS: u64 = 10 * 60_000;
 impl State {
     /// Whether `volume` is there now: its node is within reach and finds it.
     pub fn answers(&self, volume: &VolumeId) -> bool {
-        self.manifest.volume(volume).is_some_and(|(host, info)| self.is_there(&host, info))
+        self.manifest().volume(volume).is_some_and(|(host, info)| self.is_there(&host, info))
     }
 
     fn is_there(&self, host: &NodeId, info: &VolumeInfo) -> bool {
-        match *host == self.me {
-            true => self.ledger.is_open(&info.volume),
-            false => info.absent == 0 && self.connected.contains(host) && !self.manifest.is_lost(host),
+        match *host == self.id() {
+            true => self.shards().is_open(&info.volume),
+            false => info.absent == 0 && self.connected().contains(host) && !self.manifest().is_lost(host),
         }
     }
 
@@ -44,38 +44,36 @@ impl State {
     /// purpose. What such a drive is said to hold was verified before it left.
     pub fn answered_lately(&self) -> Topology {
         let grace = self.grace();
-        let lately = |host: &NodeId| {
-            self.presence.answered_within(RECENT_ANSWER_MS, host, self.is_near(host), self.now)
-        };
+        let lately = |host: &NodeId| self.presence().answered_within(RECENT_ANSWER_MS, host, self.now());
         let travels = |host: &NodeId, info: &VolumeInfo| {
-            let own = self.manifest.members().get(host).is_some_and(|member| member.role == Role::Studio);
+            let own = self.manifest().members().get(host).is_some_and(|member| member.role == Role::Studio);
             info.absent != 0 && info.site.is_some() && own && self.has_answered(host)
         };
         self.topology_of(|host, info| {
-            *host == self.me && self.is_there(host, info)
-                || *host != self.me && info.absent == 0 && lately(host) && self.counts_within(grace, host)
+            *host == self.id() && self.is_there(host, info)
+                || *host != self.id() && info.absent == 0 && lately(host) && self.counts_within(grace, host)
                 || travels(host, info) && self.is_there_or_trusted(grace, host, info)
         })
     }
 
     /// The volumes that were there when another node last answered.
     pub(crate) fn answered_last(&self) -> Topology {
-        let away = |host: &NodeId| match *host == self.me {
+        let away = |host: &NodeId| match *host == self.id() {
             true => None,
-            false => self.has_answered(host).then(|| self.presence.away_for(host, self.now)),
+            false => self.has_answered(host).then(|| self.presence().away_for(host, self.now())),
         };
-        let last = self.manifest.members().iter().filter_map(|(id, _)| away(id)).min().unwrap_or_default();
-        let then = self.now.wall.saturating_sub(last.saturating_add(RECENT_ANSWER_MS));
+        let last = self.manifest().members().iter().filter_map(|(id, _)| away(id)).min().unwrap_or_default();
+        let then = self.now().wall.saturating_sub(last.saturating_add(RECENT_ANSWER_MS));
         self.topology_of(|host, info| {
             let answered = away(host).is_none_or(|away| away <= last.saturating_add(RECENT_ANSWER_MS));
             let was_there = info.absent == 0 || info.absent >= then;
-            self.has_answered(host) && !self.manifest.is_lost(host) && answered && was_there
+            self.has_answered(host) && !self.manifest().is_lost(host) && answered && was_there
         })
     }
 
     /// Whether `roll` can be rebuilt from what answers now.
     pub fn is_readable_now(&self, roll: &RollId) -> bool {
-        self.manifest
-            .has_enough_on(roll, |volume| self.answers(volume) && self.manifest.believed(roll, volume))
+        self.manifest()
+            .has_enough_on(roll, |volume| self.answers(volume) && self.manifest().believed(roll, volume))
     }
 }

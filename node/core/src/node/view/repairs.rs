@@ -2,31 +2,31 @@
 
 use safelight_proto::id::{NodeId, RollId};
 
-use crate::node::facts::ground::Planned;
+use crate::node::facts::pool::Planned;
 use crate::node::state::State;
 use crate::repair::Repair;
 
 impl State {
     /// Whether the layout of `roll` could be better, or wants a shard that nobody has.
     pub fn falls_short(&self, roll: &RollId) -> bool {
-        let Some((body, _)) = self.manifest.roll(roll) else { return false };
-        let ground = &self.ground;
-        let Some(condition) = self.roll_condition(roll, self.me, ground) else { return false };
-        !self.unmade(roll, ground).is_empty() || self.is_short(roll, &self.rule_of(body), &condition, ground)
+        let Some(body) = self.manifest().body(roll) else { return false };
+        let pool = self.pool();
+        let Some(condition) = self.roll_condition(roll, self.id(), pool) else { return false };
+        !self.unmade(roll, pool).is_empty() || self.is_short(&self.rule_of(body), &condition, pool)
     }
 
     /// Whether somebody can better the layout of `roll`, or is at it: not a roll for which nothing more can be done.
     pub fn can_be_bettered(&self, roll: &RollId) -> bool {
         self.falls_short(roll)
             && !self.waits_in_inbox(roll)
-            && (!self.unmade(roll, &self.ground).is_empty()
+            && (!self.unmade(roll, self.pool()).is_empty()
                 || self.caretaker(roll).is_some_and(|by| self.can_better(roll, by)))
     }
 
     /// Whether `roll` falls short and waits for a studio: it takes a new coding, which vaults do not make, and no studio
     /// within reach has a volume to make it on.
     pub fn waits_for_a_studio(&self, roll: &RollId) -> bool {
-        let mut members = self.manifest.members().iter().map(|(node, _)| node);
+        let mut members = self.manifest().members().iter().map(|(node, _)| node);
         self.falls_short(roll)
             && !self.can_be_bettered(roll)
             && members.any(|node| self.is_studio(node) && self.can_better(roll, *node))
@@ -44,17 +44,13 @@ impl State {
     /// more of it.
     pub(crate) fn waits_for_acceptance(&self, roll: &RollId) -> bool {
         let is_stopped = || self.caretaker(roll).is_some_and(|by| self.has_enough(roll, by));
-        self.is_in_inbox(roll) && (self.waits_in_inbox(roll) || self.falls_short(roll) && is_stopped())
+        self.inbox().get(roll).is_some()
+            && (self.waits_in_inbox(roll) || self.falls_short(roll) && is_stopped())
     }
 
     /// What is to be done for `roll` when `by` sees to it.
     pub(crate) fn plan_by(&self, roll: &RollId, by: NodeId) -> Option<Planned> {
-        let (body, _) = self.manifest.roll(roll)?;
-        self.plan_on(roll, self.rule_of(body), by, &self.ground)
-    }
-
-    /// Whether shards that are gone are made again: of what waits in the inbox only by the vault that took it in.
-    pub(crate) fn may_remake(&self, roll: &RollId) -> bool {
-        !self.waits_in_inbox(roll) || self.manifest.taken_in_by(roll) == Some(self.me)
+        let body = self.manifest().body(roll)?;
+        self.plan_on(roll, self.rule_of(body), by, self.pool())
     }
 }

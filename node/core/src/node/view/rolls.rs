@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{CodingId, NodeId, RollId, ShootId, VolumeId};
+use safelight_proto::id::{CodingId, Hash, NodeId, RollId, ShootId, VolumeId};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::StreamShape;
 use safelight_proto::vocabulary::Rule;
 
-use crate::manifest::Held;
+use crate::event::Want;
+use crate::manifest::{Held, Holdings, holds};
 use crate::node::state::State;
 use crate::node::view::volumes::turns_away;
 use crate::place::{Care, CodingView, Holding, Risks, RollView, Topology, evaluate_roll};
@@ -15,14 +16,18 @@ use crate::place::{Care, CodingView, Holding, Risks, RollView, Topology, evaluat
 impl State {
     /// The rule that holds for `roll`: its shoot's, and the stricter ones of shoots that refer to it.
     pub fn rule_of(&self, roll: &Roll) -> Rule {
-        let others = self.manifest.referring_to(&roll.roll).filter(|other| !self.manifest.is_trashed(other));
-        let others = others.map(|other| self.manifest.rule(Some(other.shoot)));
-        others.fold(self.manifest.rule(Some(roll.shoot)), Rule::stricter)
+        let others = self.shoots_referring_to(&roll.roll).map(|shoot| self.manifest().rule(Some(shoot)));
+        others.fold(self.manifest().rule(Some(roll.shoot)), Rule::stricter)
+    }
+
+    pub(crate) fn shoots_referring_to(&self, roll: &RollId) -> impl Iterator<Item = ShootId> {
+        let others = self.manifest().referring_to(roll);
+        others.filter(|other| !self.manifest().is_trashed(other)).map(|other| other.shoot)
     }
 
     /// One roll as the evaluator sees it: the holdings that count, and what is known to be anywhere.
     pub fn roll_view(&self, roll: &Roll) -> RollView {
-        let held = self.manifest.holdings(&roll.roll);
+        let held = self.manifest().holdings(&roll.roll);
         self.view_of(roll, &held, |volume| self.volume_counts(volume))
     }
 
@@ -30,15 +35,15 @@ impl State {
     pub(crate) fn view_of(
         &self,
         roll: &Roll,
-        held: &BTreeMap<CodingId, Held>,
+        held: &Holdings,
         counts: impl Fn(&VolumeId) -> bool,
     ) -> RollView {
-        let codings = self.manifest.codings(&roll.roll).into_values().map(|coding| {
+        let codings = self.manifest().codings(&roll.roll).into_values().map(|coding| {
             let mut known: BTreeSet<u8> = BTreeSet::new();
             let mut holdings = Vec::new();
             for (volume, indexes) in held.get(&coding.coding).into_iter().flatten() {
                 known.extend(indexes);
-                if counts(volume) && self.manifest.believed(&roll.roll, volume) {
+                if counts(volume) && self.manifest().believed(&roll.roll, volume) {
                     let holding = |index: &u8| Holding { index: (*index).into(), volume: *volume };
                     holdings.extend(indexes.iter().map(holding));
                 }
@@ -46,13 +51,13 @@ impl State {
             CodingView { k: coding.k, holdings, known_anywhere: known.len() as u16 }
         });
         let codings = codings.collect();
-        let files = self.manifest.files_left(roll);
+        let files = self.manifest().files_left(roll);
         RollView { roll: roll.roll, sealed_len: sealed_len(roll), files, needs: Vec::new(), codings }
     }
 
     /// Every roll that is to be kept, as the evaluator sees it.
     pub fn standing_rolls(&self) -> Vec<RollView> {
-        let rolls = self.manifest.rolls().map(|(roll, _)| roll).filter(|roll| !self.is_dead(&roll.roll));
+        let rolls = self.manifest().rolls().map(|(roll, _)| roll).filter(|roll| !self.is_dead(&roll.roll));
         rolls.map(|roll| self.roll_view(roll)).collect()
     }
 
@@ -63,15 +68,15 @@ impl State {
         let care = Care {
             notice_drive: days(self.grace().node),
             notice_site: days(self.grace().site),
-            scrub: days(self.settings.scrub_period),
+            scrub: days(self.settings().scrub_period),
         };
         Risks::new(topology, care, rolls)
     }
 
     /// The rolls of `shoots` that show files, and every roll that they refer to.
     pub fn rolls_with_references(&self, shoots: &BTreeSet<ShootId>) -> Vec<RollView> {
-        let rolls = shoots.iter().flat_map(|shoot| self.manifest.rolls_of(*shoot));
-        let own: Vec<&Roll> = rolls.filter(|roll| self.manifest.is_shown(roll)).collect();
+        let rolls = shoots.iter().flat_map(|shoot| self.manifest().rolls_of(*shoot));
+        let own: Vec<&Roll> = rolls.filter(|roll| self.manifest().is_shown(roll)).collect();
         self.with_references(&own)
     }
 
@@ -80,10 +85,10 @@ impl State {
         let mut wanted: BTreeSet<RollId> = own.iter().map(|roll| roll.roll).collect();
         wanted.extend(own.iter().flat_map(|roll| &roll.references));
         let shown: BTreeSet<RollId> = own.iter().map(|roll| roll.roll).collect();
-        let view = |id: &RollId| match self.manifest.roll(id) {
+        let view = |id: &RollId| match self.manifest().roll(id) {
             Some((roll, _)) => {
                 // Which of these count is for the topology to say that they are held against.
-                let view = self.view_of(roll, &self.manifest.holdings(id), |_| true);
+                let view = self.view_of(roll, &self.manifest().holdings(id), |_| true);
                 match shown.contains(id) {
                     true => RollView { needs: roll.references.iter().copied().collect(), ..view },
                     false => RollView { files: 0, ..view },
@@ -95,25 +100,24 @@ impl State {
         wanted.iter().map(view).collect()
     }
 
-    /// What is still to be brought to the volumes that want it, by the node that hosts them: bytes. A shard that nobody
+    /// Bytes still to be transferred, by destination node. A shard that nobody
     /// holds any more is not on its way, nor is one that finds no room there, or waits until a studio accepts its roll.
     pub fn pending(&self, rolls: impl IntoIterator<Item = RollId>) -> BTreeMap<NodeId, u64> {
         let mut pending = BTreeMap::new();
         for roll in rolls {
-            let Some((layout, coding)) = self.manifest.laid_out(&roll) else { continue };
-            let held = self.manifest.holdings(&roll);
+            let Some((layout, coding)) = self.manifest().laid_out(&roll) else { continue };
+            let held = self.manifest().holdings(&roll);
             let held = held.get(&layout.coding);
             for (index, volume) in (0u8..).zip(&layout.volumes) {
-                let known = self.manifest.volume(volume).filter(|(host, _)| self.counts(host));
+                let known = self.manifest().volume(volume).filter(|(host, _)| self.counts(host));
                 let Some((host, info)) = known else { continue };
-                let there =
-                    held.and_then(|held| held.get(volume)).is_some_and(|indexes| indexes.contains(&index));
+                let there = holds(held, volume, index);
                 let held_by = |(holder, indexes): (&VolumeId, &BTreeSet<u8>)| {
                     self.volume_counts(holder) && indexes.contains(&index)
                 };
                 let somewhere = held.is_some_and(|held| held.iter().any(held_by));
                 let waits = turns_away(info, coding.shard_bytes) || self.inbox_stops(&roll, volume);
-                if somewhere && (there || !waits) && !(there && self.manifest.believed(&roll, volume)) {
+                if somewhere && (there || !waits) && !(there && self.manifest().believed(&roll, volume)) {
                     *pending.entry(host).or_default() += coding.shard_bytes;
                 }
             }
@@ -123,63 +127,55 @@ impl State {
 
     /// Whether `roll` goes when its time is up: it is deleted, and no roll that stands refers to it.
     pub fn is_dead(&self, roll: &RollId) -> bool {
-        self.memory.dead.contains_key(roll)
+        self.memory().dead.contains_key(roll)
     }
 
     /// How much longer this node has to run until it gives up what it holds of `roll`, milliseconds; nothing for a roll
     /// that stays.
     pub fn time_left(&self, roll: &RollId) -> Option<u64> {
-        let since = self.memory.dead.get(roll)?;
-        Some((since + self.settings.quarantine).saturating_sub(self.memory.running))
-    }
-
-    /// Whether `roll` is gone for good: its quarantine is over here, and nobody says any more that he has anything of it.
-    /// Should somebody come back who does, it is not.
-    pub(crate) fn is_gone(&self, roll: &RollId) -> bool {
-        self.time_left(roll) == Some(0) && !self.manifest.is_held(roll)
+        let since = self.memory().dead.get(roll)?;
+        Some((since + self.settings().quarantine).saturating_sub(self.memory().running))
     }
 
     /// Bytes of shards of deleted rolls on all volumes.
     pub fn trash_bytes(&self) -> u64 {
-        self.memory.dead.keys().map(|roll| self.stored_bytes(roll)).fold(0, u64::saturating_add)
+        self.memory().dead.keys().map(|roll| self.stored_bytes(roll)).fold(0, u64::saturating_add)
     }
 
     /// Bytes of the shards of `roll` on all volumes, by their hosts' word.
     pub fn stored_bytes(&self, roll: &RollId) -> u64 {
-        let bytes = |coding| self.manifest.coding(roll, coding).map_or(0, |coding| coding.shard_bytes);
-        let holdings = self.manifest.holdings(roll);
-        let of = |held: &BTreeMap<VolumeId, BTreeSet<u8>>| held.values().map(|s| s.len() as u64).sum::<u64>();
+        let bytes = |coding| self.manifest().coding(roll, coding).map_or(0, |coding| coding.shard_bytes);
+        let holdings = self.manifest().holdings(roll);
+        let of = |held: &Held| held.values().map(|s| s.len() as u64).sum::<u64>();
         let stored = holdings.iter().map(|(coding, held)| of(held).saturating_mul(bytes(coding)));
         stored.fold(0, u64::saturating_add)
     }
 
     /// Bytes of `roll`: at least what its shards make, for its size is the word of whoever took it in.
     pub fn real_bytes(&self, roll: &Roll) -> u64 {
-        let codings = self.manifest.codings(&roll.roll).into_values();
+        let codings = self.manifest().codings(&roll.roll).into_values();
         let sealed = codings.map(|coding| coding.shard_bytes.saturating_mul(coding.k.into()));
         sealed.fold(roll.bytes, u64::max)
     }
 
     /// Whether the shard lies where its roll's layout wants it; nothing when it is not wanted any more.
     pub fn stands(&self, roll: &RollId, coding: &CodingId, index: u8) -> Option<bool> {
-        let layout = self.manifest.layout(roll).filter(|layout| layout.coding == *coding)?;
+        let layout = self.manifest().layout(roll).filter(|layout| layout.coding == *coding)?;
         let volume = layout.volumes.get(usize::from(index))?;
-        self.manifest.host_of(volume)?;
-        let held = self.manifest.holdings(roll);
-        let there = held.get(coding).and_then(|held| held.get(volume));
-        Some(there.is_some_and(|indexes| indexes.contains(&index)))
+        self.manifest().host_of(volume)?;
+        Some(holds(self.manifest().holdings(roll).get(coding), volume, index))
     }
 
     /// Whether some of `roll` is held on a volume that is `gone`.
     pub(crate) fn has_lost(&self, roll: &RollId, gone: impl Fn(&VolumeId) -> bool) -> bool {
-        let held = self.manifest.holdings(roll);
+        let held = self.manifest().holdings(roll);
         held.values().flatten().any(|(volume, indexes)| !indexes.is_empty() && gone(volume))
     }
 
     /// Whether what is held of `roll` on `topology` would not survive the loss of one more drive. What a layout wishes by now
     /// is no matter: a wish that waits protects nothing.
     pub(crate) fn is_last_line(&self, roll: &RollId, topology: &Topology) -> bool {
-        let Some((body, _)) = self.manifest.roll(roll) else { return false };
+        let Some(body) = self.manifest().body(roll) else { return false };
         let standing = evaluate_roll(topology, &Rule::default(), &self.roll_view(body));
         standing.readable && standing.copies.survives_volumes == 0
     }
@@ -191,13 +187,33 @@ impl State {
 
     /// Whether shards of `roll` may go between nodes now.
     pub(crate) fn may_move(&self, roll: &RollId) -> bool {
-        self.settings.within_hours || self.is_endangered(roll)
+        self.settings().within_hours || self.is_endangered(roll)
     }
 
-    /// Whether shards of `roll` may be brought from `from` now: it is within hours, or from drive to drive here, or the
-    /// roll is in danger.
-    pub(crate) fn may_bring(&self, roll: &RollId, from: NodeId) -> bool {
-        from == self.me || self.may_move(roll)
+    /// Returns `rolls` as if every claim of a vault that nobody has put to the proof yet were
+    /// proven. A vault's own shards are among them for a moment after it took photos in.
+    pub fn once_proven(&self, mut rolls: Vec<RollView>) -> Vec<RollView> {
+        for view in &mut rolls {
+            let held = self.manifest().holdings(&view.roll);
+            for (coding, id) in view.codings.iter_mut().zip(self.manifest().codings(&view.roll).keys()) {
+                let unproven = held.get(id).into_iter().flatten().filter(|(volume, _)| {
+                    self.volume_counts(volume) && self.manifest().audited(&view.roll, volume).is_none()
+                });
+                for (volume, indexes) in unproven {
+                    let claimed =
+                        indexes.iter().map(|index| Holding { index: (*index).into(), volume: *volume });
+                    let new: Vec<Holding> = claimed.filter(|one| !coding.holdings.contains(one)).collect();
+                    coding.holdings.extend(new);
+                }
+            }
+        }
+        rolls
+    }
+
+    /// Hash and length of a wanted shard, by its coding.
+    pub(crate) fn shard_of(&self, want: &Want) -> Option<(Hash, u64)> {
+        let coding = self.manifest().coding(&want.roll, &want.coding)?;
+        Some((*coding.shards.get(usize::from(want.index))?, coding.shard_bytes))
     }
 }
 

@@ -1,22 +1,23 @@
-//! What is to be done for the rolls on some ground, roll by roll: where their shards are wanted in the end, and what goes
+//! Dry run of repair, roll by roll: where their shards are wanted in the end, and what goes
 //! where for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
+use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Coding, Hlc, Roll};
 use safelight_proto::vocabulary::Rule;
 
-use crate::manifest::Held;
-use crate::node::facts::ground::Ground;
+use crate::manifest::{Held, Holdings};
+use crate::node::facts::pool::Pool;
 use crate::node::state::State;
 use crate::node::view::forecast::{Load, Route, WhatIf, Why};
+use crate::node::view::levels::shift;
 use crate::node::view::rolls::sealed_len;
 use crate::place::{CodingView, Holding, RollView, Topology, shard_room};
 use crate::repair::{Level, NOWHERE, Repair};
 
 /// Where the shards of a roll are wanted, in the end.
-pub(crate) struct Wish<'a> {
+pub(crate) struct Target<'a> {
     /// Nothing for a coding that there is not yet.
     coding: Option<&'a Coding>,
     k: u8,
@@ -26,10 +27,16 @@ pub(crate) struct Wish<'a> {
     makable: bool,
 }
 
+impl<'a> Target<'a> {
+    fn new(coding: &'a Coding, volumes: Vec<VolumeId>, makable: bool) -> Self {
+        Self { coding: Some(coding), k: coding.k, shard_bytes: coding.shard_bytes, volumes, makable }
+    }
+}
+
 /// Goes through the rolls and adds up what is to be done for them.
 pub(crate) struct Survey<'a> {
     state: &'a State,
-    pub(crate) ground: Ground,
+    pub(crate) pool: Pool,
     /// Volumes that shards can be had from, with their nodes and sites.
     sources: Topology,
     gone: &'a BTreeSet<VolumeId>,
@@ -47,15 +54,16 @@ pub(crate) struct Survey<'a> {
 }
 
 impl<'a> Survey<'a> {
-    pub(crate) fn new(state: &'a State, ground: Ground, counting: &Topology, what: &'a WhatIf) -> Self {
+    pub(crate) fn new(state: &'a State, pool: Pool, counting: &Topology, what: &'a WhatIf) -> Self {
         let sources = counting.volumes().iter().filter(|view| !what.lost.contains(&view.id)).cloned();
         let own = counting.volumes().iter().map(|view| view.id).filter(|id| state.is_leaving(id));
-        let levels = state.levels(&ground);
-        let pressed = levels.iter().filter(|(id, level)| level.is_nearly_full() || state.is_pressed(id));
+        let levels = state.levels(&pool);
+        let known = state.trouble().nearly_full();
+        let pressed = levels.iter().filter(|(id, level)| level.is_nearly_full() || known.contains_key(id));
         let pressed = pressed.map(|(id, _)| *id).collect();
         Self {
             state,
-            ground,
+            pool,
             sources: Topology::new(sources),
             gone: &what.lost,
             leaving: own.chain(what.leaving.iter().copied()).collect(),
@@ -69,46 +77,36 @@ impl<'a> Survey<'a> {
     }
 
     /// Notes what is to be done for one roll, and says where its shards are wanted in the end.
-    pub(crate) fn look_at(
-        &mut self,
-        body: &Roll,
-        rule: Rule,
-        held: &BTreeMap<CodingId, Held>,
-    ) -> Option<Wish<'a>> {
+    pub(crate) fn look_at(&mut self, body: &Roll, rule: Rule, held: &Holdings) -> Option<Target<'a>> {
         let state = self.state;
-        let now = state.manifest.laid_out(&body.roll).map(|(layout, coding)| Wish {
-            coding: Some(coding),
-            k: coding.k,
-            shard_bytes: coding.shard_bytes,
-            volumes: layout.volumes.clone(),
-            makable: false,
-        });
-        let fine = state.is_fine(&body.roll, rule, &mut self.ground);
+        let laid_out = state.manifest().laid_out(&body.roll);
+        let now = laid_out.map(|(layout, coding)| Target::new(coding, layout.volumes.clone(), false));
+        let fine = state.is_fine(&body.roll, rule, &mut self.pool);
         let read = if fine { None } else { self.readable(&body.roll, held) };
-        let by = read.and_then(|_| state.caretaker_on(&body.roll, &mut self.ground));
-        let wish = match by {
+        let by = read.and_then(|_| state.caretaker_on(&body.roll, &mut self.pool));
+        let target = match by {
             Some(by) => self.plan(body, rule, by, now.as_ref()).or(now),
             None => now,
         };
-        let wish = Wish { makable: by.is_some(), ..wish? };
-        let moved = self.tally(body, &wish, held, by.zip(read));
+        let target = Target { makable: by.is_some(), ..target? };
+        let moved = self.tally(body, &target, held, by.zip(read));
         self.rolls += u64::from(moved);
-        if fine && !moved && wish.volumes.iter().any(|volume| self.pressed.contains(volume)) {
-            self.resting.push((state.manifest.roll_said(&body.roll).unwrap_or_default(), body.roll, rule));
+        if fine && !moved && target.volumes.iter().any(|volume| self.pressed.contains(volume)) {
+            self.resting.push((state.manifest().roll_said(&body.roll).unwrap_or_default(), body.roll, rule));
         }
-        Some(wish)
+        Some(target)
     }
 
     /// Relieves the volumes that are nearly full, as their nodes will, once every roll was looked at; says which rolls are
     /// wanted otherwise for it.
-    pub(crate) fn relieve(&mut self) -> Vec<(RollId, Wish<'a>)> {
+    pub(crate) fn relieve(&mut self) -> Vec<(RollId, Target<'a>)> {
         let (mut levels, state) = (std::mem::take(&mut self.levels), self.state);
-        levels.retain(|id, _| !self.ground.refusing.contains_key(id) || self.pressed.contains(id));
-        for (id, level) in state.levels(&self.ground) {
+        levels.retain(|id, _| !self.pool.refuses(id, u64::MAX) || self.pressed.contains(id));
+        for (id, level) in state.levels(&self.pool) {
             levels.entry(id).and_modify(|before| before.free = level.free);
         }
         self.resting.sort_unstable();
-        let mut wishes = Vec::new();
+        let mut targets = Vec::new();
         let mut resting = std::mem::take(&mut self.resting);
         for from in std::mem::take(&mut self.pressed) {
             let relieved =
@@ -117,37 +115,35 @@ impl<'a> Survey<'a> {
                 if relieved(&levels) {
                     return true;
                 }
-                let found = state.relief_on(&self.ground, &levels, *rule, roll, from);
-                let laid_out = state.manifest.laid_out(roll);
+                let found = state.relief_on(&self.pool, &levels, *rule, roll, from);
+                let laid_out = state.manifest().laid_out(roll);
                 let (Some((to, layout, bytes)), Some((_, coding))) = (found, laid_out) else { return true };
-                levels.entry(from).and_modify(|level| level.free = level.free.saturating_add(bytes));
-                levels.entry(to).and_modify(|level| level.free = level.free.saturating_sub(bytes));
-                self.ground.take_room(&[to], bytes);
-                let host = |id: VolumeId| self.ground.all.volume(id).map(|view| view.node);
+                shift(&mut levels, from, to, bytes);
+                self.pool.take_room(&[to], bytes);
+                let host = |id: VolumeId| self.pool.all().volume(id).map(|view| view.node);
                 if let (Some(from), Some(to)) = (host(from), host(to)) {
                     self.loads.entry(Route { from, to, why: Why::Levelled }).or_default().add(bytes, *roll);
                     self.rolls += 1;
                 }
-                let (k, volumes, coding) = (coding.k, layout.volumes, Some(coding));
-                wishes.push((*roll, Wish { coding, k, shard_bytes: bytes, volumes, makable: false }));
+                targets.push((*roll, Target::new(coding, layout.volumes, false)));
                 false
             });
         }
-        wishes
+        targets
     }
 
     /// A coding of which there are shards enough.
-    fn readable(&self, roll: &RollId, held: &BTreeMap<CodingId, Held>) -> Option<&'a Coding> {
-        let codings = self.state.manifest.codings(roll);
+    fn readable(&self, roll: &RollId, held: &Holdings) -> Option<&'a Coding> {
+        let codings = self.state.manifest().codings(roll);
         codings.into_values().find(|coding| self.at_hand(coding, held).len() >= usize::from(coding.k))
     }
 
     /// The shards of a coding that can be had, each with the volumes that have it.
-    fn at_hand(&self, coding: &Coding, held: &BTreeMap<CodingId, Held>) -> BTreeMap<u8, Vec<VolumeId>> {
+    fn at_hand(&self, coding: &Coding, held: &Holdings) -> BTreeMap<u8, Vec<VolumeId>> {
         let mut there: BTreeMap<u8, Vec<VolumeId>> = BTreeMap::new();
         for (volume, indexes) in held.get(&coding.coding).into_iter().flatten() {
             if self.sources.volume(*volume).is_some()
-                && !self.state.manifest.is_disproved(&coding.roll, volume)
+                && !self.state.manifest().is_disproved(&coding.roll, volume)
             {
                 indexes.iter().for_each(|index| there.entry(*index).or_default().push(*volume));
             }
@@ -156,17 +152,17 @@ impl<'a> Survey<'a> {
     }
 
     /// A better layout than `now`, where there is one; uses the room that it takes.
-    fn plan(&mut self, body: &Roll, rule: Rule, by: NodeId, now: Option<&Wish<'_>>) -> Option<Wish<'a>> {
-        let planned = self.state.plan_on(&body.roll, rule, by, &self.ground)?;
+    fn plan(&mut self, body: &Roll, rule: Rule, by: NodeId, now: Option<&Target<'_>>) -> Option<Target<'a>> {
+        let planned = self.state.plan_on(&body.roll, rule, by, &self.pool)?;
         if planned.anew {
             self.planned += 1;
-            self.ground.remember(&planned);
+            self.pool.remember(&planned);
         }
         let (mut on, bytes) = planned.repair.added(&planned.condition);
-        let wish = match planned.repair {
+        let target = match planned.repair {
             Repair::Stays => return None,
             Repair::Complete { coding, volumes } => {
-                let coding = self.state.manifest.codings(&body.roll).into_values().nth(coding)?;
+                let coding = self.state.manifest().codings(&body.roll).into_values().nth(coding)?;
                 // Room for what is on its way already is set aside.
                 if now.and_then(|now| now.coding).is_some_and(|old| old.coding == coding.coding) {
                     let old = now.map(|now| now.volumes.as_slice()).unwrap_or_default();
@@ -176,46 +172,40 @@ impl<'a> Survey<'a> {
                     };
                     on.retain(|id| !known(id));
                 }
-                Wish {
-                    coding: Some(coding),
-                    k: coding.k,
-                    shard_bytes: coding.shard_bytes,
-                    volumes,
-                    makable: true,
-                }
+                Target::new(coding, volumes, true)
             }
             Repair::Recode(plan) => {
                 let shard_bytes = shard_room(sealed_len(body), plan.k);
-                Wish { coding: None, k: plan.k, shard_bytes, volumes: plan.assignment, makable: true }
+                Target { coding: None, k: plan.k, shard_bytes, volumes: plan.assignment, makable: true }
             }
         };
-        self.ground.take_room(&on, bytes);
-        Some(wish)
+        self.pool.take_room(&on, bytes);
+        Some(target)
     }
 
-    /// Adds up what it takes to fulfil `wish`; whether that is anything.
+    /// Adds up what it takes to fulfil `target`; whether that is anything.
     fn tally(
         &mut self,
         body: &Roll,
-        wish: &Wish<'a>,
-        held: &BTreeMap<CodingId, Held>,
+        target: &Target<'a>,
+        held: &Holdings,
         maker: Option<(NodeId, &'a Coding)>,
     ) -> bool {
-        let at_hand = wish.coding.map(|coding| self.at_hand(coding, held)).unwrap_or_default();
+        let at_hand = target.coding.map(|coding| self.at_hand(coding, held)).unwrap_or_default();
         let (mut made, mut moved) = (Vec::new(), false);
-        for (index, volume) in (0u8..).zip(&wish.volumes).filter(|(_, volume)| **volume != NOWHERE) {
+        for (index, volume) in (0u8..).zip(&target.volumes).filter(|(_, volume)| **volume != NOWHERE) {
             let holders = at_hand.get(&index).map(Vec::as_slice).unwrap_or_default();
-            let full = self.ground.refusing.get(volume).is_some_and(|refused| *refused <= wish.shard_bytes);
+            let full = self.pool.refuses(volume, target.shard_bytes);
             let waits = full || self.state.inbox_stops(&body.roll, volume);
-            let Some(to) = self.ground.all.volume(*volume).filter(|_| !waits && !holders.contains(volume))
+            let Some(to) = self.pool.all().volume(*volume).filter(|_| !waits && !holders.contains(volume))
             else {
                 continue;
             };
-            let (to, why) = (to.node, self.why(body, wish.coding, index, held, holders));
+            let (to, why) = (to.node, self.why(body, target.coding, index, held, holders));
             match self.nearest(holders, to) {
                 Some(from) => {
                     moved = true;
-                    self.add(Route { from, to, why }, wish.shard_bytes, body.roll);
+                    self.add(Route { from, to, why }, target.shard_bytes, body.roll);
                 }
                 None => made.push((to, why)),
             }
@@ -225,13 +215,13 @@ impl<'a> Survey<'a> {
             self.add(Route { from, to: by, why }, read.shard_bytes, body.roll);
         }
         for (to, why) in made {
-            self.add(Route { from: by, to, why }, wish.shard_bytes, body.roll);
+            self.add(Route { from: by, to, why }, target.shard_bytes, body.roll);
         }
         true
     }
 
     /// The other nodes that `by` reads shards from to make new ones, one for each shard that it has not itself.
-    fn read_from(&self, coding: &Coding, held: &BTreeMap<CodingId, Held>, by: NodeId) -> Vec<NodeId> {
+    fn read_from(&self, coding: &Coding, held: &Holdings, by: NodeId) -> Vec<NodeId> {
         let at_hand = self.at_hand(coding, held);
         let mut nearest: Vec<NodeId> =
             at_hand.values().filter_map(|holders| self.nearest(holders, by)).collect();
@@ -247,7 +237,7 @@ impl<'a> Survey<'a> {
             let of = |topology: &Topology| {
                 topology.volumes().iter().find(|view| view.node == node).map(|view| view.site.clone())
             };
-            of(&self.sources).or_else(|| of(&self.ground.all))
+            of(&self.sources).or_else(|| of(self.pool.all()))
         };
         let here = site(to);
         let views = holders.iter().filter_map(|volume| self.sources.volume(*volume));
@@ -264,11 +254,11 @@ impl<'a> Survey<'a> {
         body: &Roll,
         coding: Option<&Coding>,
         index: u8,
-        held: &BTreeMap<CodingId, Held>,
+        held: &Holdings,
         holders: &[VolumeId],
     ) -> Why {
         let Some(coding) = coding else { return Why::Recoded };
-        let manifest = &self.state.manifest;
+        let manifest = self.state.manifest();
         let had = |(volume, indexes): (&VolumeId, &BTreeSet<u8>)| {
             indexes.contains(&index) && self.sources.volume(*volume).is_none()
         };
@@ -295,49 +285,44 @@ impl<'a> Survey<'a> {
     }
 
     /// A roll when what was supposed has just happened: what is gone is known nowhere any more.
-    pub(crate) fn without_what_is_gone(&self, now: &RollView, held: &BTreeMap<CodingId, Held>) -> RollView {
+    pub(crate) fn without_what_is_gone(&self, now: &RollView, held: &Holdings) -> RollView {
         let mut view = now.clone();
-        for (coding, id) in view.codings.iter_mut().zip(self.state.manifest.codings(&now.roll).keys()) {
+        for (coding, id) in view.codings.iter_mut().zip(self.state.manifest().codings(&now.roll).keys()) {
             coding.known_anywhere = self.known(held.get(id)).len() as u16;
             coding.holdings.retain(|one| !self.gone.contains(&one.volume));
         }
         view
     }
 
-    /// A roll when `wish` is fulfilled, what leaves has left, and vaults have proven what they hold.
-    pub(crate) fn afterwards(
-        &self,
-        body: &Roll,
-        held: &BTreeMap<CodingId, Held>,
-        wish: Option<&Wish<'a>>,
-    ) -> RollView {
-        let manifest = &self.state.manifest;
-        let wanted = |wish: &Wish<'a>| -> Vec<Holding> {
-            let there = (0u16..).zip(wish.volumes.iter().copied());
-            let there = there.filter(|(_, volume)| self.ground.all.volume(*volume).is_some());
+    /// A roll when `target` is fulfilled, what leaves has left, and vaults have proven what they hold.
+    pub(crate) fn afterwards(&self, body: &Roll, held: &Holdings, target: Option<&Target<'a>>) -> RollView {
+        let manifest = self.state.manifest();
+        let wanted = |target: &Target<'a>| -> Vec<Holding> {
+            let there = (0u16..).zip(target.volumes.iter().copied());
+            let there = there.filter(|(_, volume)| self.pool.all().volume(*volume).is_some());
             there.map(|(index, volume)| Holding { index, volume }).collect()
         };
         let mut codings = Vec::new();
         for (id, coding) in manifest.codings(&body.roll) {
             let (mut holdings, at_hand) = (Vec::new(), self.at_hand(coding, held));
             for (index, volumes) in &at_hand {
-                let stay = volumes.iter().filter(|volume| self.ground.all.volume(**volume).is_some());
+                let stay = volumes.iter().filter(|volume| self.pool.all().volume(**volume).is_some());
                 holdings.extend(stay.map(|volume| Holding { index: (*index).into(), volume: *volume }));
             }
             let mut known = self.known(held.get(&id));
-            if let Some(wish) = wish.filter(|wish| wish.coding.is_some_and(|of| of.coding == id)) {
+            if let Some(target) = target.filter(|target| target.coding.is_some_and(|of| of.coding == id)) {
                 // What nobody can make any more stays a wish.
-                let can_be = |one: &Holding| wish.makable || at_hand.contains_key(&(one.index as u8));
-                holdings.extend(wanted(wish).into_iter().filter(can_be));
+                let can_be = |one: &Holding| target.makable || at_hand.contains_key(&(one.index as u8));
+                holdings.extend(wanted(target).into_iter().filter(can_be));
                 holdings.sort_unstable();
                 holdings.dedup();
             }
             known.extend(holdings.iter().map(|one| one.index as u8));
             codings.push(CodingView { k: coding.k, holdings, known_anywhere: known.len() as u16 });
         }
-        if let Some(wish) = wish.filter(|wish| wish.coding.is_none()) {
-            let holdings = wanted(wish);
-            codings.push(CodingView { k: wish.k, known_anywhere: holdings.len() as u16, holdings });
+        if let Some(target) = target.filter(|target| target.coding.is_none()) {
+            let holdings = wanted(target);
+            codings.push(CodingView { k: target.k, known_anywhere: holdings.len() as u16, holdings });
         }
         let files = manifest.files_left(body);
         RollView { roll: body.roll, sealed_len: sealed_len(body), files, needs: Vec::new(), codings }

@@ -1,4 +1,4 @@
-//! What a person at this node is told of a shoot: what its rule comes to, whether it can be read now, and what to do.
+//! The status of a shoot as shown to people: its verdict, whether it is readable now, and the next step.
 //!
 //! Verdicts rest on the drives that are expected back ([`State::judged`]), but no grace time makes a shoot safe that cannot
 //! be rebuilt from what answers now, nor any while nobody answers at all.
@@ -20,9 +20,9 @@ const LOOKED_AT: usize = 16;
 /// The drives as this node sees them at one moment.
 #[derive(Debug)]
 pub struct VisibleDrives {
-    /// Those that verdicts rest on.
+    /// The drives that verdicts rest on.
     pub judged: Topology,
-    /// Those that are there now.
+    /// The drives that are reachable now.
     pub answering: Topology,
     lately: Topology,
     /// Where nobody answers: the drives that were there when somebody last did.
@@ -32,11 +32,11 @@ pub struct VisibleDrives {
 /// One shoot, as a person is told of it.
 #[derive(Debug)]
 pub struct Finding {
-    /// What its rule comes to, with reason and remedy.
+    /// The verdict, with reason and remedy.
     pub judgement: Judgement,
-    /// It can be rebuilt from what answers now.
+    /// Can be rebuilt from the drives that are reachable now.
     pub readable_now: bool,
-    /// It would be safe if who is silent now never came back.
+    /// Safe even if the silent nodes never come back.
     pub safe_without_silent: bool,
     /// The rule is met by drives that answered lately: a card with these photos may be formatted.
     pub may_format: bool,
@@ -52,7 +52,7 @@ enum Missing {
 }
 
 impl State {
-    /// What this node sees now, for any number of shoots.
+    /// Snapshots the drives, to assess any number of shoots.
     pub fn sight(&self) -> VisibleDrives {
         VisibleDrives {
             judged: self.judged(),
@@ -62,7 +62,7 @@ impl State {
         }
     }
 
-    /// What is to be told of the shoot `name` (none where names cannot be read), by its rolls and all they refer to.
+    /// Assesses the shoot `name` (none where names cannot be read), by its rolls and all they refer to.
     pub fn find(
         &self,
         sight: &VisibleDrives,
@@ -98,7 +98,7 @@ impl State {
         }
     }
 
-    /// What would help all of these shoots at risk, each with its rolls: one thing for all that have the same rule. A shoot
+    /// Fills in remedies for the shoots at risk, each with its rolls: one remedy for all that have the same rule. A shoot
     /// that something else helps keeps that.
     pub fn tell_what_helps(
         &self,
@@ -153,7 +153,7 @@ impl State {
     fn way_out(&self, rolls: &[RollView]) -> String {
         if let Some(roll) = rolls.iter().find(|roll| self.waits_for_acceptance(&roll.roll)) {
             let vault =
-                self.manifest.taken_in_by(&roll.roll).map_or_else(String::new, |id| self.name_of(&id));
+                self.manifest().taken_in_by(&roll.roll).map_or_else(String::new, |id| self.name_of(&id));
             return format!(
                 "{vault} took in more than others keep before a studio accepts it. Look at it on a studio: safelight inbox"
             );
@@ -180,7 +180,7 @@ impl State {
         let mut missing: BTreeMap<Missing, BTreeSet<VolumeId>> = BTreeMap::new();
         let held = alike.iter().flatten().flat_map(|(_, held)| held).map(|holding| holding.volume);
         for volume in held.collect::<BTreeSet<_>>() {
-            match self.manifest.host_of(&volume) {
+            match self.manifest().host_of(&volume) {
                 Some(_) if self.answers(&volume) => {}
                 Some(host) if self.is_near(&host) => {
                     drop(missing.insert(Missing::Drive(volume), [volume].into()))
@@ -208,11 +208,8 @@ impl State {
                 left_out.remove(&one);
             }
         }
-        let names: BTreeSet<String> = missing
-            .keys()
-            .filter(|one| !left_out.contains(one))
-            .map(|one| self.name_of_missing(one))
-            .collect();
+        let needed = missing.keys().filter(|one| !left_out.contains(one));
+        let names: BTreeSet<String> = needed.map(|one| self.name_of_missing(one)).collect();
         match names.is_empty() {
             true => "any drive of this library that you can find".into(),
             false => list(names.iter().map(String::as_str)),
@@ -232,14 +229,14 @@ impl State {
         let mut journeys = BTreeSet::new();
         let volumes = topology.volumes().iter().map(|view| {
             let mut view = view.clone();
-            if let Some(site) = self.manifest.volume(&view.id).and_then(|(_, volume)| volume.site.clone()) {
+            if let Some(site) = self.manifest().volume(&view.id).and_then(|(_, volume)| volume.site.clone()) {
                 if site != view.site {
                     journeys.insert(format!("unplug {} and take it to {site}", view.name));
                     // There it shares its host's fate no longer, and nothing more comes to it.
                     (view.site, view.host, view.free) = (site, None, 0);
                 }
-            } else if self.manifest.seeding_at(&view.node).is_some()
-                && let Some(member) = self.manifest.members().get(&view.node)
+            } else if self.manifest().seeding_at(&view.node).is_some()
+                && let Some(member) = self.manifest().members().get(&view.node)
             {
                 let name = self.name_of(&view.node);
                 let command = format!("safelight moved {}", last_word(&name));

@@ -2,23 +2,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{NodeId, RollId, VolumeId};
-use safelight_proto::record::{Grace, Leaver, VolumeInfo};
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::{Grace, Leaver, Roll, VolumeInfo};
 use safelight_proto::vocabulary::{Media, Role, Site};
 
+use crate::node::facts::pool::Pool;
 use crate::node::state::State;
 use crate::node::view::departure::GIVEN_UP;
 use crate::place::{Topology, VolumeView, evaluate_roll, meets};
-use crate::time::FAR_AHEAD_MS;
 
 /// Shards on a removable volume that lies somewhere unmounted count so long after they were last verified, milliseconds.
 pub const TRUST_PERIOD_MS: u64 = 180 * 24 * 3_600_000;
+
+/// Nothing new is planned for a node that has been out of reach for so long, milliseconds, where others will do. One that is
+/// only started again is back before.
+const SILENT_AFTER_MS: u64 = 15_000;
 
 impl State {
     /// Whether what `volume` holds counts: its host's counts, and it is there or trusted while it is away. One that is to
     /// leave and is away is not waited for: it is as good as gone.
     pub fn volume_counts(&self, volume: &VolumeId) -> bool {
-        self.manifest.volume(volume).is_some_and(|(host, info)| self.shards_count(&host, info))
+        self.manifest().volume(volume).is_some_and(|(host, info)| self.shards_count(&host, info))
     }
 
     fn shards_count(&self, host: &NodeId, info: &VolumeInfo) -> bool {
@@ -29,21 +33,21 @@ impl State {
     /// Whether `host` finds the volume, or it is trusted while it is away.
     pub(crate) fn is_there_or_trusted(&self, grace: Grace, host: &NodeId, info: &VolumeInfo) -> bool {
         let is_awaited = info.absent != GIVEN_UP && !self.is_leaving(&info.volume);
-        info.absent == 0 || is_awaited && self.now.wall < self.trusted_until(grace, host, info)
+        info.absent == 0 || is_awaited && self.now().wall < self.trusted_until(grace, host, info)
     }
 
     /// Until when the shards of a volume that `host` does not find count, milliseconds since 1970. A time to come is a
     /// broken clock or a lie, and a vault's own word is no proof: its drives count as long as audits of others reach.
     fn trusted_until(&self, grace: Grace, host: &NodeId, info: &VolumeInfo) -> u64 {
         let volume = &info.volume;
-        let credible = |at: u64| if at <= self.now.wall.saturating_add(FAR_AHEAD_MS) { at } else { 0 };
+        let credible = |at: u64| if self.now().is_credible(at) { at } else { 0 };
         if !self.is_studio(host) {
-            let proven = self.manifest.last_proven(volume).map_or(0, |at| credible(at.millis()));
-            return proven.saturating_add(self.settings.audit_period.saturating_mul(2));
+            let proven = self.manifest().last_proven(volume).map_or(0, |at| credible(at.millis()));
+            return proven.saturating_add(self.settings().audit_period.saturating_mul(2));
         }
         match info.media {
             Media::Usb | Media::Tape | Media::Optical => {
-                let verified = self.manifest.scrubbed(volume).map_or(info.absent, |(at, _)| at.millis());
+                let verified = self.manifest().scrubbed(volume).map_or(info.absent, |(at, _)| at.millis());
                 credible(verified.max(info.since)).saturating_add(TRUST_PERIOD_MS)
             }
             _ => credible(info.absent).saturating_add(grace.node),
@@ -53,26 +57,31 @@ impl State {
     /// Whether this node, which has `volume` open, is to say again that it is here: another has said so since, and has not
     /// got it any more, or cannot be asked, or is a vault where this is a studio. Two that both have it let it be.
     pub fn may_claim(&self, volume: &VolumeId) -> bool {
-        self.manifest.volume(volume).is_some_and(|(host, info)| {
-            let outranks = self.is_studio(&self.me) && !self.is_studio(&host);
-            host != self.me && (info.absent != 0 || !self.is_near(&host) || outranks)
+        self.manifest().volume(volume).is_some_and(|(host, info)| {
+            let outranks = self.am_studio() && !self.is_studio(&host);
+            host != self.id() && (info.absent != 0 || !self.is_near(&host) || outranks)
         })
     }
 
     /// Whether `volume` is to be emptied, by itself or with its node.
     pub fn is_leaving(&self, volume: &VolumeId) -> bool {
-        let with_host = |host| self.manifest.is_retired(&Leaver::Node(host));
-        self.manifest.is_retired(&Leaver::Volume(*volume))
-            || self.manifest.host_of(volume).is_some_and(with_host)
+        let with_host = |host| self.manifest().is_retired(&Leaver::Node(host));
+        self.manifest().is_retired(&Leaver::Volume(*volume))
+            || self.manifest().host_of(volume).is_some_and(with_host)
+    }
+
+    pub(crate) fn rolls_on(&self, volume: &VolumeId) -> impl Iterator<Item = &Roll> {
+        let rolls = self.manifest().rolls().map(|(roll, _)| roll);
+        rolls.filter(|roll| {
+            self.manifest().holdings(&roll.roll).values().any(|held| held.contains_key(volume))
+        })
     }
 
     /// Whether some roll would be worse off without what `volume` holds.
     pub fn is_missed(&self, volume: &VolumeId) -> bool {
         let with = self.topology();
         let without = Topology::new(with.volumes().iter().filter(|view| view.id != *volume).cloned());
-        let holds =
-            |roll: &RollId| self.manifest.holdings(roll).values().any(|held| held.contains_key(volume));
-        self.manifest.rolls().map(|(roll, _)| roll).filter(|roll| holds(&roll.roll)).any(|roll| {
+        self.rolls_on(volume).any(|roll| {
             let (rule, view) = (self.rule_of(roll), self.roll_view(roll));
             let standing = |topology| {
                 let standing = evaluate_roll(topology, &rule, &view);
@@ -84,7 +93,7 @@ impl State {
 
     /// All about a volume but for its room, which every shard changes and which bears on plans alone.
     pub(crate) fn stand_of(&self, volume: &VolumeId) -> Option<(NodeId, VolumeInfo)> {
-        let (host, info) = self.manifest.volume(volume)?;
+        let (host, info) = self.manifest().volume(volume)?;
         Some((host, VolumeInfo { capacity: 0, free: 0, refuses: 0, waits: 0, ..info.clone() }))
     }
 
@@ -99,10 +108,10 @@ impl State {
     }
 
     /// The volumes that count and do not stay: what lies there needs no repair yet.
-    pub(crate) fn leaving(&self) -> BTreeSet<VolumeId> {
+    fn leaving(&self) -> BTreeSet<VolumeId> {
         let leaves =
             |(host, info): &(NodeId, &VolumeInfo)| !self.takes(&info.volume) && self.shards_count(host, info);
-        self.manifest.each_volume().filter(leaves).map(|(_, info)| info.volume).collect()
+        self.manifest().each_volume().filter(leaves).map(|(_, info)| info.volume).collect()
     }
 
     /// Whether anything new is to be put on `volume`.
@@ -113,10 +122,10 @@ impl State {
     /// The volumes that are `chosen`, by their nodes and what these say of them.
     pub(crate) fn topology_of(&self, chosen: impl Fn(&NodeId, &VolumeInfo) -> bool) -> Topology {
         let mut of_host: BTreeMap<NodeId, usize> = BTreeMap::new();
-        for (host, _) in self.manifest.each_volume() {
+        for (host, _) in self.manifest().each_volume() {
             *of_host.entry(host).or_default() += 1;
         }
-        let chosen = self.manifest.each_volume().filter(|(host, info)| chosen(host, info));
+        let chosen = self.manifest().each_volume().filter(|(host, info)| chosen(host, info));
         let views = chosen.filter_map(|(host, info)| {
             let view = self.volume_view(host, info)?;
             let is_one_of_many = of_host.get(&host).is_some_and(|volumes| *volumes > 1);
@@ -128,16 +137,16 @@ impl State {
 
     /// A volume as planner and evaluator see it, where `host` says so of it.
     pub(crate) fn volume_view(&self, host: NodeId, info: &VolumeInfo) -> Option<VolumeView> {
-        let member = self.manifest.members().get(&host)?;
+        let member = self.manifest().members().get(&host)?;
         let takes = self.takes(&info.volume) && info.absent == 0;
         // Then it does not share its host's fate. Only a studio's word tells that it does travel.
         let travels = info.absent != 0 && info.site.is_some() && member.role == Role::Studio;
         Some(VolumeView {
             id: info.volume,
-            name: self.manifest.node(&host).map_or_else(|| host.short(), |info| info.name.clone()),
+            name: self.name_of(&host),
             node: host,
             role: member.role,
-            site: self.manifest.site_of(info, &host)?,
+            site: self.manifest().site_of(info, &host)?,
             media: info.media,
             free: if takes { free_on(info) } else { 0 },
             used: if takes { info.capacity.saturating_sub(free_on(info)) } else { 0 },
@@ -149,24 +158,54 @@ impl State {
 
     /// Every site that a member or a volume is at.
     pub fn sites(&self) -> BTreeSet<Site> {
-        let members = self.manifest.members().iter().map(|(_, member)| member.site.clone());
+        let members = self.manifest().members().iter().map(|(_, member)| member.site.clone());
         let travelling =
-            self.manifest.each_volume().filter_map(|(host, info)| self.manifest.site_of(info, &host));
+            self.manifest().each_volume().filter_map(|(host, info)| self.manifest().site_of(info, &host));
         members.chain(travelling).collect()
     }
 
     /// The volumes that turn shards away, by their own records.
     pub(crate) fn refusing(&self) -> BTreeMap<VolumeId, u64> {
-        let volumes = self.manifest.each_volume().filter(|(_, info)| info.refuses != 0);
+        let volumes = self.manifest().each_volume().filter(|(_, info)| info.refuses != 0);
         volumes.map(|(_, info)| (info.volume, info.refuses)).collect()
     }
 
-    /// What a drive is called: "studio's usb drive 3f2a".
+    /// The display name of a drive: "studio's usb drive 3f2a".
     pub fn drive_name(&self, id: &VolumeId) -> String {
-        match self.manifest.volume(id) {
+        match self.manifest().volume(id) {
             Some((host, info)) => format!("{}'s {} drive {}", self.name_of(&host), info.media, id.short()),
             None => format!("drive {}", id.short()),
         }
+    }
+
+    /// Whether `volume` has failed to prove what it says it holds of some roll for as long as a node is waited for. Who
+    /// only lost a shard finds that out by the first question, and says so.
+    pub fn is_failing(&self, volume: &VolumeId) -> bool {
+        let grace = self.care_grace().node;
+        let long_ago = |since: &u64| since.saturating_add(grace) <= self.now().steady;
+        self.trouble().failing().get(volume).is_some_and(|rolls| rolls.values().any(long_ago))
+    }
+
+    /// Volumes that do not prove what they say they hold, with the number of rolls.
+    pub fn failing(&self) -> impl Iterator<Item = (VolumeId, usize)> {
+        self.trouble().failing().iter().map(|(volume, rolls)| (*volume, rolls.len()))
+    }
+
+    /// The volumes of `topology` whose nodes have been out of reach for a while.
+    pub(crate) fn silent_volumes(&self, topology: &Topology) -> BTreeSet<VolumeId> {
+        let is_silent = |view: &&VolumeView| {
+            !self.is_near(&view.node) && self.presence().away_for(&view.node, self.now()) >= SILENT_AFTER_MS
+        };
+        topology.volumes().iter().filter(is_silent).map(|view| view.id).collect()
+    }
+
+    /// The current volumes, less the room that is reserved, with empty caches.
+    pub(crate) fn new_pool(&self) -> Pool {
+        let all = self.staying();
+        let near = Topology::new(all.volumes().iter().filter(|view| self.is_near(&view.node)).cloned());
+        let (all, near) = (all.less_room(self.promised()), near.less_room(self.promised()));
+        let silent = self.silent_volumes(&all);
+        Pool::new(all, near, silent, self.refusing()).with_leaving(self.leaving())
     }
 }
 

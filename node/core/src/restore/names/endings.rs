@@ -1,4 +1,4 @@
-//! What the name of a file tells: which others it belongs to, and what kind of file it is.
+//! Infers from a file's name its kind and the files that it belongs with.
 
 /// Longest name of a file, in bytes.
 pub(super) const NAME_MAX: usize = 255;

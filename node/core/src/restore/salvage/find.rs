@@ -1,4 +1,4 @@
-//! What a shard file says of itself, damaged or not.
+//! Reads the metadata of a shard file, damaged or not.
 
 use safelight_proto::limit::GROUP;
 use safelight_proto::shard::{
@@ -41,7 +41,7 @@ pub struct FoundShard {
 /// A shard and the file it was found in.
 pub(super) type Gathered<S> = (FoundShard, S);
 
-/// What shard this file is. Header and footer are each looked for in both their places.
+/// Identifies the shard in a file. Header and footer are each looked for in both their places.
 pub fn examine(bytes: &impl ShardBytes) -> Result<FoundShard, NotABlock> {
     let header = header(bytes);
     let footer = footer_at_end(bytes).or_else(|| footer_before_end(bytes));

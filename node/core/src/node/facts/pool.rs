@@ -1,71 +1,78 @@
-//! The volumes that rolls are planned with: those that stay, as they are or as they would be.
+//! The storage pool: the volumes that rolls are planned with, and cached plans for them.
 //!
-//! Repair works on the ground there is. A question of the kind "what if" gets one of its own, and its answer comes from
-//! the same functions.
+//! Repair works on the real pool. A what-if query builds a pool of its own and runs the same functions on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{RollId, ShootId, VolumeId};
 use safelight_proto::vocabulary::{Rule, Site};
 
-use crate::node::state::State;
 use crate::place::{Plan, Topology, VolumeView, shard_room};
 use crate::repair::{Repair, RollCondition};
 
-/// Plans that are remembered for rolls that stand alike.
-const MAX_PLANS: usize = 10_000;
+const MAX_CACHED_PLANS: usize = 10_000;
 
-/// Nothing new is planned for a node that has been out of reach for so long, milliseconds, where others will do. One that is
-/// only started again is back before.
-const SILENT_AFTER_MS: u64 = 15_000;
+/// A shoot by its first id, and the roll that is to join it.
+type Joined = (ShootId, Option<RollId>);
 
-/// The volumes that stay, and what follows from them.
+/// A layout as far as its rule cares: the rule, k, and the volume of each shard.
+type Shape = (Rule, u8, Vec<VolumeId>);
+
+/// The volumes that stay, and cached planning results for them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Ground {
-    /// Those that stay.
-    pub(crate) all: Topology,
+pub(crate) struct Pool {
+    all: Topology,
     /// Of these the ones within reach, for rolls that cannot wait for anybody.
-    pub(crate) near: Topology,
-    /// Those of all that stay whose nodes have been out of reach for a while.
-    pub(crate) silent: BTreeSet<VolumeId>,
+    near: Topology,
+    /// Volumes whose nodes have been out of reach for a while.
+    silent: BTreeSet<VolumeId>,
     /// All that stay, with no room on the silent ones. Only made where there are such.
     answering: Topology,
     /// Volumes that turn away shards of so many bytes or more.
-    pub(crate) refusing: BTreeMap<VolumeId, u64>,
+    refusing: BTreeMap<VolumeId, u64>,
     /// Volumes that count, as long as they do, and do not stay.
     leaving: BTreeSet<VolumeId>,
     /// Volumes that count, and do not in this question. Empty but for questions.
-    pub(crate) gone: BTreeSet<VolumeId>,
+    gone: BTreeSet<VolumeId>,
     /// Layouts that meet a rule by themselves, so that a thousand like rolls are judged once.
-    pub(crate) fine: BTreeSet<(Rule, u8, Vec<VolumeId>)>,
-    /// Whether shoots have their literal copies, once all that is wanted has come: by the first id of the shoot, and the roll
-    /// that is to join it. Only as long as nothing changes.
-    pub(crate) copied: BTreeMap<(ShootId, Option<RollId>), bool>,
-    /// What was planned for rolls that stand like this one.
+    fine: BTreeSet<Shape>,
+    /// Whether shoots have their literal copies, once all that is wanted has come.
+    copied: BTreeMap<Joined, bool>,
+    /// Plans, shared by all rolls of one case.
     plans: BTreeMap<Case, Known>,
+}
+
+/// The extent of a change to the volumes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Changed {
+    /// Free room at most, and not by much.
+    Room,
+    /// Which nodes answer.
+    Reach,
+    /// Which volumes stay, their sites or media, or their room by much.
+    Volumes,
 }
 
 /// The volumes that one roll is planned with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Among {
-    /// All that stay.
     All,
-    /// The same, but nothing new is put where nobody answers.
+    /// All, but silent volumes take nothing new.
     Answering,
-    /// Those within reach, and what lies on others does not count.
+    /// Only volumes of connected nodes; shards on others do not count.
     Near,
 }
 
-/// What was found out about one case.
+/// Cached plans for one case.
 #[derive(Debug, Clone)]
 struct Known {
     /// Nothing helps rolls of so many bytes or more: for them there is no room, or no better place.
     no_help_from: u64,
-    /// What helps others.
+    /// The repair for smaller rolls.
     helps: Option<Repair>,
 }
 
-/// What a plan depends on, but for the room there is and the size of the roll: rolls of one case are planned once.
+/// Cache key of a plan: its inputs except for free room and roll size. So rolls of one case are planned once.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Case {
     pub(crate) rule: Rule,
@@ -76,30 +83,78 @@ pub(crate) struct Case {
     pub(crate) condition: RollCondition,
 }
 
-/// What is to be done for one roll.
 #[derive(Debug, Clone)]
 pub(crate) struct Planned {
     pub(crate) condition: RollCondition,
     pub(crate) repair: Repair,
     /// Nothing where others of its shoot matter, too.
     pub(crate) case: Option<Case>,
-    /// What was looked at before, and was of no help.
+    /// A case that was tried first, in vain.
     pub(crate) no_help_from: Option<Case>,
-    /// It was planned for this very roll.
+    /// Computed for this roll, not taken from the cache.
     pub(crate) anew: bool,
 }
 
-impl Ground {
-    pub(crate) fn new(all: Topology, near: Topology, refusing: BTreeMap<VolumeId, u64>) -> Self {
-        Self { all, near, refusing, ..Self::default() }
+impl Pool {
+    pub(crate) fn new(
+        all: Topology,
+        near: Topology,
+        silent: BTreeSet<VolumeId>,
+        refusing: BTreeMap<VolumeId, u64>,
+    ) -> Self {
+        let no_room = silent.iter().map(|volume| (*volume, u64::MAX)).collect();
+        let answering = if silent.is_empty() { Topology::default() } else { all.clone().less_room(&no_room) };
+        Self { all, near, silent, answering, refusing, ..Self::default() }
     }
 
-    /// The same, and the nodes of some volumes are `silent`.
-    pub(crate) fn with_silent(self, silent: BTreeSet<VolumeId>) -> Self {
-        let no_room = silent.iter().map(|volume| (*volume, u64::MAX)).collect();
-        let answering =
-            if silent.is_empty() { Topology::default() } else { self.all.clone().less_room(&no_room) };
-        Self { silent, answering, ..self }
+    pub(crate) fn with_leaving(self, leaving: BTreeSet<VolumeId>) -> Self {
+        Self { leaving, ..self }
+    }
+
+    /// Takes over the volumes of `new`, keeping the cached results that still hold.
+    pub(crate) fn refresh(&mut self, new: Self) -> Changed {
+        if self.is_like(&new) {
+            (self.all, self.near, self.answering) = (new.all, new.near, new.answering);
+            Changed::Room
+        } else if self.has_what_stays_in(&new) {
+            *self = Self { fine: std::mem::take(&mut self.fine), ..new };
+            Changed::Reach
+        } else {
+            *self = new;
+            Changed::Volumes
+        }
+    }
+
+    pub(crate) fn all(&self) -> &Topology {
+        &self.all
+    }
+
+    pub(crate) fn silent(&self) -> &BTreeSet<VolumeId> {
+        &self.silent
+    }
+
+    pub(crate) fn is_gone(&self, volume: &VolumeId) -> bool {
+        self.gone.contains(volume)
+    }
+
+    pub(crate) fn refuses(&self, volume: &VolumeId, bytes: u64) -> bool {
+        self.refusing.get(volume).is_some_and(|refused| *refused <= bytes)
+    }
+
+    /// Whether layouts of `shape` meet their rule. Only a yes from `judge` is cached.
+    pub(crate) fn is_fine(&mut self, shape: Shape, judge: impl FnOnce(&Topology, &Shape) -> bool) -> bool {
+        self.fine.contains(&shape) || judge(&self.all, &shape) && self.fine.insert(shape)
+    }
+
+    /// Whether a shoot has its literal copies. Cached until [`Self::forget_copies`].
+    pub(crate) fn has_copies(&mut self, key: Joined, judge: impl FnOnce(&Self) -> bool) -> bool {
+        let has = self.copied.get(&key).copied().unwrap_or_else(|| judge(self));
+        self.copied.insert(key, has);
+        has
+    }
+
+    pub(crate) fn forget_copies(&mut self) {
+        self.copied.clear();
     }
 
     /// Whether these are its volumes, at the same places and with about as much room, the same ones turn shards away, and the
@@ -108,22 +163,12 @@ impl Ground {
         self.has_what_stays_in(other) && alike(&self.near, &other.near) && self.silent == other.silent
     }
 
-    /// Takes over the room that the volumes of `other` have, which is like this one.
-    pub(crate) fn take_room_of(&mut self, other: Self) {
-        (self.all, self.near, self.answering) = (other.all, other.near, other.answering);
-    }
-
-    /// The same, whoever is within reach.
-    pub(crate) fn has_what_stays_in(&self, other: &Self) -> bool {
+    /// Like [`Self::is_like`], ignoring which nodes answer.
+    fn has_what_stays_in(&self, other: &Self) -> bool {
         alike(&self.all, &other.all) && (&self.refusing, &self.leaving) == (&other.refusing, &other.leaving)
     }
 
-    /// What was found to be fine on the same volumes is so here.
-    pub(crate) fn learn_fine(&mut self, other: Self) {
-        self.fine = other.fine;
-    }
-
-    /// The same, without what lies on `gone`.
+    /// Supposes that the shards on `gone` are lost.
     pub(crate) fn without(self, gone: BTreeSet<VolumeId>) -> Self {
         Self { gone, ..self }
     }
@@ -154,7 +199,7 @@ impl Ground {
     }
 
     fn note(&mut self, case: &Case, bytes: u64, repair: &Repair) {
-        if self.plans.len() >= MAX_PLANS {
+        if self.plans.len() >= MAX_CACHED_PLANS {
             return;
         }
         let known = self.plans.entry(case.clone()).or_insert(Known { no_help_from: u64::MAX, helps: None });
@@ -164,7 +209,7 @@ impl Ground {
         }
     }
 
-    /// What is known to be best for a roll in `condition` that stands like `case`.
+    /// Looks up the cached repair for a roll of `case`.
     pub(crate) fn known(&self, case: &Case, condition: &RollCondition) -> Option<Repair> {
         let known = self.plans.get(case)?;
         if condition.sealed_len >= known.no_help_from {
@@ -179,7 +224,7 @@ impl Ground {
         })
     }
 
-    /// What was planned is found out anew: room that came back by and by changes no volume much.
+    /// Drops the cached plans, which miss room that came back gradually.
     pub(crate) fn forget_plans(&mut self) {
         self.plans.clear();
     }
@@ -198,7 +243,6 @@ impl Ground {
         }
     }
 
-    /// Whether there is room for what `repair` adds to a roll in `condition`.
     fn has_room(&self, condition: &RollCondition, repair: &Repair) -> bool {
         let (added, bytes) = repair.added(condition);
         let mut wanted: BTreeMap<VolumeId, u64> = BTreeMap::new();
@@ -217,54 +261,6 @@ fn alike(old: &Topology, new: &Topology) -> bool {
     let same = |a: &VolumeView, b: &VolumeView| rough(a) == rough(b);
     let (old, new) = (old.volumes(), new.volumes());
     old.len() == new.len() && old.iter().zip(new).all(|(a, b)| same(a, b))
-}
-
-impl State {
-    /// The volumes that stay, and those of them that are within reach, less the room that is promised.
-    fn volumes_that_stay(&self) -> (Topology, Topology) {
-        let all = self.staying();
-        let near = Topology::new(all.volumes().iter().filter(|view| self.is_near(&view.node)).cloned());
-        (all.less_room(self.promised()), near.less_room(self.promised()))
-    }
-
-    /// The volumes as they are, and nothing found out about them.
-    pub(crate) fn new_ground(&self) -> Ground {
-        let (all, near) = self.volumes_that_stay();
-        let silent = self.silent_volumes(&all);
-        Ground { leaving: self.leaving(), ..Ground::new(all, near, self.refusing()) }.with_silent(silent)
-    }
-
-    /// The volumes of `topology` whose nodes have been out of reach for a while.
-    pub(crate) fn silent_volumes(&self, topology: &Topology) -> BTreeSet<VolumeId> {
-        let is_silent = |view: &&VolumeView| {
-            !self.is_near(&view.node) && self.presence.away_for(&view.node, self.now) >= SILENT_AFTER_MS
-        };
-        topology.volumes().iter().filter(is_silent).map(|view| view.id).collect()
-    }
-
-    /// What repair has found out about the volumes that stay, unless others do since it looked.
-    pub(crate) fn present_ground(&self) -> Ground {
-        let new = self.new_ground();
-        if self.ground.is_like(&new) { self.ground.clone() } else { new }
-    }
-
-    /// Whether nothing is to be done for `roll`, at a glance.
-    pub(crate) fn note_fine(&mut self, roll: &RollId) -> bool {
-        let Some((body, _)) = self.manifest.roll(roll) else { return false };
-        let rule = self.rule_of(body);
-        let mut ground = std::mem::take(&mut self.ground);
-        let fine = self.is_fine(roll, rule, &mut ground);
-        self.ground = ground;
-        fine
-    }
-
-    /// Whether this node is the caretaker of `roll` now.
-    pub(crate) fn sees_to(&mut self, roll: &RollId) -> bool {
-        let mut ground = std::mem::take(&mut self.ground);
-        let sees_to = self.may_see_to(roll, &ground) && self.caretaker_on(roll, &mut ground) == Some(self.me);
-        self.ground = ground;
-        sees_to
-    }
 }
 
 #[cfg(test)]
@@ -289,10 +285,10 @@ mod tests {
             no_help_from: None,
             anew: true,
         };
-        let mut ground = Ground::default();
-        ground.remember(&planned(100));
-        ground.remember(&planned(200));
-        let known = [99, 100, 300].map(|size| ground.known(&case, &condition(size)));
+        let mut pool = Pool::default();
+        pool.remember(&planned(100));
+        pool.remember(&planned(200));
+        let known = [99, 100, 300].map(|size| pool.known(&case, &condition(size)));
         assert_eq!(known, [None, Some(Repair::Stays), Some(Repair::Stays)]);
     }
 }

@@ -10,22 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 
-use crate::event::Step;
 use crate::node::duties::repair::Repairs;
-use crate::node::facts::ground::Among;
-use crate::node::state::State;
+use crate::node::facts::pool::Among;
+use crate::node::state::Context;
 use crate::node::view::rolls::sealed_len;
 use crate::place::{LossRates, Plan, Planner};
 use crate::repair::{NOWHERE, is_as_safe};
 
-/// Volumes are looked at this often, milliseconds.
-const LOOK_EVERY_MS: u64 = 10_000;
-
-/// Rolls that are looked at in one look.
-const MAX_ROLLS: usize = 1_024;
-
-/// Codes that are planned in one look; what none was found for is remembered.
-const MAX_PLANS: usize = 8;
+const SCAN_INTERVAL_MS: u64 = 10_000;
+const MAX_ROLLS_PER_SCAN: usize = 1_024;
+const MAX_PLANS_PER_SCAN: usize = 8;
 
 /// A new code takes no more than so many percent of the room of the old one.
 const MAX_PERCENT: u64 = 70;
@@ -36,51 +30,47 @@ pub(crate) struct Economy {
     /// The volumes that are getting full, and the rolls still to look at for them, the newest first.
     short: BTreeSet<VolumeId>,
     waiting: Vec<RollId>,
-    /// What no cheaper code was found for, as things are.
+    /// Cases for which no cheaper code was found.
     hopeless: BTreeSet<Case>,
 }
 
-/// What a cheaper code depends on: the rule, k, where the shards are wanted, and their length roughly.
+/// Cache key for a cheaper code: the rule, k, where the shards are wanted, and their length roughly.
 type Case = (Rule, u8, Vec<VolumeId>, Option<u32>);
 
 impl Repairs {
     /// Has one roll coded anew where that makes room on a volume that is getting full, when there is nothing better to do.
-    pub(crate) fn economise(&mut self, state: &mut State, step: &mut Step) {
-        if self.economy.look_due > state.now.steady || !state.is_studio(&state.me) {
+    pub(crate) fn economise(&mut self, cx: &mut Context<Self>) {
+        if self.economy.look_due > cx.now().steady || !cx.am_studio() {
             return;
         }
-        self.economy.look_due = state.now.steady + LOOK_EVERY_MS;
-        let alone = !state.connected.is_empty() && !state.has_heard_anybody();
-        if self.is_busy() || !state.settings.within_hours || alone || state.is_removed() {
+        self.economy.look_due = cx.now().steady + SCAN_INTERVAL_MS;
+
+        if self.is_busy() || !cx.settings().within_hours || cx.is_blind() || cx.is_removed() {
             return;
         }
-        let levels = state.levels(&state.ground).into_iter();
+        let levels = cx.levels(cx.pool()).into_iter();
         let short: BTreeSet<VolumeId> =
             levels.filter(|(_, level)| level.is_getting_full()).map(|(id, _)| id).collect();
         if short != self.economy.short {
-            let waiting = if short.is_empty() { Vec::new() } else { state.rolls_by_age() };
-            self.economy = Economy {
-                look_due: state.now.steady + LOOK_EVERY_MS,
-                short,
-                waiting,
-                hopeless: BTreeSet::new(),
-            };
+            let rolls = cx.manifest().rolls().map(|(roll, _)| roll.roll);
+            let waiting = if short.is_empty() { Vec::new() } else { cx.newest_first(rolls) };
+            self.economy = Economy { short, waiting, hopeless: BTreeSet::new(), ..self.economy };
         }
-        let mut plans = MAX_PLANS;
-        for _ in 0..MAX_ROLLS {
+        let mut plans = MAX_PLANS_PER_SCAN;
+        for _ in 0..MAX_ROLLS_PER_SCAN {
             let next = if plans == 0 { None } else { self.economy.waiting.pop() };
             let Some(roll) = next else { return };
-            if let Some(plan) = self.cheaper(state, &roll, &mut plans) {
-                return self.recode(state, &roll, plan, step);
+            if let Some(plan) = self.cheaper(cx, &roll, &mut plans) {
+                return self.recode(cx, &roll, plan);
             }
         }
     }
 
     /// A code that takes far less room for `roll`, which rests, and makes some on the volumes that are short of it.
-    fn cheaper(&mut self, state: &mut State, roll: &RollId, plans: &mut usize) -> Option<Plan> {
-        let (body, _) = state.manifest.roll(roll)?;
-        let (layout, coding) = state.manifest.laid_out(roll)?;
-        let (rule, len) = (state.rule_of(body), sealed_len(body));
+    fn cheaper(&mut self, cx: &mut Context<Self>, roll: &RollId, plans: &mut usize) -> Option<Plan> {
+        let body = cx.manifest().body(roll)?;
+        let (layout, coding) = cx.manifest().laid_out(roll)?;
+        let (rule, len) = (cx.rule_of(body), sealed_len(body));
         let case = (rule, coding.k, layout.volumes.clone(), coding.shard_bytes.checked_ilog2());
         let economy = &self.economy;
         let concerned = layout.volumes.iter().any(|volume| economy.short.contains(volume));
@@ -89,23 +79,23 @@ impl Repairs {
         if rule.full
             || !concerned
             || economy.hopeless.contains(&case)
-            || state.packer(roll, whole) != Some(state.me)
+            || cx.packer(roll, whole) != Some(cx.id())
         {
             return None;
         }
-        let waits = state.is_moved(roll) || state.has_enough(roll, state.me);
-        if state.is_dead(roll) || waits || !state.note_fine(roll) {
+        let waits = cx.reservations().is_moved(roll) || cx.has_enough(roll, cx.id());
+        if cx.is_dead(roll) || waits || !cx.check_fine(roll) {
             return None;
         }
         *plans -= 1;
-        let volumes = state.ground.of(Among::Answering);
-        let site = state.manifest.members().get(&state.me).map(|member| member.site.clone());
+        let volumes = cx.pool().of(Among::Answering);
+        let site = cx.manifest().members().get(&cx.id()).map(|member| member.site.clone());
         let rates = LossRates::default();
         let plan = Planner::new(volumes, rule, &rates, site.as_ref()).strictly().plan(len).ok();
-        let (layout, coding) = state.manifest.laid_out(roll)?;
+        let (layout, coding) = cx.manifest().laid_out(roll)?;
         let is_cheaper = |plan: &Plan| {
-            let before = on_volumes(&layout.volumes, coding.shard_bytes);
-            let after = on_volumes(&plan.assignment, plan.shard_bytes);
+            let before = bytes_per_volume(&layout.volumes, coding.shard_bytes);
+            let after = bytes_per_volume(&plan.assignment, plan.shard_bytes);
             let all = |of: &BTreeMap<VolumeId, u64>| {
                 of.values().fold(0u64, |sum, bytes| sum.saturating_add(*bytes))
             };
@@ -124,8 +114,7 @@ impl Repairs {
     }
 }
 
-/// Bytes that shards of `bytes` take on each of these volumes.
-fn on_volumes(volumes: &[VolumeId], bytes: u64) -> BTreeMap<VolumeId, u64> {
+fn bytes_per_volume(volumes: &[VolumeId], bytes: u64) -> BTreeMap<VolumeId, u64> {
     let mut on: BTreeMap<VolumeId, u64> = BTreeMap::new();
     for volume in volumes.iter().filter(|volume| **volume != NOWHERE) {
         let sum = on.entry(*volume).or_default();

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use safelight_proto::id::RollId;
 
-use crate::event::{Brake, Effect, MassDeletion, Memory, Shard, Step, Write};
+use crate::event::{MassDeletion, Memory, Shard};
 use crate::node::facts::memory::DAY_MS;
 use crate::node::state::State;
 
@@ -26,76 +26,55 @@ const MANY_FILES: u64 = 500;
 impl State {
     /// Why this node gives up nothing, until its owner says so.
     pub fn braked(&self) -> Option<MassDeletion> {
-        self.memory.brake.held
+        self.memory().brake.held
     }
 
-    pub(crate) fn release_brake(&mut self, step: &mut Step) {
-        self.sort_deletions(step);
-        let brake = Brake { held: None, released: self.memory.running + 1 };
-        self.memory.brake = brake;
-        step.writes.push(Write::Brake(brake));
-        // What comes next is after it: of one millisecond nothing is both looked at and not.
-        self.memory.running += 1;
-        self.keep_time(step);
-    }
-
-    /// Stops everything when too much is to go.
-    pub(crate) fn watch(&mut self, step: &mut Step) {
-        let Memory { dead, surplus, weakened, brake, .. } = &self.memory;
-        let since = || dead.values().chain(surplus.values()).chain(weakened.values());
-        if self.settings.brake_percent == 0
-            || brake.held.is_some()
-            || !since().any(|since| self.is_late(*since, MONTH_MS))
-        {
-            return;
-        }
-        if let Some(mass) = self.mass_beside(&[]) {
-            self.memory.brake.held = Some(mass);
-            step.writes.push(Write::Brake(self.memory.brake));
-            step.effects.push(Effect::Alert(mass));
-        }
+    /// The mass deletion for which the brake must engage now, if any.
+    pub(crate) fn reason_to_brake(&self) -> Option<MassDeletion> {
+        let Memory { dead, surplus, weakened, brake, .. } = self.memory();
+        let mut since = dead.values().chain(surplus.values()).chain(weakened.values());
+        let is_armed = self.settings().brake_percent != 0 && brake.held.is_none();
+        (is_armed && since.any(|since| self.is_late(*since, MONTH_MS))).then(|| self.mass_beside(&[]))?
     }
 
     /// Whether the brake holds, or would if these rolls died now, too.
     pub(crate) fn would_brake(&self, rolls: &[RollId]) -> bool {
-        self.settings.brake_percent != 0 && (self.braked().is_some() || self.mass_beside(rolls).is_some())
+        self.settings().brake_percent != 0 && (self.braked().is_some() || self.mass_beside(rolls).is_some())
     }
 
     /// What was too much, with `more` rolls.
     fn mass_beside(&self, more: &[RollId]) -> Option<MassDeletion> {
-        let percent = u64::from(self.settings.brake_percent);
+        let percent = u64::from(self.settings().brake_percent);
         let spans = [(DAY_MS, percent), (MONTH_MS, percent.max(MONTHS_PERCENT))];
         let of_library = spans.into_iter().map(|(span, percent)| (self.gone_within(span, more), percent));
-        let own = (!self.is_studio(&self.me)).then(|| (self.gone_from_here(), percent.max(OWN_PERCENT)));
+        let own = (!self.am_studio()).then(|| (self.gone_from_here(), percent.max(OWN_PERCENT)));
         of_library.chain(own).find(|(mass, percent)| is_mass(mass, *percent)).map(|(mass, _)| mass)
     }
 
     /// Whether what began at this running time did so within `span`, and its owner has not looked at it.
     fn is_late(&self, since: u64, span: u64) -> bool {
-        let memory = &self.memory;
+        let memory = self.memory();
         since >= memory.brake.released && since.saturating_add(span) > memory.running
     }
 
     /// What was deleted or weakened within `span` of running time and is still held by anybody, and `more`, against the library
     /// as it was. What was gone before this node came counts on neither side.
     fn gone_within(&self, span: u64, more: &[RollId]) -> MassDeletion {
-        let Memory { dead, weakened, .. } = &self.memory;
+        let Memory { dead, weakened, .. } = self.memory();
         let mut mass = MassDeletion::default();
-        for (roll, _) in self.manifest.rolls() {
+        for (roll, _) in self.manifest().rolls() {
             let died = dead.get(&roll.roll);
             let late = |since: &u64| self.is_late(*since, span);
             let goes = died.is_some_and(late) || weakened.get(&roll.roll).is_some_and(late);
             // A roll that nobody holds anything of may be anybody's invention.
-            if died.is_some() && !goes || !self.manifest.is_held(&roll.roll) {
+            if died.is_some() && !goes || !self.manifest().is_held(&roll.roll) {
                 continue;
             }
             // A list that was written anew takes no photo with it, and nothing of it is to be erased here.
-            let is_replaced = || self.manifest.relative(&roll.roll).is_some_and(|old| !old.owners.is_empty());
-            if goes
-                && roll.data_bytes == 0
-                && is_replaced()
-                && self.ledger.of_roll(&roll.roll).next().is_none()
-            {
+            let is_replaced =
+                || self.manifest().relative(&roll.roll).is_some_and(|old| !old.owners.is_empty());
+            let is_here = || self.shards().of_roll(&roll.roll).next().is_some();
+            if goes && roll.data_bytes == 0 && is_replaced() && !is_here() {
                 continue;
             }
             add(&mut mass, (roll.files, roll.data_bytes), goes || more.contains(&roll.roll));
@@ -106,15 +85,15 @@ impl State {
     /// What of all that lies on this node's own drives was deleted or wanted elsewhere within the long span. What this node
     /// laid out itself it knows to be right.
     fn gone_from_here(&self) -> MassDeletion {
-        let Memory { dead, surplus, .. } = &self.memory;
+        let Memory { dead, surplus, .. } = self.memory();
         let (mut mass, mut counted) = (MassDeletion::default(), BTreeSet::new());
-        for (volume, shards) in self.ledger.volumes() {
+        for (volume, shards) in self.ledger() {
             for Shard { hash, roll, bytes, .. } in shards.values() {
-                let by_others = || self.manifest.layout_author(roll) != Some(self.me);
+                let by_others = || self.manifest().layout_author(roll) != Some(self.id());
                 let unwanted = surplus.get(&(*volume, *hash)).filter(|_| by_others());
                 let goes = [dead.get(roll), unwanted].into_iter().flatten();
                 let goes = goes.into_iter().any(|since| self.is_late(*since, MONTH_MS));
-                let Some((body, _)) = self.manifest.roll(roll) else { continue };
+                let Some(body) = self.manifest().body(roll) else { continue };
                 let files = if counted.insert((*roll, goes)) { body.files } else { 0 };
                 add(&mut mass, (files, *bytes), goes);
             }

@@ -1,31 +1,27 @@
-//! What this node says: signed, and later than all that it knows to have been said about the same.
+//! Publishes records: signs each with a timestamp after all known records on the same subject.
 
 use ed25519_dalek::SigningKey;
 use safelight_proto::id::NodeId;
 use safelight_proto::record::{Body, Hlc, Key, Record};
 
-use crate::event::{Effect, Step};
-use crate::node::state::State;
+use crate::event::Effect;
+use crate::node::facts::dirty::Topic;
+use crate::node::state::{State, Writer};
 
-impl State {
-    /// The latest time of a record that this node knows; its own clock may be behind.
-    pub fn last_said(&self) -> Hlc {
-        self.clock.last()
-    }
-
+impl Writer<'_> {
     /// Signs and takes in what this node says. Tells everyone once it is durable. One that does not belong has no say.
-    pub(crate) fn say(&mut self, bodies: Vec<Body>, step: &mut Step) {
+    pub(crate) fn say(&mut self, bodies: Vec<Body>) {
         if !self.belongs() {
             return;
         }
-        let key = self.identity.key.clone();
+        let key = self.local.identity.key.clone();
         let bodies = bodies.into_iter().map(|body| self.introduce(body)).collect();
-        self.say_as(&key, bodies, step);
+        self.say_as(&key, bodies);
     }
 
-    pub(crate) fn say_as(&mut self, key: &SigningKey, bodies: Vec<Body>, step: &mut Step) {
+    pub(crate) fn say_as(&mut self, key: &SigningKey, bodies: Vec<Body>) {
         if !bodies.is_empty() {
-            self.changes.said = true;
+            self.state.dirty.mark(Topic::Published);
         }
         let orders_files = |body: &Body| matches!(body, Body::Roll(_) | Body::Trash(_));
         let files = if bodies.iter().any(orders_files) { self.after_all_files() } else { Hlc::default() };
@@ -36,48 +32,29 @@ impl State {
             // A refusal is told from a deletion by this record being no older than the trash record.
             let refuses = matches!(&body, Body::Packed(packed) if !packed.stands);
             let files = if orders_files(&body) || refuses { files } else { Hlc::default() };
-            let hlc = self.clock.tick(self.now).max(self.just_after(&body, key)).max(files);
-            let record = Record::sign(self.identity.library, hlc, body, key);
-            step.effects.push(Effect::Publish(record.bytes.to_vec()));
-            self.take(record, step);
+            let hlc = self.state.local.clock.tick(self.state.now).max(self.just_after(&body, key)).max(files);
+            let record = Record::sign(self.library(), hlc, body, key);
+            self.step.effects.push(Effect::Publish(record.bytes.to_vec()));
+            self.take(record);
         }
     }
 
     /// Says as of `at` what was known then, so that it outdoes nothing that came since.
-    pub(crate) fn say_as_of(&mut self, at: Hlc, body: Body, step: &mut Step) {
+    pub(super) fn say_as_of(&mut self, at: Hlc, body: Body) {
         if self.belongs() {
-            let record = Record::sign(self.identity.library, at, body, &self.identity.key);
-            step.effects.push(Effect::Publish(record.bytes.to_vec()));
-            self.take(record, step);
+            let record = Record::sign(self.library(), at, body, &self.local.identity.key);
+            self.step.effects.push(Effect::Publish(record.bytes.to_vec()));
+            self.take(record);
         }
     }
 
     /// The moment after all that was said about the same: who says something now has the last word, whatever broken clock
     /// spoke before. The own clock does not follow, and nobody follows a thief to where nothing can be said any more.
-    pub(crate) fn just_after(&self, body: &Body, key: &SigningKey) -> Hlc {
+    fn just_after(&self, body: &Body, key: &SigningKey) -> Hlc {
         let by = NodeId(key.verifying_key().to_bytes());
         let last_own = self.manifest.get(&body.key(by)).map(|entry| entry.hlc);
         let said = self.said_about(body, by).into_iter().filter(|said| self.now.can_be_outdone(*said));
         said.chain(last_own).max().map_or(Hlc::default(), Hlc::following)
-    }
-
-    /// When each word was said that `body` has to come after to stand.
-    fn said_about(&self, body: &Body, by: NodeId) -> Vec<Hlc> {
-        let mut said: Vec<Hlc> =
-            self.manifest.range(body.key(by).rivals()).map(|(_, entry)| entry.hlc).collect();
-        if let Body::Audit(audit) = body
-            && let Some(host) = self.manifest.host_of(&audit.volume)
-        {
-            // A proof counts when it came after its holder was found again.
-            said.extend(self.manifest.range(Key::Lost(host, host).rivals()).map(|(_, entry)| entry.hlc));
-        }
-        said
-    }
-
-    /// Whether `by` has said this already, and it does not stand only because another's word cannot be outdone.
-    pub(crate) fn is_said_in_vain(&self, body: &Body, by: NodeId) -> bool {
-        self.manifest.get(&body.key(by)).is_some_and(|said| said.body == *body)
-            && self.said_about(body, by).into_iter().any(|said| !self.now.can_be_outdone(said))
     }
 
     /// The moment after all that is known to have been taken in or deleted. Of several files with one name the last one has it,
@@ -86,16 +63,25 @@ impl State {
         let rolls = self.manifest.rolls().map(|(roll, _)| &roll.roll);
         let deleted = |roll| self.manifest.deletion(roll).map(|deletion| deletion.at);
         let said = rolls.flat_map(|roll| [self.manifest.roll_said(roll), deleted(roll)]);
-        said.flatten()
-            .filter(|said| self.now.can_be_outdone(*said))
-            .max()
-            .map_or(Hlc::default(), Hlc::following)
+        let latest = said.flatten().filter(|said| self.now.can_be_outdone(*said)).max();
+        latest.map_or(Hlc::default(), Hlc::following)
+    }
+
+    /// Adds this process to a node record.
+    fn introduce(&mut self, body: Body) -> Body {
+        let Body::Node(info) = body else { return body };
+        let known = self.manifest.get(&Key::Node(self.id())).map_or(Hlc::default(), |entry| entry.hlc);
+        let began = known.following().max(self.last_said()).max(Hlc::at(self.now.wall));
+        // A twin stays known over a restart.
+        let twin_seen = self.twin_seen(&self.id()).unwrap_or_default();
+        Body::Node(self.state.process.announce(info, began, twin_seen))
     }
 
     /// Goes on from what this node said before it was started, unless its clock was far ahead then.
-    pub(crate) fn resume_clock(&mut self) {
-        let own = self.manifest.entries().filter(|(_, entry)| entry.author == self.me);
-        own.for_each(|(_, entry)| self.clock.observe(entry.hlc, self.now));
+    pub(super) fn resume_clock(&mut self) {
+        let State { manifest, local, now, .. } = &mut *self.state;
+        let own = manifest.entries().filter(|(_, entry)| entry.author == local.id);
+        own.for_each(|(_, entry)| local.clock.observe(entry.hlc, *now));
     }
 }
 

@@ -11,9 +11,10 @@ use std::collections::BTreeMap;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Body, VolumeInfo};
 
-use crate::event::{Step, Want};
+use crate::event::Want;
+use crate::node::duties::transfer::wants::Wants;
 use crate::node::duties::transfer::{Transfer, VOLUME_RETRY_MS};
-use crate::node::state::State;
+use crate::node::state::{Context, State};
 use crate::time::Now;
 
 /// A shard that found no room is tried once more after this long, milliseconds, before others are told.
@@ -23,7 +24,6 @@ const SECOND_TRY_MS: u64 = 5_000;
 /// long.
 const FORGET_AFTER_MS: u64 = 3_600_000;
 
-/// One volume that had no room.
 #[derive(Debug)]
 pub(crate) struct Refusal {
     /// Shards of so many bytes or more find no room.
@@ -38,7 +38,6 @@ pub(crate) struct Refusal {
     least: u64,
 }
 
-/// The volumes that had no room.
 pub(crate) type Refusals = BTreeMap<VolumeId, Refusal>;
 
 impl Transfer {
@@ -60,22 +59,21 @@ impl Transfer {
         !probes
     }
 
-    /// A shard of so many bytes found no room.
     pub(crate) fn found_no_room(&mut self, state: &State, want: Want, bytes: u64) {
         let alone = !self.wants.is_busy(&want.volume);
-        let free = state.manifest.volume(&want.volume).map_or(0, |(_, info)| info.free);
+        let free = state.manifest().volume(&want.volume).map_or(0, |(_, info)| info.free);
         let refusal = self.refusals.entry(want.volume).or_insert(Refusal {
             bytes,
             firm: false,
             probe: None,
-            due: state.now.steady + SECOND_TRY_MS,
-            since: state.now.steady,
+            due: state.now().steady + SECOND_TRY_MS,
+            since: state.now().steady,
             least: free,
         });
         // What is still coming takes its room, and whether more is left shows when it is there.
         refusal.firm |= alone && refusal.probe == Some(want);
         if refusal.firm {
-            refusal.due = state.now.steady + VOLUME_RETRY_MS;
+            refusal.due = state.now().steady + VOLUME_RETRY_MS;
         }
         if refusal.probe.is_none() || bytes < refusal.bytes {
             refusal.probe = Some(want);
@@ -83,7 +81,6 @@ impl Transfer {
         refusal.bytes = refusal.bytes.min(bytes);
     }
 
-    /// A shard of so many bytes found room.
     pub(crate) fn found_room(&mut self, volume: &VolumeId, bytes: u64) {
         if self.refusals.get(volume).is_some_and(|refusal| refusal.bytes <= bytes) {
             self.refusals.remove(volume);
@@ -92,44 +89,42 @@ impl Transfer {
 
     /// A volume that was opened turns away what it did before.
     pub(crate) fn recall_refusal(&mut self, state: &State, volume: VolumeId) {
-        if let Some((host, info)) = state.manifest.volume(&volume)
-            && host == state.me
+        if let Some((host, info)) = state.manifest().volume(&volume)
+            && host == state.id()
             && info.refuses != 0
         {
-            let (bytes, least, since) = (info.refuses, info.free, state.now.steady);
-            let refusal = Refusal { bytes, firm: true, probe: None, due: state.now.steady, since, least };
+            let (bytes, least, since) = (info.refuses, info.free, state.now().steady);
+            let refusal = Refusal { bytes, firm: true, probe: None, due: state.now().steady, since, least };
             self.refusals.insert(volume, refusal);
         }
     }
 
     /// Takes back what is not so any more, and tells the others how it is.
-    pub(crate) fn tell_refusals(&mut self, state: &mut State, step: &mut Step) {
-        let mut refusals = std::mem::take(&mut self.refusals);
-        refusals.retain(|volume, refusal| {
-            let free = state.manifest.volume(volume).map_or(0, |(_, info)| info.free);
+    pub(crate) fn tell_refusals(&mut self, cx: &mut Context<Self>) {
+        self.refusals.retain(|volume, refusal| {
+            let free = cx.manifest().volume(volume).map_or(0, |(_, info)| info.free);
             refusal.least = refusal.least.min(free);
             if !refusal.probe.is_some_and(|probe| self.wants.has(&probe)) {
-                refusal.probe = self.smallest_want(state, volume, refusal.bytes);
+                refusal.probe = smallest_want(&self.wants, cx, volume, refusal.bytes);
             }
             let freed = free >= refusal.least.saturating_add(refusal.bytes);
-            let long_ago = state.now.steady >= refusal.since + FORGET_AFTER_MS && free >= refusal.bytes;
+            let long_ago = cx.now().steady >= refusal.since + FORGET_AFTER_MS && free >= refusal.bytes;
             refusal.probe.is_some() || !(freed || long_ago)
         });
-        self.refusals = refusals;
         let told = |volume: &VolumeId| {
-            let (host, info) = state.manifest.volume(volume)?;
+            let (host, info) = cx.manifest().volume(volume)?;
             let refuses = self.refuses(volume);
-            let news = host == state.me && info.absent == 0 && info.refuses != refuses;
+            let news = host == cx.id() && info.absent == 0 && info.refuses != refuses;
             news.then(|| Body::Volume(VolumeInfo { refuses, ..info.clone() }))
         };
-        let bodies: Vec<Body> = state.ledger.volumes().keys().filter_map(told).collect();
-        state.say(bodies, step);
+        let bodies: Vec<Body> = cx.ledger().keys().filter_map(told).collect();
+        cx.publish(bodies);
     }
+}
 
-    /// The smallest shard of so many bytes or more that is wanted on `volume`.
-    fn smallest_want(&self, state: &State, volume: &VolumeId, bytes: u64) -> Option<Want> {
-        let wants = self.wants.iter().filter(|want| want.volume == *volume);
-        let sized = wants.filter_map(|want| Some((state.shard_of(want)?.1, *want)));
-        sized.filter(|(of, _)| *of >= bytes).min().map(|(_, want)| want)
-    }
+/// The smallest shard of so many bytes or more that is wanted on `volume`.
+fn smallest_want(wants: &Wants, state: &State, volume: &VolumeId, bytes: u64) -> Option<Want> {
+    let wants = wants.iter().filter(|want| want.volume == *volume);
+    let sized = wants.filter_map(|want| Some((state.shard_of(want)?.1, *want)));
+    sized.filter(|(of, _)| *of >= bytes).min().map(|(_, want)| want)
 }

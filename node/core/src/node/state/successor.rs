@@ -5,32 +5,32 @@ use safelight_proto::id::NodeId;
 use safelight_proto::record::{Admit, Body, Delegate, Hlc, Leaver, Retired, Seeding};
 use safelight_proto::vocabulary::Role;
 
-use crate::event::{Confirmed, Step};
-use crate::node::state::State;
+use crate::event::Confirmed;
+use crate::node::state::Writer;
 
-impl State {
+impl Writer<'_> {
     /// Takes the place of the studio `former`, which is this very machine under its old key. Nothing comes of it when that one
     /// does not belong to the library any more.
-    pub(crate) fn succeed(&mut self, former: NodeId, authority: &SigningKey, step: &mut Step) {
+    pub(crate) fn succeed(&mut self, former: NodeId, authority: &SigningKey) {
         let Some(member) = self.manifest.members().get(&former).filter(|it| it.role == Role::Studio) else {
             return;
         };
-        let (node, role, site) = (self.me, member.role, member.site.clone());
+        let (node, role, site) = (self.id(), member.role, member.site.clone());
         let let_in = vec![Body::Admit(Admit { node, role, site }), Body::Delegate(Delegate { node })];
-        self.say_as(authority, let_in, step);
-        for (at, body) in self.words_of_its_own(&former) {
-            self.say_as_of(at, body, step);
+        self.say_as(authority, let_in);
+        for (at, body) in self.inherited_records(&former) {
+            self.say_as_of(at, body);
         }
         // What was deleted under the old key was deleted here.
         let confirmed = Confirmed { deletions: true, ..Confirmed::default() };
-        self.remove(former, Some(authority), &confirmed, step);
+        self.remove(former, Some(authority), &confirmed);
     }
 
-    /// What `former` said that goes with its key, as this node's words: of itself, its drives and what they hold, of vaults, and
+    /// The records of `former` that would fall with its key, as this node's: of itself, its drives and what they hold, of vaults, and
     /// of what is asked for. Each a moment after the old one, so that it is this one that counts, and still before what others
     /// said later. All else is adopted; and what others had proven to it they prove anew.
-    fn words_of_its_own(&self, former: &NodeId) -> Vec<(Hlc, Body)> {
-        let me = self.me;
+    fn inherited_records(&self, former: &NodeId) -> Vec<(Hlc, Body)> {
+        let me = self.id();
         let own = self.manifest.entries().filter_map(|(_, entry)| {
             let body = match &entry.body {
                 Body::Seeding(said) if said.node == *former => {

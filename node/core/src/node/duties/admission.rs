@@ -12,23 +12,21 @@ use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::record::{Admit, Body, Delegate, Record};
 use safelight_proto::vocabulary::Role;
 
-use crate::event::{Effect, Ending, InviteState, Newcomer, Step, StudioConsent, Token, Write};
+use crate::event::{Effect, Ending, InviteState, Newcomer, Token};
 use crate::members::Permission;
-use crate::node::state::State;
+use crate::node::state::{Context, State};
 use crate::time::Now;
 
-/// What a removed node is told: its key never returns.
-const REMOVED: &str = "this computer was removed from the library, for good; set it up anew, with a new data folder and a new invite. \
-                       The photos on its drives can still be read with the recovery phrase: safelight salvage";
+const NEWCOMER_REMOVED: &str = "this computer was removed from the library, for good; set it up anew, with a new data folder and a new invite. \
+                                The photos on its drives can still be read with the recovery phrase: safelight salvage";
 
-/// What whoever comes to a removed node is told.
-const REMOVED_HERE: &str = "the node at that address was removed from the library; ask another one. With the recovery phrase the \
+const HOST_REMOVED: &str = "the node at that address was removed from the library; ask another one. With the recovery phrase the \
                             photos on its drives can still be read: safelight salvage";
 
 const UNKNOWN: &str = "this invite is not known here; ask for a new one";
 
 /// The invites that this node gave out, by the BLAKE3 hash of their secrets.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Invites {
     invites: BTreeMap<Hash, InviteState>,
 }
@@ -38,64 +36,53 @@ impl Invites {
         Self { invites }
     }
 
-    /// The invite of this secret's hash, if it was given out here.
     pub(crate) fn get(&self, invite: &Hash) -> Option<&InviteState> {
         self.invites.get(invite)
     }
 
-    /// The owner invites somebody.
-    pub(crate) fn add(&mut self, hash: Hash, invite: InviteState, step: &mut Step) {
-        step.writes.push(write(hash, &invite));
+    pub(crate) fn add(&mut self, cx: &mut Context<Self>, hash: Hash, invite: InviteState) {
+        cx.save_invite(hash, &invite);
         self.invites.insert(hash, invite);
     }
 
-    /// A stranger wants to join.
-    pub(crate) fn join(
-        &mut self,
-        state: &mut State,
-        from: NodeId,
-        request: JoinRequest,
-        token: Token,
-        step: &mut Step,
-    ) {
-        if request.library == state.identity.library && !state.belongs() {
-            state.hear_of_members(&request.records, step);
+    pub(crate) fn join(&mut self, cx: &mut Context<Self>, from: NodeId, request: JoinRequest, token: Token) {
+        if request.library == cx.library() && !cx.belongs() {
+            hear_of_members(cx, &request.records);
         }
         let reply = match &request.proof {
             // Who has a short invite does not know the library yet.
             Proof::Invite(secret) if request.library == LibraryId([0; 32]) => {
                 match self.get(&Hash::of(secret)) {
-                    Some(_) => Ok(JoinReply::Library(state.identity.library)),
+                    Some(_) => Ok(JoinReply::Library(cx.library())),
                     None => Err(UNKNOWN.to_owned()),
                 }
             }
-            _ if request.library != state.identity.library => {
+            _ if request.library != cx.library() => {
                 Err("this computer belongs to another library".to_owned())
             }
             // Whoever has the phrase can undo what a thief at a studio did to this node, and is shown what that was.
-            Proof::Admit(record) if !state.belongs() && state.is_of_the_authority(record) => {
-                Ok(JoinReply::Welcome { records: state.how_it_ended(), reading_key: None })
+            Proof::Admit(record) if !cx.belongs() && is_of_the_authority(cx, record) => {
+                Ok(JoinReply::Welcome { records: removal_proof(cx), reading_key: None })
             }
-            _ if !state.belongs() => Err(REMOVED_HERE.to_owned()),
-            Proof::Invite(_) if state.manifest.members().is_removed(&from) => Err(REMOVED.to_owned()),
+            _ if !cx.belongs() => Err(HOST_REMOVED.to_owned()),
+            Proof::Invite(_) if cx.manifest().members().is_removed(&from) => Err(NEWCOMER_REMOVED.to_owned()),
             // One that took itself for a member, and is shown why it is none.
-            Proof::Admit(_) if state.manifest.members().is_removed(&from) => {
-                Ok(JoinReply::Welcome { records: state.manifest.members().ending(&from), reading_key: None })
+            Proof::Admit(_) if cx.manifest().members().is_removed(&from) => {
+                Ok(JoinReply::Welcome { records: cx.manifest().members().ending(&from), reading_key: None })
             }
-            Proof::Admit(record) => state.admit_by_record(from, record, step),
-            Proof::Invite(secret) => self.redeem(state, from, secret, &request, step),
+            Proof::Admit(record) => admit_by_record(cx, from, record),
+            Proof::Invite(secret) => self.redeem(cx, from, secret, &request),
         };
-        step.effects.push(Effect::Welcome(token, reply.unwrap_or_else(JoinReply::Refused)));
+        cx.emit(Effect::Welcome(token, reply.unwrap_or_else(JoinReply::Refused)));
     }
 
     /// Lets in the bearer of a secret; the same newcomer may come again with it, nobody else.
     fn redeem(
         &mut self,
-        state: &mut State,
+        cx: &mut Context<Self>,
         from: NodeId,
         secret: &[u8; 16],
         request: &JoinRequest,
-        step: &mut Step,
     ) -> Result<JoinReply, String> {
         let hash = Hash::of(secret);
         let invite = self.invites.get(&hash).ok_or(UNKNOWN)?;
@@ -103,31 +90,38 @@ impl Invites {
         if invite.used_by.is_some_and(|user| user != from) {
             return Err("this invite was used already; ask for a new one".into());
         }
-        if let Some(ending) = invite.ending(state.now.wall) {
-            return Err(sentence(ending).into());
+        if let Some(ending) = invite.ending(cx.now().wall) {
+            return Err(ending_message(ending).into());
         }
         if is_new && role == Role::Studio {
-            self.greet(state, from, hash, secret, request, step)?;
+            self.greet(cx, from, hash, secret, request)?;
         }
         let word = self.invites.get(&hash).and_then(|invite| invite.word(&from));
         let word = word.filter(|_| request.comparison == Comparison::Equal);
         if role == Role::Studio && word.is_none() {
-            return self.compare(state, &hash);
+            return self.compare(cx, &hash);
         }
         if is_new {
-            self.admit_by_invite(state, from, hash, request, word.as_ref(), step)?;
+            let invite = self.invites.get_mut(&hash).ok_or(UNKNOWN)?;
+            invite.used_by = Some(from);
+            cx.save_invite(hash, invite);
+            let admit = Body::Admit(Admit { node: from, role, site: request.site.clone() });
+            match invite.authority.take().zip(word.as_ref()) {
+                Some((authority, word)) => {
+                    let bodies = vec![admit, Body::Delegate(Delegate { node: from })];
+                    cx.publish_as(&authority.open(word), bodies);
+                }
+                None => cx.publish(vec![admit]),
+            }
         }
-        let reading_key = word.and(state.identity.reading_key);
-        Ok(JoinReply::Welcome { records: state.manifest.members().proofs([&state.me, &from]), reading_key })
+        let reading_key = word.and(cx.reading_key().copied());
+        Ok(JoinReply::Welcome { records: cx.manifest().members().proofs([&cx.id(), &from]), reading_key })
     }
 
     /// Sends a newcomer back to its people with the short code.
     fn compare(&self, state: &State, invite: &Hash) -> Result<JoinReply, String> {
-        let me = state
-            .manifest
-            .members()
-            .get(&state.me)
-            .ok_or("this computer does not belong to the library yet")?;
+        let me = state.manifest().members().get(&state.id());
+        let me = me.ok_or("this computer does not belong to the library yet")?;
         let invite = self.invites.get(invite).ok_or(UNKNOWN)?;
         let attended = invite.watched && invite.used_by.is_none();
         Ok(JoinReply::Confirm { attended, site: me.site.clone() })
@@ -136,14 +130,13 @@ impl Invites {
     /// Takes down who comes with a studio's invite. It takes one for good; who comes after that one is refused.
     fn greet(
         &mut self,
-        state: &State,
+        cx: &mut Context<Self>,
         from: NodeId,
         hash: Hash,
         secret: &[u8; 16],
         request: &JoinRequest,
-        step: &mut Step,
     ) -> Result<(), String> {
-        let code = ShortCode::of(&state.identity.library, secret, &state.me, &from);
+        let code = ShortCode::of(&cx.library(), secret, &cx.id(), &from);
         let invite = self.invites.get_mut(&hash).ok_or(UNKNOWN)?;
         let JoinRequest { name, site, .. } = request;
         let expected = invite.expected;
@@ -152,12 +145,12 @@ impl Invites {
             let (told, reason) = refusal(request, from, expected);
             if invite.rival.is_none() {
                 invite.rival = Some((name.clone(), site.clone()));
-                step.effects.push(Effect::Tell(told));
+                cx.emit(Effect::Tell(told));
             }
             return Err(reason.into());
         }
         let newcomer = invite.newcomer.get_or_insert_with(|| {
-            step.effects.push(Effect::Tell(match expected {
+            cx.emit(Effect::Tell(match expected {
                 Some(_) => format!("{name} at {site}, which an invite names, comes as a studio; its short code is {code}"),
                 None => format!(
                     "{name} at {site} asks to become a studio of this library; its screen shows the short code {code}. \
@@ -174,16 +167,15 @@ impl Invites {
             ));
         }
         if request.comparison == Comparison::Different {
-            step.effects.push(Effect::Tell(format!(
+            cx.emit(Effect::Tell(format!(
                 "{name} at {site} did not confirm the short code {code}; it was not let in"
             )));
             self.end(hash, Ending::Declined);
-            return Err(sentence(Ending::Declined).into());
+            return Err(ending_message(Ending::Declined).into());
         }
         Ok(())
     }
 
-    /// The studios that wait for their owner's word at `now`, in milliseconds since 1970, each by its invite.
     pub(crate) fn newcomers(&self, now: u64) -> impl Iterator<Item = (&Hash, &Newcomer)> {
         self.invites.iter().filter_map(move |(hash, invite)| Some((hash, invite.waiting(now)?)))
     }
@@ -191,10 +183,8 @@ impl Invites {
     /// The one newcomer that shows `code` may come in. Else the invites of all that wait end, so that who guesses has one
     /// guess. Where two show the same one, one may be a thief who tried on keys until the code fitted.
     pub(crate) fn read_out(&mut self, code: ShortCode, now: Now) {
-        let waiting: Vec<(Hash, NodeId, bool)> = self
-            .newcomers(now.wall)
-            .map(|(invite, found)| (*invite, found.node, found.code == code))
-            .collect();
+        let waiting = self.newcomers(now.wall).map(|(invite, it)| (*invite, it.node, it.code == code));
+        let waiting: Vec<(Hash, NodeId, bool)> = waiting.collect();
         let mut fitting = waiting.iter().filter(|(.., fits)| *fits);
         match (fitting.next(), fitting.next()) {
             (Some((invite, newcomer, _)), None) => self.confirm(*invite, *newcomer),
@@ -202,7 +192,6 @@ impl Invites {
         }
     }
 
-    /// The owner says that this newcomer may come in.
     pub(crate) fn confirm(&mut self, invite: Hash, newcomer: NodeId) {
         let found = self.invites.get_mut(&invite).filter(|invite| invite.ended.is_none());
         let found = found.and_then(|invite| invite.newcomer.as_mut());
@@ -219,88 +208,9 @@ impl Invites {
             found.authority = None;
         }
     }
-
-    fn admit_by_invite(
-        &mut self,
-        state: &mut State,
-        from: NodeId,
-        hash: Hash,
-        request: &JoinRequest,
-        word: Option<&StudioConsent>,
-        step: &mut Step,
-    ) -> Result<(), String> {
-        let invite = self.invites.get_mut(&hash).ok_or(UNKNOWN)?;
-        invite.used_by = Some(from);
-        step.writes.push(write(hash, invite));
-        let (role, authority) = (invite.role, invite.authority.take());
-        let admit = Body::Admit(Admit { node: from, role, site: request.site.clone() });
-        match authority.zip(word) {
-            Some((authority, word)) => {
-                let bodies = vec![admit, Body::Delegate(Delegate { node: from })];
-                state.say_as(&authority.open(word), bodies, step);
-            }
-            None => state.say(vec![admit], step),
-        }
-        Ok(())
-    }
 }
 
-impl State {
-    /// Lets in who shows its admission by somebody who may admit it: the authority, as a recovering node does, or a studio
-    /// that was lost before it could tell of its newcomer. What is known of that one's photos may be known there alone.
-    fn admit_by_record(&mut self, from: NodeId, bytes: &[u8], step: &mut Step) -> Result<JoinReply, String> {
-        let record = Record::parse(self.identity.library, bytes).map_err(|error| error.to_string())?;
-        let admits = matches!(&record.body, Body::Admit(admit) if admit.node == from);
-        let permission = self.manifest.members().may(&record.id, &record.author, &record.body);
-        if !admits || permission != Permission::Yes {
-            return Err("the admission is for another computer, or by one that may not let it in".into());
-        }
-        self.clock.observe(record.hlc, self.now);
-        step.effects.push(Effect::Publish(record.bytes.to_vec()));
-        self.take(record, step);
-        let records = self.manifest.members().proofs([&self.me, &from]);
-        Ok(JoinReply::Welcome { records, reading_key: None })
-    }
-
-    fn is_of_the_authority(&self, record: &[u8]) -> bool {
-        let record = Record::parse(self.identity.library, record);
-        record.is_ok_and(|record| self.manifest.members().is_authority(&record.author))
-    }
-
-    /// How this node came into the library, and by whose word it belongs no more.
-    fn how_it_ended(&self) -> Vec<Vec<u8>> {
-        let members = self.manifest.members();
-        let mut records = members.proofs([&self.me]);
-        records.extend(members.ending(&self.me));
-        records.extend(self.manifest.former_admission(&self.me).map(|bytes| bytes.to_vec()));
-        records
-    }
-
-    /// Takes in what a stranger knows of who belongs to the library, as far as those say it who may. This node takes itself for
-    /// removed, or nobody who counts has let it in, as far as it knows: what changed that may have passed it by.
-    fn hear_of_members(&mut self, records: &[Vec<u8>], step: &mut Step) {
-        let parse = |bytes: &Vec<u8>| Record::parse(self.identity.library, bytes).ok();
-        let mut told: Vec<Record> = records.iter().filter_map(parse).collect();
-        told.retain(|record| record.body.is_membership());
-        // Each may give leave for another.
-        loop {
-            let members = self.manifest.members();
-            let may =
-                |record: &Record| members.may(&record.id, &record.author, &record.body) == Permission::Yes;
-            let (said, rest): (Vec<Record>, Vec<Record>) = told.into_iter().partition(may);
-            if said.is_empty() {
-                return;
-            }
-            for record in said {
-                self.clock.observe(record.hlc, self.now);
-                self.take(record, step);
-            }
-            told = rest;
-        }
-    }
-}
-
-/// What the owner and the newcomer are told where a studio's invite is another node's.
+/// Messages for the owner and the newcomer, where a studio's invite is another node's.
 fn refusal(request: &JoinRequest, from: NodeId, expected: Option<NodeId>) -> (String, &'static str) {
     let JoinRequest { name, site, .. } = request;
     match expected {
@@ -319,8 +229,7 @@ fn refusal(request: &JoinRequest, from: NodeId, expected: Option<NodeId>) -> (St
     }
 }
 
-/// What a newcomer is told whose invite ended.
-fn sentence(ending: Ending) -> &'static str {
+fn ending_message(ending: Ending) -> &'static str {
     match ending {
         Ending::Expired => "this invite has expired; ask for a new one",
         Ending::Refused => "this invite was refused there; ask for a new one",
@@ -330,6 +239,52 @@ fn sentence(ending: Ending) -> &'static str {
     }
 }
 
-fn write(hash: Hash, state: &InviteState) -> Write {
-    Write::PutInvite { hash, role: state.role, expires: state.expires, used_by: state.used_by }
+/// Lets in who shows its admission by somebody who may admit it: the authority, as a recovering node does, or a studio
+/// that was lost before it could tell of its newcomer. What is known of that one's photos may be known there alone.
+fn admit_by_record(cx: &mut Context<Invites>, from: NodeId, bytes: &[u8]) -> Result<JoinReply, String> {
+    let record = Record::parse(cx.library(), bytes).map_err(|error| error.to_string())?;
+    let admits = matches!(&record.body, Body::Admit(admit) if admit.node == from);
+    let permission = cx.manifest().members().may(&record.id, &record.author, &record.body);
+    if !admits || permission != Permission::Yes {
+        return Err("the admission is for another computer, or by one that may not let it in".into());
+    }
+    cx.emit(Effect::Publish(record.bytes.to_vec()));
+    cx.receive(record);
+    let records = cx.manifest().members().proofs([&cx.id(), &from]);
+    Ok(JoinReply::Welcome { records, reading_key: None })
+}
+
+fn is_of_the_authority(state: &State, record: &[u8]) -> bool {
+    let record = Record::parse(state.library(), record);
+    record.is_ok_and(|record| state.manifest().members().is_authority(&record.author))
+}
+
+/// How this node came into the library, and by whose word it belongs no more.
+fn removal_proof(state: &State) -> Vec<Vec<u8>> {
+    let members = state.manifest().members();
+    let mut records = members.proofs([&state.id()]);
+    records.extend(members.ending(&state.id()));
+    records.extend(state.manifest().former_admission(&state.id()).map(|bytes| bytes.to_vec()));
+    records
+}
+
+/// Takes in what a stranger knows of who belongs to the library, as far as those say it who may. This node takes itself for
+/// removed, or nobody who counts has let it in, as far as it knows: what changed that may have passed it by.
+fn hear_of_members(cx: &mut Context<Invites>, records: &[Vec<u8>]) {
+    let parse = |bytes: &Vec<u8>| Record::parse(cx.library(), bytes).ok();
+    let mut told: Vec<Record> = records.iter().filter_map(parse).collect();
+    told.retain(|record| record.body.is_membership());
+    // Each may give leave for another.
+    loop {
+        let members = cx.manifest().members();
+        let may = |record: &Record| members.may(&record.id, &record.author, &record.body) == Permission::Yes;
+        let (said, rest): (Vec<Record>, Vec<Record>) = told.into_iter().partition(may);
+        if said.is_empty() {
+            return;
+        }
+        for record in said {
+            cx.receive(record);
+        }
+        told = rest;
+    }
 }

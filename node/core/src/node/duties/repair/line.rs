@@ -15,7 +15,7 @@ pub(crate) type Urgency = (u32, Reverse<Hlc>, RollId);
 #[derive(Debug, Default)]
 pub(crate) struct Line {
     all: BTreeMap<RollId, Attempt>,
-    /// What they wait for, by who comes next.
+    /// One queue for each state of waiting.
     ready: BTreeSet<Urgency>,
     behind: BTreeSet<Urgency>,
     resting: BTreeSet<(u64, RollId)>,
@@ -30,7 +30,6 @@ struct Attempt {
     failures: u32,
 }
 
-/// What a roll waits for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Waits {
     Turn,
@@ -52,7 +51,7 @@ impl Line {
         self.all.iter().filter(move |(_, attempt)| waits(attempt)).map(|(roll, _)| roll)
     }
 
-    /// Something is new about `roll`: it has its turn, unless shards of it are being made or it rests after a failure.
+    /// Queues `roll`, unless shards of it are being made or it rests after a failure.
     pub(crate) fn enter(&mut self, roll: RollId, urgency: Urgency) {
         let waits = self.all.entry(roll).or_default().waits;
         self.place(roll, Waits::News);
@@ -81,7 +80,7 @@ impl Line {
         (self.ready, self.behind, self.resting) = Default::default();
     }
 
-    /// Who waits for news has a turn without any.
+    /// Queues all parked rolls.
     pub(crate) fn look_again(&mut self) {
         let waits = |attempt: &Attempt| attempt.urgency.is_some() && attempt.waits == Waits::News;
         let waiting = self.all.iter().filter(|(_, attempt)| waits(attempt));
@@ -90,7 +89,6 @@ impl Line {
         }
     }
 
-    /// Whether somebody's turn has come.
     pub(crate) fn is_ready(&self, now: u64) -> bool {
         let rested = self.resting.first().is_some_and(|(until, _)| *until <= now);
         rested || !self.ready.is_empty() || !self.behind.is_empty()
@@ -108,22 +106,18 @@ impl Line {
         Some(roll)
     }
 
-    /// It has its turn when a hand is free.
     pub(crate) fn wait_for_a_hand(&mut self, roll: RollId) {
         self.place(roll, Waits::Hand);
     }
 
-    /// It is left alone until then, steady milliseconds.
     pub(crate) fn rest(&mut self, roll: RollId, until: u64) {
         self.place(roll, Waits::Time(until));
     }
 
-    /// Shards of it are being made.
     pub(crate) fn start(&mut self, roll: RollId) {
         self.place(roll, Waits::End);
     }
 
-    /// They are made.
     pub(crate) fn succeed(&mut self, roll: RollId) {
         self.place(roll, Waits::News);
         self.all.remove(&roll);
@@ -136,12 +130,10 @@ impl Line {
         attempt.failures
     }
 
-    /// How often shards of `roll` could not be made.
     pub(crate) fn failures(&self, roll: &RollId) -> u32 {
         self.all.get(roll).map_or(0, |attempt| attempt.failures)
     }
 
-    /// Of how many rolls shards are being made.
     pub(crate) fn making(&self) -> usize {
         self.making.len()
     }

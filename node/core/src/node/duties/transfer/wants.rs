@@ -10,15 +10,13 @@ use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
 
 use crate::event::Want;
 
-/// Pulls under way at once, in all.
-const MAX_PULLS: usize = 8;
-/// Pulls under way at once from one peer.
-const MAX_PULLS_A_PEER: usize = 4;
+const MAX_PULLS_IN_FLIGHT: usize = 8;
+const MAX_PULLS_PER_PEER: usize = 4;
 
 #[derive(Debug, Default)]
 pub(crate) struct Wants {
     all: BTreeMap<Want, Attempt>,
-    /// What all of them wait for, by what comes next.
+    /// One queue for each state of waiting.
     ready: BTreeMap<u64, Want>,
     resting: BTreeSet<(u64, Want)>,
     behind: BTreeSet<(NodeId, Want)>,
@@ -32,7 +30,6 @@ struct Attempt {
     failures: u32,
 }
 
-/// What a want waits for.
 #[derive(Debug, Clone)]
 enum Waits {
     Turn(u64),
@@ -45,17 +42,14 @@ enum Waits {
 }
 
 impl Wants {
-    /// All of them, by roll.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Want> {
         self.all.keys()
     }
 
-    /// Whether it is wanted.
     pub(crate) fn has(&self, want: &Want) -> bool {
         self.all.contains_key(want)
     }
 
-    /// How often it could not be had.
     pub(crate) fn failures(&self, want: &Want) -> usize {
         self.all.get(want).map_or(0, |attempt| attempt.failures as usize)
     }
@@ -65,14 +59,13 @@ impl Wants {
         self.coming.keys().any(|want| want.volume == *volume)
     }
 
-    /// How many pulls from `node` are under way.
     pub(crate) fn pulls_from(&self, node: &NodeId) -> usize {
         self.coming.values().filter(|from| *from == node).count()
     }
 
     /// Whether one more may be pulled from `node`.
     pub(crate) fn is_free(&self, node: &NodeId) -> bool {
-        self.pulls_from(node) < MAX_PULLS_A_PEER
+        self.pulls_from(node) < MAX_PULLS_PER_PEER
     }
 
     /// Of `roll` exactly these are wanted. Something is news about it, so they are looked at again, but for those that wait for
@@ -97,13 +90,11 @@ impl Wants {
         parts
     }
 
-    /// It is here, or wanted no more.
     pub(crate) fn remove(&mut self, want: &Want) {
         self.wait(want, Waits::Holder(Vec::new()));
         self.all.remove(want);
     }
 
-    /// The same for all on `volume`.
     pub(crate) fn close(&mut self, volume: &VolumeId) {
         let on_it: Vec<Want> = self.iter().filter(|want| want.volume == *volume).copied().collect();
         on_it.iter().for_each(|want| self.remove(want));
@@ -111,7 +102,7 @@ impl Wants {
 
     /// The next to look at, while more may be under way. Whoever asks says what it waits for then.
     pub(crate) fn next(&mut self, now: u64) -> Option<Want> {
-        if self.coming.len() >= MAX_PULLS {
+        if self.coming.len() >= MAX_PULLS_IN_FLIGHT {
             return None;
         }
         while let Some((_, want)) = self.resting.first().filter(|(until, _)| *until <= now).copied() {
@@ -132,23 +123,19 @@ impl Wants {
         None
     }
 
-    /// It has its turn behind all others.
     fn queue(&mut self, want: Want) {
         self.turns += 1;
         self.wait(&want, Waits::Turn(self.turns));
     }
 
-    /// It is pulled from `from`.
     pub(crate) fn start(&mut self, want: &Want, from: NodeId) {
         self.wait(want, Waits::End(from));
     }
 
-    /// It is left alone until then, steady milliseconds.
     pub(crate) fn rest(&mut self, want: &Want, until: u64) {
         self.wait(want, Waits::Time(until));
     }
 
-    /// It could not be had, and is left alone until then.
     pub(crate) fn fail(&mut self, want: &Want, until: u64) {
         if let Some(attempt) = self.all.get_mut(want) {
             attempt.failures += 1;
@@ -156,7 +143,7 @@ impl Wants {
         self.rest(want, until);
     }
 
-    /// Those who have it are busy; or nobody has it, and there will be news when that changes.
+    /// Parks `want` until one of the busy `holders` is free; without holders, until its roll changes.
     pub(crate) fn wait_for(&mut self, want: &Want, holders: Vec<NodeId>) {
         self.wait(want, Waits::Holder(holders));
     }
@@ -236,7 +223,7 @@ mod tests {
                 false => wants.wait_for(&next, vec![busy]),
             }
         }
-        assert_eq!((wants.pulls_from(&busy), wants.next(0)), (MAX_PULLS_A_PEER, None));
+        assert_eq!((wants.pulls_from(&busy), wants.next(0)), (MAX_PULLS_PER_PEER, None));
         wants.remove(&want(0));
         assert_eq!(wants.next(0), Some(want(4)));
         wants.wait_for(&want(4), vec![busy, idle]);

@@ -1,0 +1,98 @@
+//! Frees staged shards once the volume that they were made for has them.
+
+use safelight_proto::id::{RollId, VolumeId};
+use safelight_proto::record::Roll;
+
+use crate::event::{Effect, Shard};
+use crate::manifest::holds;
+use crate::node::duties::transfer::Transfer;
+use crate::node::state::{Context, State};
+use crate::place::{self, RollView, evaluate_roll};
+
+/// Frees what was staged here for a volume that has it now, durably and believed; never what would leave the roll
+/// below its rule when it met that before.
+pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
+    if !cx.shards().has_staged(&roll) {
+        return;
+    }
+    let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
+    let holdings = cx.manifest().holdings(&roll);
+    let Some(held) = holdings.get(&layout.coding) else { return };
+    let arrived = |index: u8| {
+        layout.volumes.get(usize::from(index)).is_some_and(|wanted| {
+            holds(Some(held), wanted, index)
+                && cx.manifest().believed(&roll, wanted)
+                && cx.volume_counts(wanted)
+        })
+    };
+    let of_layout = |shard: &Shard| shard.staged && shard.coding == layout.coding;
+    let staged = cx.shards().of_roll(&roll).filter(|(_, s)| of_layout(s) && arrived(s.index));
+    let staged: Vec<(VolumeId, Shard)> = staged.map(|(volume, shard)| (volume, *shard)).collect();
+    let complete = (0u8..).take(layout.volumes.len()).all(arrived);
+    for (volume, shard) in staged {
+        if may_go(cx, &volume, &shard, complete) {
+            cx.drop_shard(volume, shard.hash);
+            cx.emit(Effect::Unlink(volume, shard.hash));
+        }
+    }
+}
+
+/// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
+/// What others have beside that they may free in this very moment, counting on this one. Where the rule is not met
+/// anyhow, it may go once the layout is `complete`, if the roll survives as much without it: until then nobody here knows
+/// how much of it is there already. And what a vault wishes is no reason to give anything up.
+fn may_go(state: &State, volume: &VolumeId, shard: &Shard, complete: bool) -> bool {
+    let Some((roll, author)) = state.manifest().roll(&shard.roll) else { return false };
+    let (topology, rule) = (state.topology(), state.rule_of(roll));
+    let (believed, known) = (state.roll_view(roll), view_with_own_shards(state, roll));
+    let layout = state.manifest().layout(&shard.roll);
+    let only = |all: &RollView, stays: &dyn Fn(bool, &place::Holding) -> bool| {
+        let mut view = all.clone();
+        for (coding, view) in state.manifest().codings(&shard.roll).keys().zip(&mut view.codings) {
+            let wanted = layout.filter(|layout| layout.coding == *coding);
+            view.holdings.retain(|held| {
+                let place = wanted.and_then(|layout| layout.volumes.get(usize::from(held.index)));
+                stays(place == Some(&held.volume), held)
+            });
+        }
+        view
+    };
+    let is_here = |held: &place::Holding| state.shards().is_open(&held.volume);
+    let is_it = |held: &place::Holding| held.volume == *volume && held.index == u16::from(shard.index);
+    let kept = only(&known, &|wanted, held| wanted || is_here(held));
+    let remains = |wanted: bool, held: &place::Holding| (wanted || is_here(held)) && !is_it(held);
+    let without = only(&known, &remains);
+    let standing = |view: &RollView| evaluate_roll(&topology, &rule, view);
+    let (before, after) = (standing(&kept), standing(&without));
+    // A roll that is cut in two halves is not to need two sites where it needed one.
+    let here = standing(&only(&known, &|_, held| is_here(held)));
+    if after.fatal_sites() > before.fatal_sites().max(here.fatal_sites()) {
+        return false;
+    }
+    let keeps_rule = |view: &RollView| {
+        standing(view).met() && (!rule.full || state.keeps_literal_copies(roll, &topology, view))
+    };
+    if place::meets(&topology, &rule, &believed) {
+        return keeps_rule(&only(&believed, &remains));
+    }
+    let wished_by = state.manifest().layout_author(&shard.roll);
+    complete
+        && (after.is_no_worse(&before) || keeps_rule(&without))
+        && wished_by.is_some_and(|by| by == author || state.is_studio(&by))
+}
+
+/// The roll with this node's own shards that still wait for an audit. A vault's do after every change of its holding, and
+/// if they were left out, freeing one would seem to cost nothing.
+fn view_with_own_shards(state: &State, roll: &Roll) -> RollView {
+    let mut view = state.roll_view(roll);
+    for (id, coding) in state.manifest().codings(&roll.roll).keys().zip(&mut view.codings) {
+        for (volume, shard) in state.shards().of_roll(&roll.roll) {
+            let waits = !state.manifest().believed(&roll.roll, &volume)
+                && !state.manifest().is_disproved(&roll.roll, &volume);
+            if shard.coding == *id && waits && state.volume_counts(&volume) {
+                coding.holdings.push(place::Holding { index: shard.index.into(), volume });
+            }
+        }
+    }
+    view
+}

@@ -1,0 +1,29 @@
+use super::*;
+use crate::node::state::testing::{CODING, Fixture, ROLL, STUDIO, VAULT, id, shard, volume};
+use crate::settings::Settings;
+
+#[test]
+fn a_wanted_shard_is_pulled_from_its_holder_until_it_arrives() {
+    let (mut node, mut transfer) = (Fixture::new(Settings::default()), Transfer::default());
+    let want = Want { volume: volume(STUDIO), roll: ROLL, coding: CODING, index: 0 };
+    node.add_roll(STUDIO);
+    node.vault_claims(0);
+    node.run(|cx| transfer.review(cx, ROLL));
+    assert_eq!(node.run(|cx| transfer.start_due(cx)), []);
+    assert_eq!(transfer.stuck(&node.state), (1, [id(VAULT)].into()), "the only holder is away");
+
+    node.change(|state| state.connect(id(VAULT)));
+    node.run(|cx| transfer.review(cx, ROLL));
+    let Shard { hash, bytes, .. } = shard(0);
+    let pull = [Effect::Pull { want, hash, bytes, from: id(VAULT), urgent: false }];
+    assert_eq!(node.run(|cx| transfer.start_due(cx)), pull);
+
+    node.run(|cx| transfer.pulled(cx, want, Err(PullError::Source)));
+    assert_eq!(node.run(|cx| transfer.start_due(cx)), [], "it backs off");
+    node.pass(3 * RETRY_MS);
+    assert_eq!(node.run(|cx| transfer.start_due(cx)), pull);
+
+    node.run(|cx| transfer.pulled(cx, want, Ok(())));
+    assert_eq!(transfer.wants().count(), 0);
+    assert_eq!(node.state.stands(&ROLL, &CODING, 0), Some(true), "the holding is published");
+}

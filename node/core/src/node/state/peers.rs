@@ -1,0 +1,79 @@
+//! Peers as they connect and leave, and the gate that admits members only.
+
+use safelight_proto::id::NodeId;
+use safelight_proto::record::{Body, Lost, Record};
+
+use crate::event::{Effect, Write};
+use crate::node::facts::dirty::Topic;
+use crate::node::state::Writer;
+
+impl Writer<'_> {
+    pub(crate) fn connect(&mut self, peer: NodeId) {
+        let first = self.state.presence.connect(peer, self.state.now);
+        if first || self.memory().heard.get(&peer).is_none_or(|heard| !heard.near) {
+            self.save_heard(peer, true);
+        }
+        self.revoke_losses();
+        self.state.dirty.mark_unsettled();
+    }
+
+    pub(crate) fn disconnect(&mut self, peer: NodeId) {
+        self.state.presence.disconnect(peer, self.state.now);
+        self.save_heard(peer, false);
+        self.state.dirty.mark_unsettled();
+    }
+
+    /// Saves who is connected from time to time, so that a crash forgets little.
+    pub(crate) fn save_presence(&mut self) {
+        let Some(first) = self.state.presence.take_due_save(self.state.now) else { return };
+        if first {
+            // Entries inferred from the home of an earlier version are written once.
+            let inferred = self.state.memory().heard.iter().filter(|(_, heard)| heard.wall == 0);
+            return self.step.writes.extend(inferred.map(|(node, heard)| Write::Heard(*node, *heard)));
+        }
+        self.connected().clone().into_iter().for_each(|peer| self.save_heard(peer, true));
+        self.state.persisted.save_time(self.step);
+    }
+
+    fn save_heard(&mut self, peer: NodeId, near: bool) {
+        self.state.persisted.set_heard(peer, near, self.state.now.wall, self.step);
+    }
+
+    /// On a studio, declares connected peers not lost. Their shards count again once they are audited anew.
+    pub(crate) fn revoke_losses(&mut self) {
+        if self.am_studio() {
+            let lost = self.connected().iter().filter(|peer| self.manifest.is_lost(peer));
+            let found = lost.map(|node| Body::Lost(Lost { node: *node, lost: false })).collect();
+            self.say(found);
+        }
+    }
+
+    /// Sends the member list to the gate, if it has changed.
+    pub(crate) fn update_gate(&mut self) {
+        if !self.state.dirty.take(Topic::Members) {
+            return;
+        }
+        let members = self.manifest.members().iter().filter(|(node, _)| self.is_other(node));
+        let addresses =
+            |node| self.manifest.node(node).map(|info| info.addresses.clone()).unwrap_or_default();
+        let gate = Effect::Gate(members.map(|(node, _)| (*node, addresses(node))).collect());
+        self.step.effects.retain(|effect| !matches!(effect, Effect::KeepInTouch(..)));
+        // Before anybody is answered: a newcomer comes back as a member.
+        self.step.effects.insert(0, gate);
+    }
+
+    /// Passes on the addresses in a member's node record. One with this node's own key may come from a twin.
+    pub(super) fn keep_in_touch(&mut self, record: &Record) {
+        let Body::Node(info) = &record.body else { return };
+        if record.author == self.id() {
+            self.state.process.hear(info, record.hlc, self.state.presence.synced().is_empty());
+        } else if self.is_other(&record.author) && self.manifest.members().get(&record.author).is_some() {
+            self.step.effects.push(Effect::KeepInTouch(record.author, info.addresses.clone()));
+        }
+    }
+
+    /// Whether `node` is another to have to do with. A node that was removed leaves the others alone, as they do it.
+    fn is_other(&self, node: &NodeId) -> bool {
+        *node != self.id() && !self.is_removed()
+    }
+}
