@@ -183,7 +183,7 @@ impl Simulation {
                  betterable {}, braked {}, layout {laid_out:?}, counts {counted:?}, \
                  can use {stays:?}",
                 node.falls_short(roll),
-                node.can_be_bettered(roll),
+                node.can_be_improved(roll),
                 node.braked().is_some()
             ))
         };

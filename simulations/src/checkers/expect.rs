@@ -127,7 +127,7 @@ impl Simulation {
         let says = |machine: usize| {
             let node = self.node(machine)?;
             let shoot = self.shoot_of(node, &id)?;
-            Some(what(&Mutant::awake(self.observer.mutant, || shoot.find(node, &node.sight()))))
+            Some(what(&Mutant::awake(self.observer.mutant, || shoot.find(node, &node.visible_drives()))))
         };
         let says = |machine| says(machine).unwrap_or(false);
         if all { studios.all(says) } else { studios.any(says) }

@@ -150,7 +150,7 @@ impl Simulation {
 
     /// What a machine says wrongly of some rolls: of the shoots that they belong to.
     fn wrong_words(&self, number: usize, node: &Node, rolls: &BTreeSet<RollId>) -> BTreeSet<(RollId, Wrong)> {
-        let (sight, mut wrong) = (node.sight(), BTreeSet::new());
+        let (sight, mut wrong) = (node.visible_drives(), BTreeSet::new());
         for roll in rolls {
             let Some(shoot) = self.shoot_of(node, roll) else { continue };
             let found = shoot.if_safe(node, &sight);
@@ -256,7 +256,9 @@ impl Simulation {
         alike.find(|other| {
             let other = self.node(*other).filter(|other| same_records(node, other));
             other.is_some_and(|other| {
-                let found = self.shoot_of(other, roll).and_then(|shoot| shoot.if_safe(other, &other.sight()));
+                let found = self
+                    .shoot_of(other, roll)
+                    .and_then(|shoot| shoot.if_safe(other, &other.visible_drives()));
                 found.is_some() != safe
             })
         })

@@ -39,7 +39,7 @@ impl Simulation {
         let talks = |other: usize| other == number || !runs(other) || running.near.get(&other) == Some(&None);
         let calm = self.last_trouble + LAG < self.now;
         let others = || running.node.manifest().members().iter().filter(|(id, _)| **id != machine.id);
-        let heard = others().any(|(id, _)| running.node.has_heard(id)) || others().next().is_none();
+        let heard = others().any(|(id, _)| running.node.has_synced_with(id)) || others().next().is_none();
         !machine.stolen
             && !machine.lies
             && calm

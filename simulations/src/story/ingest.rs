@@ -163,7 +163,7 @@ impl Simulation {
                 None if view.node == node.id() => 0,
                 None => view.free,
             };
-            let free = free.saturating_sub(node.promised().get(&view.id).copied().unwrap_or(0));
+            let free = free.saturating_sub(node.reserved_bytes().get(&view.id).copied().unwrap_or(0));
             VolumeView { free, ..view.clone() }
         };
         let all = Topology::new(node.staying().volumes().iter().map(live));

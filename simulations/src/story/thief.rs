@@ -237,7 +237,7 @@ fn of_members(node: &Node, trick: Trick, site: &Site, dice: &mut Dice) -> Vec<Bo
     let by_drive = dice.chance(0.5);
     let retired = |what| Body::Retired(Retired { what, retired: true });
     match trick {
-        Trick::GiveUp if by_drive => drives.iter().flat_map(|volume| node.words_to_give_up(volume)).collect(),
+        Trick::GiveUp if by_drive => drives.iter().flat_map(|volume| node.give_up_records(volume)).collect(),
         Trick::GiveUp => others.into_iter().map(|node| Body::Lost(Lost { node, lost: true })).collect(),
         Trick::Retire if by_drive => drives.into_iter().map(Leaver::Volume).map(retired).collect(),
         Trick::Retire => others.into_iter().map(Leaver::Node).map(retired).collect(),

@@ -49,7 +49,7 @@ impl Manifest {
     pub fn standing(&self) -> Standing {
         let mut standing = Standing::default();
         for (roll, _) in self.rolls().filter(|(roll, _)| self.is_shown(roll)) {
-            let said = self.roll_said(&roll.roll).unwrap_or_default();
+            let said = self.roll_timestamp(&roll.roll).unwrap_or_default();
             standing.oldest = if standing.rolls == 0 { said } else { standing.oldest.min(said) };
             standing.newest = standing.newest.max(said);
             standing.rolls += 1;

@@ -141,12 +141,12 @@ impl Manifest {
     }
 
     /// The authors of all roll records for `id`; usually one.
-    pub fn rolls_said(&self, id: &RollId) -> Vec<NodeId> {
+    pub fn roll_authors(&self, id: &RollId) -> Vec<NodeId> {
         self.of_roll(id, |key| matches!(key, Key::Roll(..))).map(|entry| entry.author).collect()
     }
 
     /// When the record of roll `id` was said.
-    pub fn roll_said(&self, id: &RollId) -> Option<Hlc> {
+    pub fn roll_timestamp(&self, id: &RollId) -> Option<Hlc> {
         let (_, author) = self.roll(id)?;
         self.get(&Key::Roll(*id, author)).map(|entry| entry.hlc)
     }

@@ -141,12 +141,12 @@ impl State {
     }
 
     /// The latest known record timestamp; this node's wall clock may be behind it.
-    pub fn last_said(&self) -> Hlc {
+    pub fn last_timestamp(&self) -> Hlc {
         self.local.clock.last()
     }
 
     /// Whether `info` is the node record that this process last published.
-    pub fn has_introduced(&self, info: &NodeInfo) -> bool {
+    pub fn has_announced(&self, info: &NodeInfo) -> bool {
         self.process.announced() == Some(info)
     }
 

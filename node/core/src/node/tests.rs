@@ -655,7 +655,7 @@ fn both_sides_know_soon_that_they_heard_each_other() {
     world.add(2, founding(2));
     world.meet(1, 2);
     world.pass(3_000);
-    assert!(world.node(1).has_heard(&id(2)) && world.node(2).has_heard(&id(1)));
+    assert!(world.node(1).has_synced_with(&id(2)) && world.node(2).has_synced_with(&id(1)));
 }
 
 #[test]

@@ -119,7 +119,7 @@ impl<O: Observer> World<O> {
         let shards = self.machines[machine].home.shards(&volume);
         self.hear(machine, Event::VolumeDied { volume, shards });
         self.close(machine, volume);
-        let word = self.node(machine).and_then(|node| node.word_of_death(&volume));
+        let word = self.node(machine).and_then(|node| node.dead_volume_record(&volume));
         if let Some(word) = word {
             self.hear(machine, Event::Say(vec![word]));
         }

@@ -160,7 +160,7 @@ impl Exchange {
         };
         let due = self.peers.iter();
         let due = due.filter(|(_, peer)| peer.asked.is_none() && begins(peer) <= cx.now().steady);
-        let mut due: Vec<_> = due.map(|(id, peer)| (cx.has_heard(id), peer.due, *id)).collect();
+        let mut due: Vec<_> = due.map(|(id, peer)| (cx.has_synced_with(id), peer.due, *id)).collect();
         due.sort_unstable();
         // Who is slow to answer keeps nobody waiting.
         let held_up = |peer: &&Peer| peer.asked.is_some() && cx.now().steady < peer.due + YIELD_MS;
@@ -218,7 +218,7 @@ impl Exchange {
     /// Not before this node has heard the other since they met: what the other sends is what it finds missing here, and whether that
     /// was all is known to its side alone. Postponed again and again, a recovery would wait for ever.
     fn postpone(&mut self, cx: &mut Context<Self>, peer: NodeId) {
-        if !cx.has_heard(&peer) || cx.presence().awaited().contains(&peer) {
+        if !cx.has_synced_with(&peer) || cx.presence().awaited().contains(&peer) {
             return;
         }
         self.follow_up(cx);

@@ -81,7 +81,7 @@ impl Repairs {
             return self.line.leave(roll);
         };
         let left = evaluate_roll(cx.pool().all(), &Rule::default(), &cx.roll_view(body)).copies;
-        let said = cx.manifest().roll_said(&roll).unwrap_or_default();
+        let said = cx.manifest().roll_timestamp(&roll).unwrap_or_default();
         let urgency = (left.survives_volumes, Reverse(said), roll);
         self.line.enter(roll, urgency);
     }

@@ -106,8 +106,7 @@ impl Writer<'_> {
         // What others say, too, is not to stand by a thief's word.
         let kept = |entry: &&Entry| match &entry.body {
             Body::Roll(roll) => {
-                self.manifest.roll(&roll.roll).is_none()
-                    && !self.can_be_taken_back(&entry.body, &entry.author)
+                self.manifest.roll(&roll.roll).is_none() && !self.can_be_undone(&entry.body, &entry.author)
             }
             Body::Coding(said) => !self.manifest.shards_needed(&said.roll).contains_key(&said.coding),
             _ => false,

@@ -25,7 +25,7 @@ impl Writer<'_> {
             self.legacy(&node).into_iter().partition(|record| record.body.is_membership());
         let (undone, rest): (Vec<Record>, Vec<Record>) = rest
             .into_iter()
-            .partition(|record| !confirmed.deletions && self.can_be_taken_back(&record.body, &node));
+            .partition(|record| !confirmed.deletions && self.can_be_undone(&record.body, &node));
         let still_deleted = undone.iter().filter_map(|record| match &record.body {
             Body::Trash(trash) => self.manifest.deleted_by_both(trash, &node).map(Body::Trash),
             _ => None,

@@ -118,7 +118,7 @@ impl Writer<'_> {
         if urgent {
             on.values_mut().for_each(|share| share.coming = 0);
         }
-        Some(UnacceptedRoll { by, said: self.manifest.roll_said(roll)?, urgent, on })
+        Some(UnacceptedRoll { by, said: self.manifest.roll_timestamp(roll)?, urgent, on })
     }
 
     /// Whether `roll`, which `by` took in, waits for nobody's word: the next dead drive would take it, and another has some of

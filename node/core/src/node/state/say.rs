@@ -62,7 +62,7 @@ impl Writer<'_> {
     fn after_all_files(&self) -> Hlc {
         let rolls = self.manifest.rolls().map(|(roll, _)| &roll.roll);
         let deleted = |roll| self.manifest.deletion(roll).map(|deletion| deletion.at);
-        let said = rolls.flat_map(|roll| [self.manifest.roll_said(roll), deleted(roll)]);
+        let said = rolls.flat_map(|roll| [self.manifest.roll_timestamp(roll), deleted(roll)]);
         let latest = said.flatten().filter(|said| self.now.can_be_outdone(*said)).max();
         latest.map_or(Hlc::default(), Hlc::following)
     }
@@ -71,7 +71,7 @@ impl Writer<'_> {
     fn introduce(&mut self, body: Body) -> Body {
         let Body::Node(info) = body else { return body };
         let known = self.manifest.get(&Key::Node(self.id())).map_or(Hlc::default(), |entry| entry.hlc);
-        let began = known.following().max(self.last_said()).max(Hlc::at(self.now.wall));
+        let began = known.following().max(self.last_timestamp()).max(Hlc::at(self.now.wall));
         // A twin stays known over a restart.
         let twin_seen = self.twin_seen(&self.id()).unwrap_or_default();
         Body::Node(self.state.process.announce(info, began, twin_seen))
@@ -130,7 +130,7 @@ mod tests {
         let mut say = |body: Body, wall: u64| {
             let _ = node.handle(Event::Say(vec![body]), Now { wall, steady: wall });
             let manifest = node.manifest();
-            let said = |number| manifest.roll_said(&RollId([number; 32]));
+            let said = |number| manifest.roll_timestamp(&RollId([number; 32]));
             (said(1), said(2), manifest.deletion(&RollId([1; 32])).map(|deletion| deletion.at), said(3))
         };
         say(Body::from(roll(1)), 12 * HOUR);

@@ -27,7 +27,7 @@ impl Writer<'_> {
         let rolls: BTreeSet<RollId> = rolls.collect();
         let holds = |roll: &RollId| self.ledger.of_roll(roll).next().is_some();
         // The first words are the true ones.
-        let has_spoken = |roll: &RollId| self.manifest.rolls_said(roll).contains(&self.id());
+        let has_spoken = |roll: &RollId| self.manifest.roll_authors(roll).contains(&self.id());
         let own = rolls.into_iter().filter(|roll| holds(roll) && !has_spoken(roll));
         own.map(|roll| (roll, self.words_on(&roll))).collect()
     }
@@ -35,7 +35,8 @@ impl Writer<'_> {
     /// The records of `roll` that count, or did until their author was removed. No later than the roll itself: names
     /// of files go by its time.
     fn words_on(&self, roll: &RollId) -> Words {
-        let (Some((body, _)), Some(said)) = (self.manifest.roll(roll), self.manifest.roll_said(roll)) else {
+        let (Some((body, _)), Some(said)) = (self.manifest.roll(roll), self.manifest.roll_timestamp(roll))
+        else {
             return owned(self.manifest.said_before(roll));
         };
         let codings = self.manifest.codings(roll).into_values().map(|coding| Body::Coding(coding.clone()));
@@ -61,7 +62,7 @@ impl Writer<'_> {
         let holdings = self.manifest.holdings(roll);
         let hosts =
             holdings.values().flat_map(|held| held.keys()).filter_map(|volume| self.manifest.host_of(volume));
-        let witnesses = self.manifest.rolls_said(roll);
+        let witnesses = self.manifest.roll_authors(roll);
         let voters: BTreeSet<NodeId> = hosts.chain(witnesses).filter(is_vault).collect();
         let standing = self.words_on(roll);
         let said = |node: &NodeId| owned(self.manifest.said_of(roll, node));

@@ -64,7 +64,7 @@ fn accept(world: &mut World, roll: RollId) {
 fn told(world: &World, n: u8, seed: u8) -> Judgement {
     let node = world.node(n);
     let rolls = node.rolls_with_references(&[ShootId([seed; 16])].into());
-    node.find(&node.sight(), &Rule::default(), None, &rolls).judgement
+    node.find(&node.visible_drives(), &Rule::default(), None, &rolls).judgement
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_vault_that_floods_is_held_to_the_limit_and_the_earliest_rolls_go_first() {
         let backlog = Backlog { waiting: 3 * 2 * SHARD, fills: true };
         assert_eq!(world.node(n).backlogs(), [(id(2), backlog)].into());
     }
-    assert_eq!(world.node(1).promised().values().sum::<u64>(), 0, "it takes no room from others");
+    assert_eq!(world.node(1).reserved_bytes().values().sum::<u64>(), 0, "it takes no room from others");
 
     // One more is accepted: it goes, and makes no room for others.
     accept(&mut world, rolls[4]);
@@ -132,11 +132,11 @@ fn what_vaults_took_in_before_there_was_an_inbox_is_accepted() {
     let old = flood(&mut world, &[9, 8]);
     world.pass(10_000);
     world.restart(1);
-    assert_eq!(world.node(1).opening_inbox(), None, "there may be more that it has not heard of");
+    assert_eq!(world.node(1).initial_acceptances(), None, "there may be more that it has not heard of");
     world.meet(1, 2);
     world.meet(1, 3);
     world.pass(5_000);
-    let mut words = world.node(1).opening_inbox().expect("it has heard the others");
+    let mut words = world.node(1).initial_acceptances().expect("it has heard the others");
     assert_eq!(words.len(), 2);
     let Body::Volume(info) = volume_info(1, Media::Ssd) else { unreachable!("a volume") };
     words.push(Body::Volume(VolumeInfo { inbox: 1, ..info }));
@@ -146,7 +146,7 @@ fn what_vaults_took_in_before_there_was_an_inbox_is_accepted() {
     for n in 1..=3 {
         let from = |roll: &RollId| world.node(n).manifest().unaccepted_from(roll);
         assert_eq!((from(&old[0]), from(&old[1]), from(&new[0])), (None, None, Some(id(2))));
-        assert_eq!(world.node(n).opening_inbox(), Some(vec![]), "it is open");
+        assert_eq!(world.node(n).initial_acceptances(), Some(vec![]), "it is open");
     }
 }
 

@@ -112,7 +112,7 @@ fn where_nothing_has_room_it_waits_and_says_so() {
     assert!(!is_safe(&world, 1, &roll));
     assert_eq!(world.wish(&roll), [1, 2, 3, 4], "there is no better wish");
     assert_eq!(world.refuses(3), SHARD);
-    assert!(!world.node(1).can_be_bettered(&roll));
+    assert!(!world.node(1).can_be_improved(&roll));
     assert_eq!(world.node(1).pending([roll]).values().sum::<u64>(), 0, "nothing is under way");
     assert!(world.node(1).work().is_empty());
     assert_eq!(

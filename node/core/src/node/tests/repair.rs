@@ -307,7 +307,7 @@ fn a_roll_that_takes_new_shards_waits_for_a_studio_with_a_drive() {
     world.pass(60_000);
     for n in 1..=3 {
         let node = world.node(n);
-        assert!(!is_safe(&world, n, &roll) && !node.can_be_bettered(&roll), "vaults make no new codings");
+        assert!(!is_safe(&world, n, &roll) && !node.can_be_improved(&roll), "vaults make no new codings");
         assert!(node.waits_for_a_studio(&roll));
     }
     world.tell(1, Event::Say(vec![volume_info(8, Media::Ssd)]));

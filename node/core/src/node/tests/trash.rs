@@ -118,7 +118,7 @@ fn what_is_deleted_goes_from_every_volume_once_its_quarantine_is_over() {
         let node = world.node(n);
         assert!(node.manifest().holdings(&roll).is_empty(), "everybody knows that nobody holds it");
         assert_eq!((node.wants().count(), node.trash_bytes()), (0, 0));
-        assert!(node.promised().is_empty(), "room for it is not set aside");
+        assert!(node.reserved_bytes().is_empty(), "room for it is not set aside");
         assert!(node.ledger().values().flat_map(BTreeMap::values).all(|shard| shard.roll == kept));
     }
 }

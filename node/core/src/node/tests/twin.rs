@@ -35,7 +35,7 @@ fn swap(world: &mut World, other: Process, clock: u64, peers: &[u8]) -> Process 
     let machine = std::mem::replace(&mut world.machines[1], other.0);
     let seen = world.observer.seen.insert(1, other.1).expect("it was there");
     world.has_slept(clock);
-    if !world.node(1).has_introduced(&info()) {
+    if !world.node(1).has_announced(&info()) {
         world.tell(1, introduction());
     }
     for peer in peers {

@@ -12,7 +12,12 @@ const MINUTE: u64 = 60_000;
 fn told(world: &World, n: u8) -> Finding {
     let node = world.node(n);
     let ids = node.manifest().rolls().map(|(roll, _)| roll.shoot).collect();
-    node.find(&node.sight(), &Rule::default(), Some("Smith wedding"), &node.rolls_with_references(&ids))
+    node.find(
+        &node.visible_drives(),
+        &Rule::default(),
+        Some("Smith wedding"),
+        &node.rolls_with_references(&ids),
+    )
 }
 
 fn verdict(world: &World, n: u8) -> Verdict {
@@ -68,11 +73,11 @@ fn a_drive_that_died_is_awaited_by_nobody_though_one_that_travels_is() {
     world.tell(1, Event::VolumeGone(v));
     world.tell(1, Event::Say(vec![Body::Volume(travels)]));
     assert!([1, 2].iter().all(|n| world.node(*n).volume_counts(&v)));
-    let word = world.node(1).word_of_death(&v).expect("it is its own");
+    let word = world.node(1).dead_volume_record(&v).expect("it is its own");
     world.tell(1, Event::Say(vec![word]));
     assert!([1, 2].iter().all(|n| !world.node(*n).volume_counts(&v)));
     assert!(!world.node(1).drive_has_left(&v), "its owner is to hear of it");
-    assert_eq!(world.node(1).word_of_death(&v), None, "it is said once");
+    assert_eq!(world.node(1).dead_volume_record(&v), None, "it is said once");
 }
 
 #[test]

@@ -131,7 +131,7 @@ impl State {
     }
 
     /// Bytes on `volume` that go only when this node's owner agrees: all that is deleted or not wanted there while the brake holds.
-    pub fn waits_on(&self, volume: &VolumeId) -> u64 {
+    pub fn bytes_awaiting_consent(&self, volume: &VolumeId) -> u64 {
         if self.braked().is_none() {
             return self.held_back_on(volume);
         }

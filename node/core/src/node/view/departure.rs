@@ -28,7 +28,7 @@ impl State {
 
     /// Builds the record that declares a local volume dead: nobody waits for it, or puts anything on it. It stays in
     /// the lists until its owner gives it up.
-    pub fn word_of_death(&self, volume: &VolumeId) -> Option<Body> {
+    pub fn dead_volume_record(&self, volume: &VolumeId) -> Option<Body> {
         let (host, info) = self.manifest().volume(volume)?;
         let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
         (host == self.id() && *info != dead).then_some(Body::Volume(dead))
@@ -41,7 +41,7 @@ impl State {
 
     /// Builds the records after which nothing on `volume` counts any more, for anybody. Who gives up another's volume
     /// takes it over: what its node said of it then counts no longer. Should it come back, its node says all of it anew.
-    pub fn words_to_give_up(&self, volume: &VolumeId) -> Vec<Body> {
+    pub fn give_up_records(&self, volume: &VolumeId) -> Vec<Body> {
         let Some((_, info)) = self.manifest().volume(volume) else { return Vec::new() };
         let gone = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
         let retired = Retired { what: Leaver::Volume(*volume), retired: true };

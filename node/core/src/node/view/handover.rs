@@ -74,7 +74,7 @@ impl State {
 
     /// Whether `body` deletes something, or puts another roll in its place, that can still be rebuilt without `gone`. Then nothing
     /// is lost when it goes with who said it.
-    pub fn can_be_taken_back(&self, body: &Body, gone: &NodeId) -> bool {
+    pub fn can_be_undone(&self, body: &Body, gone: &NodeId) -> bool {
         let roll = match body {
             Body::Trash(trash) => Some(trash.roll),
             Body::Packed(packed) => {

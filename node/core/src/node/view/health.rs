@@ -37,7 +37,7 @@ impl State {
             }
         }
         // They mostly stand alike, and each question takes a plan.
-        let hopeless = |roll: &RollId| self.falls_short(roll) && !self.can_be_bettered(roll);
+        let hopeless = |roll: &RollId| self.falls_short(roll) && !self.can_be_improved(roll);
         all.retain(|volume, _| rolls[volume].iter().take(LOOKED_AT).any(hopeless));
         all
     }

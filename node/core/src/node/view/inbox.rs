@@ -67,7 +67,7 @@ impl State {
     }
 
     /// Builds the records that accept these rolls, skipping those accepted already.
-    pub fn accepting(&self, rolls: impl IntoIterator<Item = RollId>) -> Vec<Body> {
+    pub fn acceptance_records(&self, rolls: impl IntoIterator<Item = RollId>) -> Vec<Body> {
         let unaccepted = rolls.into_iter().filter(|roll| self.manifest().unaccepted_from(roll).is_some());
         unaccepted.map(|roll| Body::Packed(Packed { roll, stands: true })).collect()
     }
@@ -75,13 +75,13 @@ impl State {
     /// The records to publish before this node first announces inbox quotas. The first studio that does so accepts
     /// all that vaults took in until then, for nobody could accept it before. `None` as long as it has not heard what there
     /// is.
-    pub fn opening_inbox(&self) -> Option<Vec<Body>> {
+    pub fn initial_acceptances(&self) -> Option<Vec<Body>> {
         if !self.am_studio() || self.has_inbox() {
             return Some(Vec::new());
         }
         let alone = self.manifest().members().iter().all(|(node, _)| *node == self.id());
         let knows = alone || self.has_heard_anybody();
-        knows.then(|| self.accepting(self.manifest().rolls().map(|(roll, _)| roll.roll)))
+        knows.then(|| self.acceptance_records(self.manifest().rolls().map(|(roll, _)| roll.roll)))
     }
 
     /// Whether any studio can accept something: one of a version that knows no inbox says nothing of it.

@@ -47,7 +47,7 @@ impl State {
     }
 
     /// Bytes of shards that are meant for each volume and are not there yet.
-    pub fn promised(&self) -> &BTreeMap<VolumeId, u64> {
+    pub fn reserved_bytes(&self) -> &BTreeMap<VolumeId, u64> {
         &self.reservations().total().coming
     }
 
@@ -67,7 +67,7 @@ impl State {
 
     pub(crate) fn newest_first(&self, rolls: impl IntoIterator<Item = RollId>) -> Vec<RollId> {
         let mut rolls = Vec::from_iter(BTreeSet::from_iter(rolls));
-        rolls.sort_by_cached_key(|id| Reverse((self.manifest().roll_said(id).unwrap_or_default(), *id)));
+        rolls.sort_by_cached_key(|id| Reverse((self.manifest().roll_timestamp(id).unwrap_or_default(), *id)));
         rolls
     }
 }

@@ -134,7 +134,7 @@ impl State {
     }
 
     /// Whether everything that `peer` knew at some moment since the start has been taken in here.
-    pub fn has_heard(&self, peer: &NodeId) -> bool {
+    pub fn has_synced_with(&self, peer: &NodeId) -> bool {
         self.presence().synced().contains(peer)
     }
 
@@ -148,7 +148,7 @@ impl State {
     pub(crate) fn has_heard_enough(&self) -> bool {
         let others = || self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
         let waited = self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS);
-        waited || !others().any(|id| self.counts(id)) || others().any(|id| self.has_heard(id))
+        waited || !others().any(|id| self.counts(id)) || others().any(|id| self.has_synced_with(id))
     }
 
     /// Whether this node is in touch again and has not heard yet what happened meanwhile.
@@ -157,7 +157,7 @@ impl State {
     }
 
     /// Whether every connected member has told what it knew when it connected.
-    pub fn has_heard_all(&self) -> bool {
+    pub fn has_synced_with_all(&self) -> bool {
         self.presence().awaited().is_empty()
     }
 

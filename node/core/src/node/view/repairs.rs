@@ -16,7 +16,7 @@ impl State {
     }
 
     /// Whether somebody can better the layout of `roll`, or is at it: not a roll for which nothing more can be done.
-    pub fn can_be_bettered(&self, roll: &RollId) -> bool {
+    pub fn can_be_improved(&self, roll: &RollId) -> bool {
         self.falls_short(roll)
             && !self.waits_in_inbox(roll)
             && (!self.unmade(roll, self.pool()).is_empty()
@@ -28,7 +28,7 @@ impl State {
     pub fn waits_for_a_studio(&self, roll: &RollId) -> bool {
         let mut members = self.manifest().members().iter().map(|(node, _)| node);
         self.falls_short(roll)
-            && !self.can_be_bettered(roll)
+            && !self.can_be_improved(roll)
             && members.any(|node| self.is_studio(node) && self.can_better(roll, *node))
     }
 

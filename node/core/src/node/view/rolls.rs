@@ -192,7 +192,7 @@ impl State {
 
     /// Returns `rolls` as if every claim of a vault that nobody has put to the proof yet were
     /// proven. A vault's own shards are among them for a moment after it took photos in.
-    pub fn once_proven(&self, mut rolls: Vec<RollView>) -> Vec<RollView> {
+    pub fn assuming_audits_pass(&self, mut rolls: Vec<RollView>) -> Vec<RollView> {
         for view in &mut rolls {
             let held = self.manifest().holdings(&view.roll);
             for (coding, id) in view.codings.iter_mut().zip(self.manifest().codings(&view.roll).keys()) {

@@ -92,7 +92,11 @@ impl<'a> Survey<'a> {
         let moved = self.tally(body, &target, held, by.zip(read));
         self.rolls += u64::from(moved);
         if fine && !moved && target.volumes.iter().any(|volume| self.pressed.contains(volume)) {
-            self.resting.push((state.manifest().roll_said(&body.roll).unwrap_or_default(), body.roll, rule));
+            self.resting.push((
+                state.manifest().roll_timestamp(&body.roll).unwrap_or_default(),
+                body.roll,
+                rule,
+            ));
         }
         Some(target)
     }

@@ -53,7 +53,7 @@ enum Missing {
 
 impl State {
     /// Snapshots the drives, to assess any number of shoots.
-    pub fn sight(&self) -> VisibleDrives {
+    pub fn visible_drives(&self) -> VisibleDrives {
         VisibleDrives {
             judged: self.judged(),
             answering: self.answering(),
@@ -100,7 +100,7 @@ impl State {
 
     /// Fills in remedies for the shoots at risk, each with its rolls: one remedy for all that have the same rule. A shoot
     /// that something else helps keeps that.
-    pub fn tell_what_helps(
+    pub fn add_remedies(
         &self,
         sight: &VisibleDrives,
         rules: &[Rule],
@@ -145,7 +145,7 @@ impl State {
     fn is_stuck(&self, rolls: &[RollView]) -> bool {
         let under_way = || self.pending(rolls.iter().map(|roll| roll.roll)).values().any(|bytes| *bytes > 0);
         let short = || rolls.iter().filter(|roll| self.falls_short(&roll.roll)).take(LOOKED_AT);
-        let betterable = || short().any(|roll| self.can_be_bettered(&roll.roll));
+        let betterable = || short().any(|roll| self.can_be_improved(&roll.roll));
         !under_way() && !betterable()
     }
 

@@ -203,7 +203,7 @@ impl State {
     pub(crate) fn new_pool(&self) -> Pool {
         let all = self.staying();
         let near = Topology::new(all.volumes().iter().filter(|view| self.is_near(&view.node)).cloned());
-        let (all, near) = (all.less_room(self.promised()), near.less_room(self.promised()));
+        let (all, near) = (all.less_room(self.reserved_bytes()), near.less_room(self.reserved_bytes()));
         let silent = self.silent_volumes(&all);
         Pool::new(all, near, silent, self.refusing()).with_leaving(self.leaving())
     }
