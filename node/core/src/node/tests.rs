@@ -2,6 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
+use safelight_proto::id::LibraryId;
 use safelight_proto::id::{CodingId, ShootId};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof, Request};
 use safelight_proto::record::{
@@ -11,6 +12,8 @@ use safelight_proto::record::{
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
 use super::*;
+use ed25519_dalek::SigningKey;
+
 use crate::event::{Committed, Confirmed, Effect, Judgement, Memory, Remake, Token};
 use crate::world::machine::Machine;
 use crate::world::{self, Observer};
@@ -119,7 +122,7 @@ impl Observer for Watch {
             Effect::End(_) => seen.ended = true,
             Effect::DropCatalog(hash) => {
                 let node = world.machines[machine].node().expect("it asks");
-                assert!(!node.catalogs.kept.contains(hash), "the core knows that it is gone");
+                assert!(!node.router.catalogs.kept.contains(hash), "the core knows that it is gone");
             }
             Effect::Unlink(volume, hash) => {
                 let file = world.drives.get(volume).and_then(|drive| drive.file(hash));
@@ -652,7 +655,7 @@ fn both_sides_know_soon_that_they_heard_each_other() {
     world.add(2, founding(2));
     world.meet(1, 2);
     world.pass(3_000);
-    assert!(world.node(1).has_heard(&id(2)) && world.node(2).has_heard(&id(1)));
+    assert!(world.node(1).has_synced_with(&id(2)) && world.node(2).has_synced_with(&id(1)));
 }
 
 #[test]
