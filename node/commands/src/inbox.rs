@@ -114,7 +114,7 @@ async fn accept(
         };
         let rolls: BTreeSet<RollId> =
             chosen.iter().flat_map(|shoot| &shoot.rolls).flat_map(rests_on).collect();
-        Ok::<_, Failure>((lines(node, &chosen), node.accepting(rolls)))
+        Ok::<_, Failure>((lines(node, &chosen), node.acceptance_records(rolls)))
     });
     let (accepted, words) = chosen.await??;
     engine.core.settle(Event::Say(words)).await?;

@@ -345,7 +345,7 @@ pub fn title(shoot: &ShootView) -> String {
 
 /// The library's verdict alone.
 pub fn overall_verdict(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Verdict {
-    let sight = node.sight();
+    let sight = node.visible_drives();
     let verdicts =
         all_shoots(node, names, key).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
     library_verdict(verdicts).into()

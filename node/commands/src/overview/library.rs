@@ -29,7 +29,7 @@ pub fn status(
     local: &Local,
     only: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure>,
 ) -> Result<StatusDoc, Failure> {
-    let sight = node.sight();
+    let sight = node.visible_drives();
     let all = all_shoots(node, names, key);
     let chosen = only(&all)?;
     let rolls: Vec<Vec<RollView>> =
@@ -39,7 +39,7 @@ pub fn status(
     };
     let mut found: Vec<Finding> = chosen.iter().zip(&rolls).map(find).collect();
     let rules: Vec<Rule> = chosen.iter().map(|shoot| shoot.rule).collect();
-    node.tell_what_helps(&sight, &rules, &rolls, &mut found);
+    node.add_remedies(&sight, &rules, &rolls, &mut found);
     let (mut documents, risk) = documents(node, &sight.judged, &chosen, &rolls, &found);
     tell_of_trash(node, &mut documents);
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);

@@ -69,7 +69,7 @@ fn lines_of(node: &Node, shoot: &ShootView) -> Vec<ParcelDoc> {
         id: shoot.ids.first().map(ToString::to_string).unwrap_or_default(),
         taken_in_by: node.name_of(&by),
         taken_in: format_time(
-            rolls.iter().filter_map(|roll| manifest.roll_said(&roll.roll)).max().unwrap_or_default(),
+            rolls.iter().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max().unwrap_or_default(),
         ),
         files: rolls.iter().map(|roll| manifest.files_left(roll)).sum(),
         bytes: rolls.iter().map(|roll| node.real_bytes(roll)).fold(0, u64::saturating_add),

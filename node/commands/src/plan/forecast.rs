@@ -78,7 +78,7 @@ fn shoot_documents(
     let mut documents = Vec::with_capacity(shoots.len());
     let mut before_all = Side::new(node, now, &forecast.before);
     let mut after_all = Side::new(node, &forecast.topology, &forecast.after);
-    let sight = node.sight();
+    let sight = node.visible_drives();
     for shoot in shoots {
         let rolls: BTreeSet<RollId> =
             shoot.rolls.iter().flat_map(|r| r.references.iter().copied().chain([r.roll])).collect();

@@ -241,7 +241,7 @@ async fn bring_back(
     let deadline = Instant::now() + RETURN.min(reporter.patience());
     while Instant::now() < deadline && !reporter.is_cancelled() {
         let nodes = nodes.clone();
-        if engine.core.ask(move |node| nodes.iter().all(|id| node.has_heard(id))).await? {
+        if engine.core.ask(move |node| nodes.iter().all(|id| node.has_synced_with(id))).await? {
             break;
         }
         let phase = "calling the computers that had been shut out".into();
@@ -285,7 +285,7 @@ async fn hear(engine: &Arc<Engine>, peer: NodeId, reporter: &Reporter) -> Result
     loop {
         let (heard, records, missing) = engine
             .core
-            .ask(move |node| (node.has_heard(&peer), node.manifest().count(), node.missing_catalogs()))
+            .ask(move |node| (node.has_synced_with(&peer), node.manifest().count(), node.missing_catalogs()))
             .await?;
         if heard && (missing == 0 || quiet.elapsed() >= CATALOGS) {
             return Ok(());

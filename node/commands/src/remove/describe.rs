@@ -56,7 +56,7 @@ pub fn describe(
         own().filter_map(ended).partition(|id| confirmed.strangers.contains(id));
     let (undone, deleted): (Vec<&Record>, Vec<&Record>) = own()
         .filter(|record| deletes(record))
-        .partition(|record| !confirmed.deletions && node.can_be_taken_back(&record.body, id));
+        .partition(|record| !confirmed.deletions && node.can_be_undone(&record.body, id));
     let members = manifest.members();
     let stay = |id: &&NodeId| members.get(id).is_some() && !confirmed.strangers.contains(id);
     let (shards, bytes) = on_volumes_of(node, id);

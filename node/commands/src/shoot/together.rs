@@ -71,7 +71,7 @@ async fn stems_in(
     lists: &[NewList],
 ) -> Result<BTreeMap<(usize, usize), Vec<u8>>, Failure> {
     // Lists without a record go by their dates: these come after all others, and those of one ingest stay one.
-    let now_ms = engine.core.ask(|node| node.last_said().millis()).await?;
+    let now_ms = engine.core.ask(|node| node.last_timestamp().millis()).await?;
     let (mut dates, mut numbers, mut tried) = (HashMap::new(), HashMap::new(), Vec::new());
     for (number, NewList { list, .. }) in lists.iter().enumerate() {
         let mut roll = RollId(Hash::of(into.as_bytes()).0);

@@ -99,7 +99,7 @@ fn deleted(node: &Node, shoot: &ShootView) -> DeletedDoc {
         stored_bytes: shoot.stored_bytes(node),
         // One that gave way to another was deleted by nobody.
         deleted: format_time(
-            said.or_else(|| rolls().filter_map(|roll| manifest.roll_said(&roll.roll)).max())
+            said.or_else(|| rolls().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max())
                 .unwrap_or(Hlc(0)),
         ),
         running_seconds_left: left.map(|millis| millis.div_ceil(1000)),

@@ -150,7 +150,7 @@ pub async fn give_up(app: &Arc<App>, name: VolumeName) -> Result<Outcome<VolumeG
         return Err(VolumeError::InUse { drive: format!("the drive on {user}") }.into());
     }
     let volume = described(app, id).await?;
-    let words = app.core.ask(move |node| node.words_to_give_up(&id)).await?;
+    let words = app.core.ask(move |node| node.give_up_records(&id)).await?;
     app.core.settle(Event::Say(words)).await?;
     app.volumes.set_left(id, true);
     gone(app, VolumeDoc { state: VolumeState::Lost, ..volume }, false).await

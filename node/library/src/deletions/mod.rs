@@ -24,7 +24,7 @@ pub async fn accept_roll(engine: &Engine, roll: RollId) -> Result<bool, Failure>
     let _one = CHANGE_LOCK.lock().await;
     let asked = engine.core.ask(move |node| {
         let (list, _) = node.manifest().roll(&roll).filter(|(list, _)| !node.manifest().is_trashed(list))?;
-        Some(node.accepting(list.references.iter().copied().chain([roll])))
+        Some(node.acceptance_records(list.references.iter().copied().chain([roll])))
     });
     let Some(records) = asked.await? else { return Ok(false) };
     if !records.is_empty() {

@@ -61,7 +61,7 @@ fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
         0 if engine.core.is_held_up() || node.is_behind() => Verdict::CatchingUp,
         0 => Verdict::Safe,
     };
-    let (sight, mut rolls) = (node.sight(), BTreeSet::new());
+    let (sight, mut rolls) = (node.visible_drives(), BTreeSet::new());
     let mut may_format = verdict == Verdict::Safe && !by_rule.is_empty();
     for (rule, lists) in by_rule {
         let views = node.with_references(&lists);
@@ -69,8 +69,9 @@ fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
         let found = node.find(&sight, &rule, None, &views);
         may_format &= found.may_format;
         // What a vault took in counts only once another node has checked it.
-        let once_proven =
-            || Verdict::from(node.find(&sight, &rule, None, &node.once_proven(views)).judgement.verdict);
+        let once_proven = || {
+            Verdict::from(node.find(&sight, &rule, None, &node.assuming_audits_pass(views)).judgement.verdict)
+        };
         let now = Verdict::from(found.judgement.verdict);
         let is_being_checked = now == Verdict::AtRisk && once_proven() <= Verdict::CatchingUp;
         verdict = verdict.max(if is_being_checked { Verdict::CatchingUp } else { now });

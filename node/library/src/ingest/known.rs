@@ -270,7 +270,8 @@ impl KnownFiles {
 
 async fn catch_up(engine: &Engine) -> Result<(), Failure> {
     let deadline = tokio::time::Instant::now() + CATCH_UP;
-    while !engine.core.ask(|node| node.has_heard_all()).await? && tokio::time::Instant::now() < deadline {
+    while !engine.core.ask(|node| node.has_synced_with_all()).await? && tokio::time::Instant::now() < deadline
+    {
         tokio::time::sleep(CATCH_UP_ROUND).await;
     }
     Ok(())

@@ -90,7 +90,7 @@ impl PlacementContext {
             let topology = node.staying();
             let silent = topology.volumes().iter().filter(|view| !node.is_near(&view.node));
             let silent: BTreeMap<VolumeId, u64> = silent.map(|view| (view.id, u64::MAX)).collect();
-            (topology, node.promised().clone(), silent, node.inbox_room())
+            (topology, node.reserved_bytes().clone(), silent, node.inbox_room())
         };
         let (known, promised, silent, inbox_room) = engine.core.ask(known).await?;
         let me = engine.me;

@@ -145,8 +145,10 @@ impl Worker {
         mut walk: impl Iterator<Item = (usize, Found)>,
     ) -> Result<Tally, Failure> {
         // Later than all that was taken in before, whatever this machine's clock says.
-        let before =
-            self.runtime.block_on(self.library.core.ask(|node| node.last_said())).map_err(Failure::from)?;
+        let before = self
+            .runtime
+            .block_on(self.library.core.ask(|node| node.last_timestamp()))
+            .map_err(Failure::from)?;
         self.ingested_ms = self.ingested_ms.max(before.millis() + 1);
         self.several = paths.len() > 1;
         let mut named: Vec<Named> = paths.iter().map(|path| Named::new(path)).collect();

@@ -221,6 +221,6 @@ fn recorded(node: &Node, names: &Names, key: Option<&ReadingKey>, shoot: &ShootV
 
 /// See [`FileList::taken_in`].
 pub fn taken_in(manifest: &Manifest, roll: &RollId) -> Hlc {
-    let root = manifest.relative(roll).and_then(|relative| manifest.roll_said(&relative.root));
-    root.or_else(|| manifest.roll_said(roll)).unwrap_or_default()
+    let root = manifest.relative(roll).and_then(|relative| manifest.roll_timestamp(&relative.root));
+    root.or_else(|| manifest.roll_timestamp(roll)).unwrap_or_default()
 }

@@ -39,7 +39,7 @@ pub async fn twins(
             rolls.contains(&file.roll) && manifest.shown_by(&file.roll, file.place).is_some()
         };
         let newest = |files: Vec<KnownFile>| {
-            files.into_iter().filter(counts).max_by_key(|file| manifest.roll_said(&file.roll))
+            files.into_iter().filter(counts).max_by_key(|file| manifest.roll_timestamp(&file.roll))
         };
         equal.into_iter().filter_map(newest).map(|file| (file.hash, (file.roll, file.place))).collect()
     });

@@ -111,7 +111,8 @@ async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Fai
     let asked = Arc::clone(app);
     let facts = app.core.ask(move |node| {
         let dated = |view: ShootView| {
-            let added_ms = view.rolls.iter().filter_map(|roll| node.manifest().roll_said(&roll.roll)).max();
+            let added_ms =
+                view.rolls.iter().filter_map(|roll| node.manifest().roll_timestamp(&roll.roll)).max();
             Some((view.ids.first()?.to_string(), (index::name(&view), added_ms.unwrap_or_default().millis())))
         };
         all_shoots(node, &asked.names, asked.reading_key.as_ref()).into_iter().filter_map(dated).collect()

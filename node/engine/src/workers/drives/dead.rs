@@ -32,7 +32,7 @@ pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: String) -> Result<
         None => open::miss(engine, id, &error).await,
     }
     engine.volumes.set_dead(id, Instant::now() + AGAIN);
-    if let Some(word) = engine.core.ask(move |node| node.word_of_death(&id)).await? {
+    if let Some(word) = engine.core.ask(move |node| node.dead_volume_record(&id)).await? {
         engine.core.mention(Event::Say(vec![word])).await?;
     }
     Ok(())

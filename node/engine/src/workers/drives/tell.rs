@@ -58,9 +58,9 @@ pub(super) async fn volume(
     let capacity = marker.capacity.unwrap_or(used + usage.room);
     let id = marker.volume;
     let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
-    let asked = engine
-        .core
-        .ask(move |node| (node.refuses(&id), node.waits_on(&id), told(node), node.opening_inbox()));
+    let asked = engine.core.ask(move |node| {
+        (node.refuses(&id), node.bytes_awaiting_consent(&id), told(node), node.initial_acceptances())
+    });
     let (refuses, waits, told, opening) = asked.await?;
     let info = VolumeInfo {
         volume: marker.volume,
