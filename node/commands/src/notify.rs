@@ -1,4 +1,4 @@
-//! `notify`: how people are told unasked. What is told, and when, is decided in [`crate::notify`].
+//! `notify`: how people are told unasked. What is told, and when, is decided in [`crate::alerts`].
 
 use std::sync::Arc;
 

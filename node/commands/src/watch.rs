@@ -1,4 +1,4 @@
-//! `watch`: folders whose new files are taken in by themselves. The work is done in [`crate::workers::watch`].
+//! `watch`: folders whose new files are taken in by themselves. The work is done in `safelight_library::workers`.
 
 use std::path::Path;
 use std::sync::Arc;

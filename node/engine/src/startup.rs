@@ -1,4 +1,4 @@
-//! Wiring: from a home to a running node, and back to rest in order.
+//! Starts the engine from a home, and stops it in order.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

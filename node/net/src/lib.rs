@@ -5,9 +5,9 @@
 //! connections up, and bounds everything that comes in; what the bytes mean is decided elsewhere.
 //!
 //! ```text
-//! shell ── NetHandle ──▶ task ── swarm ── door ▸ identify, ping, join ▸ gate ▸ gossip, requests, streams
+//! engine ─ NetHandle ──▶ task ── swarm ── door ▸ identify, ping, join ▸ gate ▸ gossip, requests, streams
 //!       ◀── NetEvent ───  │
-//!                         dialer (whom, where, when)   peers (who is there)   outbox (slow shell)
+//!                         dialer (whom, where, when)   peers (who is there)   outbox (slow engine)
 //!                         silence (which connections are dead)   signs (which nodes do not answer)
 //!                         own (where this node is found)   reach (tried from outside)   router (asked for a port)
 //!                         reservations (places at members that pass connections on)

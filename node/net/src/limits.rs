@@ -62,11 +62,11 @@ pub const JOIN_STREAMS: usize = 4;
 /// Longest wait for an answer between members, whatever the caller asks for.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Events that the shell has not taken yet, beside [`PENDING_EVENTS`] inside the network task.
+/// Events that the engine has not taken yet, beside [`PENDING_EVENTS`] inside the network task.
 pub const EVENT_QUEUE: usize = 16;
-/// Events held back inside the network task while the shell is slow. More are dropped.
+/// Events held back inside the network task while the engine is slow. More are dropped.
 pub const PENDING_EVENTS: usize = 1024;
-/// Payload bytes held back inside the network task while the shell is slow.
+/// Payload bytes held back inside the network task while the engine is slow.
 pub const PENDING_EVENT_BYTES: usize = 32 << 20;
 
 /// Longest request or answer about whether an address can be reached, in bytes.

@@ -1,4 +1,4 @@
-//! Events that wait for a slow shell, within bounds.
+//! Events that wait for a slow engine, within bounds.
 
 use std::collections::VecDeque;
 
@@ -6,7 +6,7 @@ use crate::handle::event::NetEvent;
 use crate::limits::{PENDING_EVENT_BYTES, PENDING_EVENTS};
 
 /// Events that wait. One above the bounds is dropped, which refuses its request or ignores its
-/// gossip; the network never waits for the shell, since the shell may be waiting for the network.
+/// gossip; the network never waits for the engine, since the engine may be waiting for the network.
 #[derive(Default)]
 pub(super) struct Outbox {
     waiting: VecDeque<NetEvent>,

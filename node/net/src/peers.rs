@@ -1,4 +1,4 @@
-//! Who is connected, and what of it the shell was told.
+//! Who is connected, and what of it the engine was told.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -47,9 +47,9 @@ struct Peer {
 pub(super) struct Peers {
     nodes: BTreeMap<NodeId, Peer>,
     stretches: u64,
-    /// The stretch that the shell knows of, and whether it knows the node as a member.
+    /// The stretch that the engine knows of, and whether it knows the node as a member.
     told: BTreeMap<NodeId, (u64, bool)>,
-    /// Nodes about which the shell may have to be told something.
+    /// Nodes about which the engine may have to be told something.
     changed: BTreeSet<NodeId>,
 }
 
@@ -202,7 +202,7 @@ impl Peers {
         !self.changed.is_empty()
     }
 
-    /// The next thing to tell the shell. State is compared, so nothing queues up while it is slow.
+    /// The next thing to tell the engine. State is compared, so nothing queues up while it is slow.
     pub fn news(&mut self) -> Option<NetEvent> {
         while let Some(node) = self.changed.first().copied() {
             let peer = self.nodes.get(&node);
@@ -285,7 +285,7 @@ mod tests {
         ConnectionId::new_unchecked(n)
     }
 
-    /// What the shell is told now: `c` connected as a stranger, `m` as a member, `d` gone.
+    /// What the engine is told now: `c` connected as a stranger, `m` as a member, `d` gone.
     fn told(peers: &mut Peers) -> String {
         let mut told = String::new();
         while let Some(event) = peers.news() {

@@ -1,4 +1,4 @@
-//! What browsers, phones and clients get of a node.
+//! A node's HTTP side: the local [`api`], and the pages for browsers, phones and clients.
 //!
 //! ```text
 //! loopback ─┐                    ┌─▶ access ─▶ dashboard, upload, dav    people who are signed in

@@ -1,8 +1,8 @@
-//! Messages to people: the cluster speaks up, unasked.
+//! Alerts: messages that the cluster sends to people unasked.
 //!
-//! `event` names what can happen, `concerns` finds it in what `status` says, `book` decides what is told when, `turns` which computer
-//! does it, `message` writes it. All of these are pure. `ways` is how people are reached, `send` does it, `desk` keeps it all in
-//! the home. `workers/notify.rs` turns the wheel.
+//! `event` names what can happen, `concerns` finds it in the status, `book` decides when to send, `turns` which computer
+//! sends, and `message` writes the text. These are pure. `ways` are the channels, `send` uses them, and `notifier` keeps
+//! the state in the home. `crate::alerting` is the worker that drives them.
 
 mod book;
 pub(crate) mod cards;

@@ -210,7 +210,7 @@ impl Notifier {
         self.papers().notes.book.stay_awake(now, pace);
     }
 
-    /// What is to be sent now. Whoever gets a parcel reports back by [`Desk::note`].
+    /// What is to be sent now. Whoever gets a parcel reports back by [`Self::note`].
     pub fn decide(
         &self,
         picture: &Picture<'_>,

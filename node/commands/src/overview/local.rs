@@ -1,4 +1,4 @@
-//! What only the shell knows about its node.
+//! Facts about this node that the core does not have.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use safelight_proto::id::{NodeId, VolumeId};
 
 use super::links::Speeds;
 
-/// What only the shell knows about this node.
+/// Connections, volumes and settings of this node.
 #[derive(Default)]
 pub struct Local {
     /// Its addresses, as it announces them.

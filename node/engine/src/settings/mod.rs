@@ -1,4 +1,4 @@
-//! The node's settings: kept in its store, at work at once.
+//! The node's settings: reads, validates and applies them. The `config` command changes them.
 
 pub mod inbox;
 pub mod list;

@@ -1,15 +1,13 @@
-//! Files brought back from shards here and on other nodes.
+//! Restores files from shards here and on other nodes.
 //!
 //! ```text
 //! catalogs ─▶ wanted files ─▶ passes over rolls ─▶ k feeds, stripe by stripe ─▶ open ─▶ write, check, name
 //! ```
 //!
-//! In the order of the data: [`filter`] which files of a listing are meant, [`files`] where their
-//! bytes lie, [`together`] where they belong in a folder that has files already, [`passes`] what to read of a roll in one go,
-//! [`sources`] where its shards are and which to take, [`feed`] one shard's units, [`stretch`] k of them made into
-//! plaintext, [`spread`] cut into files, [`writer`] the disk. [`work`] goes from pass to pass: a source that fails
-//! ([`trouble`]) is left out of the next one, a roll that cannot be rebuilt yet is left for later, and waited for once
-//! nothing else is left to do.
+//! In the order of the data: `filter` selects files, `files` locates their bytes, `together` places them in a folder that
+//! has files already, and `passes` plans the reads of a roll. The engine's `fetch` streams the shards, `stretch` decodes k
+//! of them, `spread` cuts the plaintext into files, and `writer` writes those. `work` goes from pass to pass: it leaves out
+//! sources that failed, and waits for rolls that cannot be rebuilt yet once nothing else is left to do.
 
 mod catalogs;
 pub mod document;

@@ -1,4 +1,4 @@
-//! What the network tells the shell.
+//! What the network tells the engine.
 
 use std::fmt;
 
@@ -32,11 +32,11 @@ pub enum Direction {
     Outbound,
 }
 
-/// What the network tells the shell.
+/// What the network tells the engine.
 ///
-/// Connected and Disconnected come in order and are never lost; a slow shell may miss a quick
+/// Connected and Disconnected come in order and are never lost; a slow engine may miss a quick
 /// disconnection and return only if it would have seen both at once. Everything else that comes
-/// from peers is dropped when the shell is slower than they are: a request then fails at its
+/// from peers is dropped when the engine is slower than they are: a request then fails at its
 /// sender, gossip comes again by reconciliation.
 #[derive(Debug)]
 pub enum NetEvent {

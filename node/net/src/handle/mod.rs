@@ -1,4 +1,4 @@
-//! What the shell asks of the network.
+//! What the engine asks of the network.
 
 pub(crate) mod event;
 pub(crate) mod stream;
@@ -185,7 +185,7 @@ pub(super) struct Views {
     pub signs: HeardPeers,
 }
 
-/// The shell's end of the network. Cheap to clone; the network stops when it is told to, or when
+/// The engine's end of the network. Cheap to clone; the network stops when it is told to, or when
 /// the event receiver is dropped.
 #[derive(Clone)]
 pub struct NetHandle {
@@ -331,7 +331,7 @@ impl NetHandle {
         self.views.connected.borrow().clone()
     }
 
-    /// Cuts all connections of `node`; it is told to the shell as [`super::NetEvent::Dropped`].
+    /// Cuts all connections of `node`; it is told to the engine as [`super::NetEvent::Dropped`].
     pub fn disconnect(&self, node: NodeId, reason: impl Into<String>) {
         self.tell(Command::Disconnect { node, reason: reason.into() });
     }

@@ -300,7 +300,7 @@ pub(crate) fn member(peer: &PeerId, members: &watch::Receiver<Arc<BTreeSet<NodeI
     members.borrow().contains(&node).then_some(node)
 }
 
-/// Hands the stream to the shell when it has room, and tells the other side. The number of these
+/// Hands the stream to the engine when it has room, and tells the other side. The number of these
 /// tasks is bounded by [`limits::STREAMS_PER_CONNECTION`].
 async fn admit(
     node: NodeId,

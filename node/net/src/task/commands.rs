@@ -1,4 +1,4 @@
-//! What the shell asks for.
+//! What the engine asks for.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;

@@ -169,7 +169,7 @@ impl Task {
         let done = loop {
             let wake = self.next_wake().unwrap_or_else(|| Instant::now() + Duration::from_secs(3600));
             tokio::select! {
-                // What the shell said before an event happened holds when it is handled: above all
+                // What the engine said before an event happened holds when it is handled: above all
                 // who is a member. Only the last branch can be ready without end.
                 biased;
                 order = self.orders.recv() => {

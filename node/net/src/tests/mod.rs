@@ -25,7 +25,7 @@ use crate::handle::{DialError, PublishError, RequestError};
 /// No test may take longer for one step; none is expected to take a tenth of it.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// A node whose shell echoes requests, accepts gossip, hashes what comes over streams and answers
+/// A node whose engine echoes requests, accepts gossip, hashes what comes over streams and answers
 /// with the hash, and lets the test see the rest.
 struct TestNode {
     net: NetHandle,
@@ -61,7 +61,7 @@ impl TestNode {
     async fn start_with(config: NetConfig) -> Result<Self, NetError> {
         let (net, events) = Net::start(config).await?;
         let (tell, seen) = mpsc::unbounded_channel();
-        tokio::spawn(shell(events, tell));
+        tokio::spawn(engine(events, tell));
         Ok(Self { net, seen })
     }
 
@@ -111,7 +111,7 @@ impl TestNode {
     }
 }
 
-async fn shell(mut events: mpsc::Receiver<NetEvent>, tell: mpsc::UnboundedSender<Seen>) {
+async fn engine(mut events: mpsc::Receiver<NetEvent>, tell: mpsc::UnboundedSender<Seen>) {
     while let Some(event) = events.recv().await {
         let seen = match event {
             NetEvent::Connected { node, member, .. } => Seen::Connected(node, member),

@@ -22,7 +22,7 @@ impl TestNode {
     async fn patient(seed: u8, patience: Patience) -> Self {
         let (net, events) = task::start(config(seed, 0), patience).await.expect("a node that starts");
         let (tell, seen) = mpsc::unbounded_channel();
-        tokio::spawn(shell(events, tell));
+        tokio::spawn(engine(events, tell));
         Self { net, seen }
     }
 }

@@ -35,7 +35,7 @@ pub struct Begun {
     pub by: Visitor,
     pub at_ms: u64,
     pub job: Job,
-    /// See [`Reporter::card`](crate::commands::reporter::Reporter::card).
+    /// See [`Reporter::card`].
     pub card: Arc<OnceLock<Places>>,
 }
 
