@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
@@ -103,9 +104,9 @@ pub enum SettingError {
 }
 
 impl Explain for SettingError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoSuchSetting { .. } => "safelight config".into(),
+            Self::NoSuchSetting { .. } => Step::Config.into(),
             _ => return None,
         })
     }

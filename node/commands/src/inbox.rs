@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
 use safelight_common::units::short;
 use safelight_core::event::Event;
 use safelight_core::node::Node;
-use safelight_core::shown::{last_word, option};
+use safelight_core::shown::last_word;
 use safelight_engine::Engine;
 use safelight_engine::resolve::named_among;
 use safelight_engine::rights::studio_only;
@@ -195,8 +197,13 @@ fn whose(node: &Node, vaults: &BTreeSet<NodeId>, verb: &str, what: &Selection) -
         Selection::All => "--all".to_owned(),
         Selection::Shoot(shoot) => last_word(shoot),
     };
-    let command = |word: &String| format!("safelight inbox {verb} {} {target}", option("--from", word));
-    let commands = words.iter().map(command).collect::<Vec<_>>().join(" or ");
+    let step = |vault: &String| Step::DecideInbox {
+        verb: verb.into(),
+        vault: vault.clone(),
+        shoots: target.clone(),
+    };
+    let each = words.iter().map(step).map(Advice::from);
+    let commands = each.reduce(|all, one| advice!("{} or {}", all, one)).unwrap_or_default();
     InboxError::SeveralVaults { vaults: words.join(", "), commands }.into()
 }
 
@@ -209,14 +216,13 @@ pub enum InboxError {
     #[error("nothing that '{vault}' took in there waits in the inbox")]
     NothingFrom { vault: String },
     #[error("several computers took photos in there. Whose do you mean: {vaults}?")]
-    SeveralVaults { vaults: String, commands: String },
+    SeveralVaults { vaults: String, commands: Advice },
 }
 
 impl Explain for InboxError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NothingOf { .. } => "safelight inbox".into(),
-            Self::NothingFrom { .. } => "safelight inbox".into(),
+            Self::NothingOf { .. } | Self::NothingFrom { .. } => Step::Inbox.into(),
             Self::SeveralVaults { commands, .. } => commands.clone(),
         })
     }

@@ -3,6 +3,8 @@
 use std::ffi::OsStr;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
@@ -173,18 +175,17 @@ pub enum LandingError {
 }
 
 impl Explain for LandingError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
             Self::BadLandingName { .. } => {
-                "choose a short name of letters, digits and hyphens, such as anna-phone"
+                "choose a short name of letters, digits and hyphens, such as anna-phone".into()
             }
-            Self::BadNaming { .. } => "`safelight naming --help` explains templates",
+            Self::BadNaming { .. } => advice!("`{}` explains templates", Step::NamingHelp),
             Self::NoLanding { .. } => {
-                "`safelight landing` lists the folders, `safelight landing add` makes one"
+                advice!("`{}` lists the folders, `{}` makes one", Step::Landing, Step::AddLanding)
             }
-            Self::TooManyLandings { .. } => "remove one first: safelight landing remove FOLDER",
-        };
-        Some(next.to_owned())
+            Self::TooManyLandings { .. } => advice!("remove one first: {}", Step::RemoveLanding),
+        })
     }
 
     fn exit(&self) -> Exit {

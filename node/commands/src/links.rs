@@ -8,6 +8,8 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
@@ -314,12 +316,11 @@ pub enum LinkError {
 }
 
 impl Explain for LinkError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
-            Self::NothingToSend { .. } => "`safelight files SHOOT` lists the names",
-            Self::TooManyLinks => "end one that is not needed any more: safelight links end ID",
-            Self::NoLink { .. } => "run `safelight links` on the computer that made it",
-        };
-        Some(next.to_owned())
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::NothingToSend { .. } => advice!("`{}` lists the names", Step::FilesOfShoot),
+            Self::TooManyLinks => advice!("end one that is not needed any more: {}", Step::EndLink),
+            Self::NoLink { .. } => advice!("run `{}` on the computer that made it", Step::Links.there()),
+        })
     }
 }

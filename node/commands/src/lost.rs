@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -75,7 +76,7 @@ pub enum LostError {
 }
 
 impl Explain for LostError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::IsOnline { .. } => "switch it off first if you want to give it up".into(),
             _ => return None,

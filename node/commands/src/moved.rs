@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -52,9 +53,9 @@ pub enum MovedError {
 }
 
 impl Explain for MovedError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::IsAtItsPlace { .. } => "safelight nodes".into(),
+            Self::IsAtItsPlace { .. } => Step::Nodes.into(),
         })
     }
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
@@ -77,7 +79,7 @@ impl Action for NotifyRemove {
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NotifyDoc>, Failure> {
         let (remover, name) = (Arc::clone(app), self.name.clone());
         let removed = blocking(move || remover.notifier.remove(&name)).await;
-        match removed.map_err(|error| NotifyError::NotKept { reason: error.to_string() })? {
+        match removed.map_err(|error| Failure::caused(error, |reason| NotifyError::NotKept { reason }))? {
             Some(_) => Ok(Outcome::done(list(app, |_| true))),
             None => Err(no_such_way(app, self.name)),
         }
@@ -210,12 +212,12 @@ pub enum NotifyError {
 }
 
 impl Explain for NotifyError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NotAWay { .. } => "safelight notify add --help".into(),
-            Self::TooManyWays { .. } => "remove one first: safelight notify remove NAME".into(),
-            Self::NoSuchWay { .. } => "safelight notify list".into(),
-            Self::NoWays => "choose how: safelight notify add --help".into(),
+            Self::NotAWay { .. } => Step::AddAlert.into(),
+            Self::TooManyWays { .. } => advice!("remove one first: {}", Step::RemoveAlert),
+            Self::NoSuchWay { .. } => Step::Alerts.into(),
+            Self::NoWays => advice!("choose how: {}", Step::AddAlert),
             Self::NotKept { .. } => "check the drive that Safelight's data folder is on".into(),
         })
     }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
@@ -127,13 +129,14 @@ pub enum PeopleError {
 }
 
 impl Explain for PeopleError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
-            Self::NotAPerson { .. } => "choose another name",
-            Self::ShortPassword { .. } => "three or four words make a good one",
-            Self::TooManyPeople { .. } | Self::NoSuchPerson { .. } => "see who is there: safelight people",
-        };
-        Some(next.into())
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::NotAPerson { .. } => "choose another name".into(),
+            Self::ShortPassword { .. } => "three or four words make a good one".into(),
+            Self::TooManyPeople { .. } | Self::NoSuchPerson { .. } => {
+                advice!("see who is there: {}", Step::People)
+            }
+        })
     }
 
     fn exit(&self) -> Exit {

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::typed::PhraseText;
 use safelight_core::seal::RecoveryPhrase;
@@ -15,7 +16,7 @@ use zeroize::Zeroizing;
 pub fn new_phrase() -> Result<PhraseText, Failure> {
     let mut entropy = Zeroizing::new([0; 32]);
     getrandom::fill(&mut *entropy)
-        .map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
+        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     Ok(PhraseText::new(&RecoveryPhrase::from_entropy(*entropy).words()))
 }
 
@@ -36,7 +37,7 @@ pub fn places_to_ask(words: usize) -> io::Result<Vec<usize>> {
 /// The phrase in a text; a failure names the word that is wrong.
 pub fn parse_phrase(text: &PhraseText) -> Result<RecoveryPhrase, Failure> {
     RecoveryPhrase::parse(text.as_str())
-        .map_err(|error| Failure::from(PhraseError::WrongPhrase { reason: error.to_string() }))
+        .map_err(|error| Failure::caused(error, |reason| PhraseError::WrongPhrase { reason }))
 }
 
 /// The library that a phrase belongs to, in hex; a failure names the word that is wrong.
@@ -61,7 +62,7 @@ pub enum PhraseError {
 }
 
 impl Explain for PhraseError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::WrongPhrase { .. } => "compare it with the words as you wrote them down".into(),
             Self::OtherLibrary => "use the phrase that was written down when this library was created".into(),

@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::outcome::Outcome;
@@ -90,11 +92,11 @@ pub enum CheckError {
 }
 
 impl Explain for CheckError {
-    fn next(&self) -> Option<String> {
-        Some(
-            "look at the numbers beside the words and try again: safelight phrase check. If the sheet is of another \
-             library or gone, get new words while this studio still runs"
-                .into(),
-        )
+    fn next(&self) -> Option<Advice> {
+        Some(advice!(
+            "look at the numbers beside the words and try again: {}. If the sheet is of another \
+             library or gone, get new words while this studio still runs",
+            Step::CheckPhrase
+        ))
     }
 }

@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::SigningKey;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::random::random;
@@ -94,11 +96,18 @@ enum RekeyError {
 }
 
 impl Explain for RekeyError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::IsRunning { .. } => "stop it, run this command again, and start it again".into(),
-            Self::IsAVault => "shut it out with `safelight remove` on a studio, and invite it again, with a new data folder and its old drives".into(),
-            Self::WasRemoved => "set this computer up anew, with a new data folder: `safelight recover`, or `safelight join` with a studio's code".into(),
+            Self::IsAVault => advice!(
+                "shut it out with `{}` on a studio, and invite it again, with a new data folder and its old drives",
+                Step::Remove.there()
+            ),
+            Self::WasRemoved => advice!(
+                "set this computer up anew, with a new data folder: `{}`, or `{}` with a studio's code",
+                Step::Recover,
+                Step::Join
+            ),
         })
     }
 }

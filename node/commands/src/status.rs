@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -84,7 +85,7 @@ pub async fn snapshot_of_stored(
     });
     let mut document = asked.await??;
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
-    document.warnings.extend(app.notice.clone());
+    document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
     document.phrase = phrase_quiz::state(&app.engine).await?;

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -213,11 +215,11 @@ pub enum WatchError {
 }
 
 impl Explain for WatchError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NoFolder { .. } => "make it first, or mount its drive".into(),
-            Self::NotWatched { .. } => "`safelight watch list` lists the folders".into(),
-            Self::NothingToLeaveOut { .. } => "`safelight status` names what is not backed up".into(),
+            Self::NotWatched { .. } => advice!("`{}` lists the folders", Step::Watches),
+            Self::NothingToLeaveOut { .. } => advice!("`{}` names what is not backed up", Step::Status),
             Self::TooMany { .. } => "watch a folder that the others lie in".into(),
         })
     }

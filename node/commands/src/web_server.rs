@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use safelight_common::advice::Advice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +23,7 @@ pub struct WebDoc {
     /// Every browser trusts it as it is.
     pub public_certificate: bool,
     /// What keeps other devices out.
-    pub trouble: Option<String>,
+    pub trouble: Option<Advice>,
 }
 
 /// From where a link can be opened.

@@ -3,36 +3,41 @@
 //! What can go wrong in one area is an enum there, an [`Explain`]: its variants are what programs tell apart, its fields what they
 //! need for a sentence of their own, and it says the next step. A [`Failure`] is the same on its way to whoever asked.
 
-use std::fmt;
-use std::fmt::Display;
+use std::error::Error;
+use std::fmt::{self, Display};
 use std::path::Path;
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use crate::advice;
+use crate::advice::{Advice, Step};
 use crate::outcome::Exit;
 use crate::units::plain;
 
 /// A command that was not done: what happened, whether the photos are safe, and the next step.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct Failure {
     /// One or two sentences for a person.
     pub message: String,
     /// The command or step to try next.
-    pub next: Option<String>,
+    pub next: Option<Box<Advice>>,
     /// [`Exit::Failed`], [`Exit::Usage`] when the request itself was wrong, or [`Exit::Elsewhere`].
     pub exit: Exit,
     /// What it is called in every version: `no-such-shoot`.
     pub code: String,
     /// What it is about, by name.
     pub details: Value,
+    /// The error that it was made from. It stays in this process, and is not compared.
+    pub source: Option<Arc<dyn Error + Send + Sync>>,
 }
 
 /// What can go wrong in one area.
-pub trait Explain: std::error::Error + Serialize {
+pub trait Explain: Error + Serialize + Send + Sync + 'static {
     /// The command or step to try next.
-    fn next(&self) -> Option<String>;
+    fn next(&self) -> Option<Advice>;
 
     /// The exit code of a command that ends so.
     fn exit(&self) -> Exit {
@@ -45,7 +50,8 @@ impl<E: Explain> From<E> for Failure {
         let mut details = serde_json::to_value(&error).unwrap_or_default();
         let code = details.as_object_mut().and_then(|fields| fields.remove("code"));
         let code = code.and_then(|code| code.as_str().map(str::to_owned)).unwrap_or_default();
-        Self { message: error.to_string(), next: error.next(), exit: error.exit(), code, details }
+        let (message, next, exit) = (error.to_string(), error.next().map(Box::new), error.exit());
+        Self { message, next, exit, code, details, source: Some(Arc::new(error)) }
     }
 }
 
@@ -58,7 +64,18 @@ impl Failure {
             exit: Exit::Failed,
             code: "failed".into(),
             details: Value::Null,
+            source: None,
         }
+    }
+
+    /// Wraps the text of `cause` in an error of some area, and keeps `cause` as the source.
+    pub fn caused<E: Explain>(
+        cause: impl Into<Box<dyn Error + Send + Sync>>,
+        wrap: impl FnOnce(String) -> E,
+    ) -> Self {
+        let cause = cause.into();
+        let failure = wrap(cause.to_string()).into();
+        Self { source: Some(cause.into()), ..failure }
     }
 
     /// The command was wrong in itself.
@@ -67,8 +84,8 @@ impl Failure {
     }
 
     /// The same failure with a next step.
-    pub fn next(self, next: impl Into<String>) -> Self {
-        Self { next: Some(next.into()), ..self }
+    pub fn next(self, next: impl Into<Advice>) -> Self {
+        Self { next: Some(Box::new(next.into())), ..self }
     }
 
     /// The failure as people are told of it.
@@ -84,7 +101,20 @@ impl Display for Failure {
     }
 }
 
-impl std::error::Error for Failure {}
+impl Error for Failure {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(self.source.as_deref()?)
+    }
+}
+
+impl PartialEq for Failure {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.message, &self.next, self.exit, &self.code, &self.details)
+            == (&other.message, &other.next, other.exit, &other.code, &other.details)
+    }
+}
+
+impl Eq for Failure {}
 
 /// For serde: an error of the system by its text.
 pub fn as_text<T: Display, S: Serializer>(error: &T, serializer: S) -> Result<S::Ok, S::Error> {
@@ -145,20 +175,21 @@ impl NodeError {
 }
 
 impl Explain for NodeError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
-            Self::Stopping => "start it again: safelight run",
-            Self::HomeFull => "free some room on that disk and try again; `safelight status` says how much",
-            Self::WaitsForRoom => "free some room on that disk; `safelight status` says how much",
-            Self::Database { .. } => "check the drive that Safelight's data folder is on",
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::Stopping => advice!("start it again: {}", Step::Run),
+            Self::HomeFull => {
+                advice!("free some room on that disk and try again; `{}` says how much", Step::Status)
+            }
+            Self::WaitsForRoom => advice!("free some room on that disk; `{}` says how much", Step::Status),
+            Self::Database { .. } => "check the drive that Safelight's data folder is on".into(),
             // It says itself what to do.
             Self::Keys { .. } => return None,
-            Self::System { .. } => "restart this computer if it happens again",
+            Self::System { .. } => "restart this computer if it happens again".into(),
             Self::BrokeOff { .. } => {
-                "try again; if it happens again, please report it with the log of `safelight run`"
+                advice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
             }
-        };
-        Some(next.to_owned())
+        })
     }
 }
 
@@ -167,6 +198,15 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_failure_keeps_its_source() {
+        assert!(Failure::from(NodeError::Stopping).source().is_some_and(|source| source.is::<NodeError>()));
+        let failure =
+            Failure::caused(std::io::Error::other("no thread"), |reason| NodeError::System { reason });
+        assert!(failure.source().is_some_and(|source| source.is::<std::io::Error>()));
+        assert_eq!(failure, NodeError::System { reason: "no thread".into() }.into());
+    }
 
     #[test]
     fn programs_tell_errors_apart_by_their_code_and_people_by_their_sentence() {

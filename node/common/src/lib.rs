@@ -1,10 +1,11 @@
 //! Types and helpers that all layers of the node share.
 //!
-//! - How a command ends: [`outcome`], [`failure`], [`verdict`]. How it reports meanwhile: [`reporter`], [`progress`].
+//! - How a command ends: [`outcome`], [`failure`], [`advice`], [`verdict`]. How it reports meanwhile: [`reporter`], [`progress`].
 //! - Text for people: [`units`], [`screen`], [`telemetry`]. Input from people: [`typed`], [`hours`], [`container`].
 //! - Files: [`content`], [`check`], [`places`], [`clutter`], [`synced`].
 //! - The runtime: [`runtime`], [`clock`], [`random`], [`flow`].
 
+pub mod advice;
 pub mod check;
 pub mod clock;
 pub mod clutter;

@@ -4,6 +4,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::units::bytes;
 use safelight_drive::DriveError;
@@ -125,7 +127,7 @@ pub enum HomeState {
 }
 
 /// What the owner has to know and to do; nothing while there is room.
-pub fn warning(home: &HomeDoc) -> Option<String> {
+pub fn warning(home: &HomeDoc) -> Option<Advice> {
     let (path, free, total) = (&home.path, bytes(home.free_bytes), bytes(home.total_bytes));
     let needed = match home.needed_bytes {
         0 => "some room".to_owned(),
@@ -135,18 +137,12 @@ pub fn warning(home: &HomeDoc) -> Option<String> {
         HomeState::Ok => None,
         HomeState::Low => Some(format!(
             "The disk with Safelight's data folder ({path}) is nearly full: {free} of {total} are free. Free \
-             {needed} there, or no more photos can be taken in on this computer"
-        )),
-        HomeState::Full => Some(format!(
-            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
-             there. Until then this computer takes nothing in. What is stored stays stored, and `safelight \
-             restore` works"
-        )),
-        HomeState::HeldUp => Some(format!(
-            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
+             {needed} there, or no more photos can be taken in on this computer").into()),
+        HomeState::Full => Some(advice!("THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
+             there. Until then this computer takes nothing in. What is stored stays stored, and `{}` works", Step::Restore)),
+        HomeState::HeldUp => Some(advice!("THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
              there. Until then this computer changes nothing and calls no shoot safe: keep your cards. What is \
-             stored stays stored, and `safelight restore` works"
-        )),
+             stored stays stored, and `{}` works", Step::Restore)),
     }
 }
 
@@ -161,9 +157,12 @@ pub enum HomeDiskError {
 }
 
 impl Explain for HomeDiskError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         let Self::HomeFull { needed, .. } = self;
-        Some(format!("free {needed} on that disk and try again, or take the card in on another computer"))
+        Some(
+            format!("free {needed} on that disk and try again, or take the card in on another computer")
+                .into(),
+        )
     }
 }
 

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use ring::pbkdf2;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Failure, NodeError};
 use safelight_common::runtime::blocking;
@@ -142,12 +144,11 @@ pub struct PhraseDoc {
 
 impl PhraseDoc {
     /// What `status` says when it is time.
-    pub fn warning(&self) -> Option<String> {
+    pub fn warning(&self) -> Option<Advice> {
         self.due.then(|| {
-            "Do you still have the sheet with your 24 words? After a fire only they bring your photos back. Take it and \
-             type: safelight phrase check. Keep it in another building than the studio. If it is gone, the page on keys \
-             and trust says how to get new words while this studio still runs"
-                .to_owned()
+            advice!("Do you still have the sheet with your 24 words? After a fire only they bring your photos back. Take it and \
+             type: {}. Keep it in another building than the studio. If it is gone, the page on keys \
+             and trust says how to get new words while this studio still runs", Step::CheckPhrase)
         })
     }
 }

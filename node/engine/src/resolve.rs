@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Exit;
 use safelight_core::shown::option;
@@ -113,20 +115,21 @@ pub enum NameError {
 }
 
 impl Explain for NameError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoShoot { .. } | Self::WhichShoot { .. } => "safelight shoots".into(),
-            Self::SeveralShoots { .. } => "safelight shoots".into(),
-            Self::NoNode { .. } => "safelight nodes".into(),
-            Self::SeveralNodes { .. } => "safelight nodes".into(),
-            Self::PlaceNotNode { option, .. } => format!(
-                "`safelight nodes` lists what stands there; `lost` and `plan lose` also take {option}"
+            Self::NoShoot { .. } | Self::WhichShoot { .. } | Self::SeveralShoots { .. } => {
+                Step::Shoots.into()
+            }
+            Self::NoNode { .. } | Self::NoPlace { .. } | Self::SeveralNodes { .. } => Step::Nodes.into(),
+            Self::PlaceNotNode { option, .. } => advice!(
+                "`{}` lists what stands there; `lost` and `plan lose` also take {option}",
+                Step::Nodes
             ),
-            Self::NoPlace { .. } => "safelight nodes".into(),
-            Self::NoDrive { .. } => "safelight volumes".into(),
-            Self::SeveralDrives { .. } => "safelight volumes".into(),
-            Self::NoNodeOrDrive { .. } => "safelight nodes; safelight volumes".into(),
-            Self::SeveralNodesOrDrives { .. } => "safelight nodes; safelight volumes".into(),
+
+            Self::NoDrive { .. } | Self::SeveralDrives { .. } => Step::Volumes.into(),
+            Self::NoNodeOrDrive { .. } | Self::SeveralNodesOrDrives { .. } => {
+                advice!("{}; {}", Step::Nodes, Step::Volumes)
+            }
             _ => return None,
         })
     }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -40,16 +42,13 @@ pub enum RightsError {
 }
 
 impl Explain for RightsError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::StudioOnly { .. } => "do it on a studio".into(),
-            Self::Removed => {
-                "to belong again, set it up anew with a new invite; `safelight status` says more".into()
+            Self::Removed | Self::Stranger => {
+                advice!("to belong again, set it up anew with a new invite; `{}` says more", Step::Status)
             }
-            Self::Stranger => {
-                "to belong again, set it up anew with a new invite; `safelight status` says more".into()
-            }
-            Self::VaultCannotRead => "do it on a studio; `safelight nodes` lists them".into(),
+            Self::VaultCannotRead => advice!("do it on a studio; `{}` lists them", Step::Nodes),
         })
     }
 }

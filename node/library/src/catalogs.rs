@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::reporter::Reporter;
 use safelight_engine::Engine;
@@ -60,7 +62,7 @@ pub async fn wait_for_catalogs(
                 tokio::time::sleep(CATALOG_PAUSE).await;
             }
             Err(error) => {
-                return Err(ListsError::Incomplete { reason: error.to_string() }.into());
+                return Err(Failure::caused(error, |reason| ListsError::Incomplete { reason }));
             }
         }
     }
@@ -119,10 +121,10 @@ pub enum ListsError {
 }
 
 impl Explain for ListsError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::Incomplete { .. } => {
-                "`safelight status` says who does not answer; `restore` works without the list".into()
+                advice!("`{}` says who does not answer; `restore` works without the list", Step::Status)
             }
         })
     }

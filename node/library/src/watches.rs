@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Failure;
 use safelight_common::runtime::blocking;
 use safelight_common::typed::RawPath;
@@ -147,19 +149,24 @@ impl Watches {
     }
 
     /// One sentence for each thing that is wrong. They may name files.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Advice> {
         let mut warnings = Vec::new();
         for (subject, course) in self.courses().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
-                WatchTarget::Folder(folder) => format!("the watched folder {}: {why}", folder.display()),
-                WatchTarget::Working => format!("edits in the working folder are not taken in: {why}"),
-                WatchTarget::Recent => format!("a recent shoot is not whole in the working folder: {why}"),
+                WatchTarget::Folder(folder) => {
+                    format!("the watched folder {}: {why}", folder.display()).into()
+                }
+                WatchTarget::Working => format!("edits in the working folder are not taken in: {why}").into(),
+                WatchTarget::Recent => {
+                    format!("a recent shoot is not whole in the working folder: {why}").into()
+                }
                 WatchTarget::Cards => {
-                    format!("keep your memory card, and take it in with `safelight ingest`: {why}")
+                    advice!("keep your memory card, and take it in with `{}`: {why}", Step::Ingest)
                 }
             }));
             warnings.extend(course.open_catalog.as_ref().map(|path| {
                 format!("the catalog {path} is open. Its changes are backed up once you close Lightroom")
+                    .into()
             }));
             warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
         }
@@ -174,10 +181,11 @@ impl Watches {
 }
 
 /// What people are asked when many files have gone from the working folder.
-pub fn missing_question(files: u64) -> String {
-    format!(
-        "{} missing in the working folder; nothing was deleted in the library. Bring them back with `safelight working \
-         restore`, or say `safelight working forget` if you meant it",
-        counted(files, "file is", "files are")
+pub fn missing_question(files: u64) -> Advice {
+    advice!(
+        "{} missing in the working folder; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
+        counted(files, "file is", "files are"),
+        Step::RestoreWorking,
+        Step::ForgetWorking
     )
 }

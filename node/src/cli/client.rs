@@ -16,7 +16,7 @@ use safelight_common::failure::{Failure, NodeError};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Report;
 use safelight_platform::secrets::SecretBytes;
-use safelight_store::home::{Home, run_command};
+use safelight_store::home::{Home, start_it};
 use safelight_web::api::server::HEARTBEAT;
 use safelight_web::http::address::ApiFile;
 use safelight_web::http::line::Line;
@@ -127,7 +127,7 @@ impl Client {
     fn silent(&self, why: &str) -> Failure {
         tracing::debug!(why, "the node stopped answering");
         Failure::new("Safelight stopped answering on this computer. What is stored stays stored")
-            .next(format!("start it with: {}", run_command(self.home.dir())))
+            .next(start_it(self.home.dir()))
     }
 }
 
@@ -145,7 +145,7 @@ fn is_up(http: &blocking::Client, api: &ApiFile) -> bool {
 
 fn not_running(dir: &Path) -> Failure {
     let message = format!("Safelight is not running on {}. Your photos are where they were", dir.display());
-    Failure::new(message).next(format!("start it with: {}", run_command(dir)))
+    Failure::new(message).next(start_it(dir))
 }
 
 /// The document of what a command came to.

@@ -40,7 +40,7 @@ pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, 
 /// Lends a runtime to `work`, whose background tasks go on between its steps.
 pub fn with_runtime<T>(work: impl FnOnce(&Runtime) -> Result<T, Failure>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| NodeError::System { reason: error.to_string() })?;
+    let runtime = runtime.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let done = work(&runtime);
     // What still runs in the background has nothing to say any more.
     runtime.shutdown_timeout(SHUTDOWN);

@@ -49,7 +49,7 @@ fn page(working: &WorkingDoc) -> String {
         bytes(working.bytes)
     );
     text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
-    text.extend((working.missing > 0).then(|| missing_question(working.missing) + ".\n"));
+    text.extend((working.missing > 0).then(|| missing_question(working.missing).text + ".\n"));
     text.extend(working.problem.as_ref().map(|why| format!("NOT backed up: {}\n", plain(why))));
     text
 }

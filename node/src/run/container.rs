@@ -8,6 +8,8 @@ use std::time::Duration;
 use std::{env, io};
 
 use safelight_commands::join::Joining;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::container::{CODE, DRIVE, NAME, PLACE, SETUP, is_drive, non_empty_variables};
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::reporter::Reporter;
@@ -28,7 +30,7 @@ const LOOKS: u32 = 20;
 
 /// The home in `dir`, made first where there is none. Nothing when the container is stopped before.
 pub async fn home(dir: &Path, patience: Duration) -> Result<Option<Home>, Failure> {
-    let refused = |error: io::Error| Failure::from(NodeError::System { reason: error.to_string() });
+    let refused = |error: io::Error| Failure::caused(error, |reason| NodeError::System { reason });
     let mut signals = StopSignals::new().map_err(refused)?;
     if let Some(zone) = unknown_zone() {
         tell(&format!(
@@ -136,11 +138,12 @@ enum ContainerError {
 }
 
 impl Explain for ContainerError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::Missing { .. } => format!(
-                "a code for {CODE} is made on a studio computer by `safelight invite`; the other three are of your choice, such as \
-                 {NAME}=nas, {PLACE}=friend, {DRIVE}=/volumes/drive"
+            Self::Missing { .. } => advice!(
+                "a code for {CODE} is made on a studio computer by `{}`; the other three are of your choice, such as \
+                 {NAME}=nas, {PLACE}=friend, {DRIVE}=/volumes/drive",
+                Step::Invite.there()
             ),
             Self::NotAPlace { .. } => "write one such as friend, or home".into(),
         })

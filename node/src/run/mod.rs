@@ -9,6 +9,8 @@ use std::sync::Arc;
 
 use axum::Extension;
 use safelight_commands::RunningApp;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::tell;
@@ -34,7 +36,7 @@ pub async fn serve(
     name: Option<Endpoint>,
     dashboard: Option<Loopback>,
 ) -> Result<Outcome, Failure> {
-    let refused = |error: std::io::Error| Failure::from(NodeError::System { reason: error.to_string() });
+    let refused = |error: std::io::Error| Failure::caused(error, |reason| NodeError::System { reason });
     let mut signals = StopSignals::new().map_err(refused)?;
     let server = bind(dashboard).await?;
     let listen = match listen {
@@ -59,7 +61,7 @@ pub async fn serve(
     tokio::pin!(serving);
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.app), home.api()));
     let ended = tokio::select! {
-        served = &mut serving => served.map_err(|error| Failure::from(RunError::Api { reason: error.to_string() })),
+        served = &mut serving => served.map_err(|error| Failure::caused(error, |reason| RunError::Api { reason })),
         end = running.ends() => Err(reason(end, running.app.reading_key.is_some())),
         () = signals.next() => Ok(()),
     };
@@ -89,7 +91,7 @@ pub async fn serve(
 
 /// Takes the port of the dashboard.
 pub async fn bind(dashboard: Option<Loopback>) -> Result<Server, Failure> {
-    Server::bind(dashboard).await.map_err(|error| RunError::Api { reason: error.to_string() }.into())
+    Server::bind(dashboard).await.map_err(|error| Failure::caused(error, |reason| RunError::Api { reason }))
 }
 
 fn reason(end: End, is_studio: bool) -> Failure {
@@ -98,14 +100,20 @@ fn reason(end: End, is_studio: bool) -> Failure {
         End::GivesWay(why) => why,
     };
     let strange = match is_studio {
-        true => "`safelight rekey --phrase-file FILE` gives this one a new key and shuts the other out",
+        true => advice!("`{}` gives this one a new key and shuts the other out", Step::RekeyWithPhrase),
         false => {
-            "have a studio shut both out with `safelight remove`, and join again from here with a new data folder"
+            advice!(
+                "have a studio shut both out with `{}`, and join again from here with a new data folder",
+                Step::Remove.there()
+            )
         }
     };
-    let remedy = format!(
+    let remedy = advice!(
         "keep only one of the two. If it is to be this one, stop the other and start this one again. If you do not know the other, \
-         {strange}. If this is to be one more computer, give it a data folder of its own: `safelight invite` there, `safelight join` here"
+         {}. If this is to be one more computer, give it a data folder of its own: `{}` there, `{}` here",
+        strange,
+        Step::Invite.there(),
+        Step::Join
     );
     RunError::Elsewhere { why, remedy }.into()
 }
@@ -136,15 +144,19 @@ enum RunError {
     #[error("Safelight stopped: {reason}. What was stored stays stored")]
     Stopped { reason: String },
     #[error("{why}. No photos are lost by that")]
-    Elsewhere { why: String, remedy: String },
+    Elsewhere { why: String, remedy: Advice },
 }
 
 impl Explain for RunError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::Api { .. } => "choose another with --dashboard 127.0.0.1:PORT".into(),
             Self::Listen { .. } => "choose another with --listen HOST:PORT".into(),
-            Self::KeyMissing { .. } => "bring that file back from a backup, or from the computer that this data folder comes from. If it is gone for good, a studio gets a new key: safelight rekey --phrase-file FILE. A vault is set up anew, with its old drives: safelight join".into(),
+            Self::KeyMissing { .. } => advice!(
+                "bring that file back from a backup, or from the computer that this data folder comes from. If it is gone for good, a studio gets a new key: {}. A vault is set up anew, with its old drives: {}",
+                Step::RekeyWithPhrase,
+                Step::Join
+            ),
             Self::Stopped { .. } => "check the drive that its data folder is on, then start it again".into(),
             Self::Elsewhere { remedy, .. } => remedy.clone(),
             Self::Start { .. } => return None,

@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use safelight_common::advice::Advice;
 use safelight_common::clutter::is_clutter;
 use safelight_common::container::{self, is_container};
 use safelight_common::failure::{Explain, Failure};
@@ -80,7 +81,7 @@ enum OwnerError {
 }
 
 impl Explain for OwnerError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NotANumber { .. } => "write the number that `id` prints on the NAS, such as PUID=1026 and PGID=100".into(),
             Self::Refused { .. } => {

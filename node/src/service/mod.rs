@@ -6,6 +6,8 @@ mod unit;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Exit;
 use safelight_platform::fs::access::{Account, account_named, give};
@@ -73,9 +75,8 @@ pub struct Service {
 impl Service {
     /// The service of a data folder. The machine's has a place of its own, which its protections know.
     pub fn new(scope: Scope, home: &Path) -> Result<Self, Failure> {
-        let home = std::path::absolute(home).map_err(|error| ServiceError::File {
-            path: home.display().to_string(),
-            reason: error.to_string(),
+        let home = std::path::absolute(home).map_err(|error| {
+            Failure::caused(error, |reason| ServiceError::File { path: home.display().to_string(), reason })
         })?;
         if scope == Scope::Machine && home != Path::new(MACHINE_HOME) {
             return Err(ServiceError::HomeElsewhere { home: home.display().to_string() }.into());
@@ -282,12 +283,14 @@ pub enum ServiceError {
 }
 
 impl Explain for ServiceError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NoSystemd { .. } => {
-                "start it with `safelight run`, and have this system's own means do so at every start. If it \
-                                       has systemd, log in as yourself, not by su, and try again"
-                    .into()
+                advice!(
+                    "start it with `{}`, and have this system's own means do so at every start. If it \
+                                       has systemd, log in as yourself, not by su, and try again",
+                    Step::Run
+                )
             }
             Self::NeedsRoot => {
                 "sudo safelight service install --machine; or without --machine, for yourself alone".into()
@@ -300,7 +303,7 @@ impl Explain for ServiceError {
                 "install it for the whole computer: sudo safelight service install --machine".into()
             }
             Self::NotForUnits { .. } => "move it to a folder with a plain name".into(),
-            Self::NoUser { .. } => format!("make a system user of the name {USER}, then try again"),
+            Self::NoUser { .. } => format!("make a system user of the name {USER}, then try again").into(),
             Self::File { .. } => "check that you may write there, then try again".into(),
             Self::Refused { scope: Scope::Session, .. } => {
                 "see why: journalctl --user --unit safelight".into()

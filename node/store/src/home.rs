@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::{Explain, as_display_path, as_text};
-use safelight_common::units::quoted;
 use safelight_platform::fs::access;
 use safelight_platform::fs::reserve::Reserve;
 use safelight_platform::fs::{dir, file, rights};
@@ -98,26 +99,28 @@ pub enum HomeError {
 }
 
 impl Explain for HomeError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::HomeMissing { dir } => {
-                let dir = quoted(dir);
-                format!(
-                    "create one with `safelight --home {dir} init`, join one with `safelight --home {dir} join`, or name the right \
-                     folder with --home"
-                )
-            }
+            Self::HomeMissing { dir } => advice!(
+                "create one with `{}`, join one with `{}`, or name the right folder with --home",
+                in_home(dir, "init"),
+                in_home(dir, "join")
+            ),
             Self::HomeNotOurs { .. } => "name another folder with --home".into(),
-            Self::HomeTaken { dir } => format!("start it with: {}", run_command(dir)),
-            Self::HomeInUse { dir, .. } => format!("ask it with: safelight --home {} status", quoted(dir)),
+            Self::HomeTaken { dir } => start_it(dir),
+            Self::HomeInUse { dir, .. } => advice!("ask it with: {}", in_home(dir, "status")),
             Self::HomeUnusable { .. } => "check that the folder's drive is there and that it is yours".into(),
         })
     }
 }
 
-/// The command that starts the node of a home.
-pub fn run_command(dir: &Path) -> String {
-    format!("safelight --home {} run", quoted(dir))
+/// Advises to start the node of a home.
+pub fn start_it(dir: &Path) -> Advice {
+    advice!("start it with: {}", in_home(dir, "run"))
+}
+
+fn in_home(dir: &Path, verb: &str) -> Step {
+    Step::InHome { home: dir.display().to_string(), verb: verb.into() }
 }
 
 /// A node's data folder.

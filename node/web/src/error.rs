@@ -1,6 +1,8 @@
 //! Why the dashboard refuses a request.
 
 use axum::http::StatusCode;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -32,18 +34,21 @@ pub enum WebError {
 }
 
 impl Explain for WebError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
-            Self::NotSignedIn => "sign in with your name and password",
-            Self::WrongSignIn => "try again, or ask the owner for a new password",
-            Self::WrongEntryCode => "`safelight open` makes a new one; a container has it in its log",
-            Self::TooManyTries => "wait a minute, then try again",
-            Self::StaleForm => "load the page again",
-            Self::NotAllowed { .. } => "ask the owner of this library",
-            Self::NoSuchJob => "if it had not ended, start it again. Nothing is stored or restored twice",
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::NotSignedIn => "sign in with your name and password".into(),
+            Self::WrongSignIn => "try again, or ask the owner for a new password".into(),
+            Self::WrongEntryCode => {
+                advice!("`{}` makes a new one; a container has it in its log", Step::Open)
+            }
+            Self::TooManyTries => "wait a minute, then try again".into(),
+            Self::StaleForm => "load the page again".into(),
+            Self::NotAllowed { .. } => "ask the owner of this library".into(),
+            Self::NoSuchJob => {
+                "if it had not ended, start it again. Nothing is stored or restored twice".into()
+            }
             Self::NoSuchPage | Self::WrongField { .. } => return None,
-        };
-        Some(next.into())
+        })
     }
 }
 

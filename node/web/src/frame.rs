@@ -7,6 +7,7 @@ use maud::{DOCTYPE, Markup, html};
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Exit;
 
+use crate::advice::advised;
 use crate::text::sentence;
 
 /// A whole page.
@@ -47,21 +48,25 @@ pub fn plain_with(title: &str, head: Markup, body: Markup) -> Markup {
 }
 
 /// What happened, and the next step.
-pub fn explained(failure: &Failure) -> Markup {
+pub fn explained(failure: &Failure, may_decide: bool) -> Markup {
     html! {
         p { (sentence(&failure.message)) }
-        @if let Some(next) = &failure.next { p { (sentence(next)) } }
+        @if let Some(next) = &failure.next { (advised(next, may_decide, false)) }
     }
 }
 
-pub fn failed(failure: &Failure) -> Markup {
+pub fn failed(failure: &Failure, may_decide: bool) -> Markup {
     html! {
         section.verdict.risk.narrow {
             h1 { "That " em { "did not work" } "." }
-            (explained(failure))
+            (explained(failure, may_decide))
             button.button data-back { "Go back" }
         }
     }
+}
+
+pub fn failure_page(failure: &Failure, may_decide: bool) -> Markup {
+    plain("That did not work", failed(failure, may_decide))
 }
 
 /// A request that was not done. People get a page; programs get JSON, see [`super::access::shield`].
@@ -89,7 +94,7 @@ impl From<(StatusCode, Failure)> for Refusal {
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
         let Self(status, failure) = self;
-        let body = failed(&failure);
-        (status, Extension(failure), plain("That did not work", body)).into_response()
+        let page = failure_page(&failure, false);
+        (status, Extension(failure), page).into_response()
     }
 }

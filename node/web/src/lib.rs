@@ -7,6 +7,7 @@
 //! ```
 
 mod access;
+mod advice;
 pub mod api;
 mod assets;
 pub mod caller;

@@ -26,10 +26,12 @@ pub fn sentence(message: &str) -> Markup {
     }
     let mut letters = message.chars();
     let text: String = letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect();
-    html! {
-        @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } }
-        @if !text.ends_with('?') { "." }
-    }
+    html! { (with_code(&text)) @if !text.ends_with('?') { "." } }
+}
+
+/// Renders what stands between backticks as code.
+pub fn with_code(text: &str) -> Markup {
+    html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
 /// A QR code; nothing where `text` is too long for one.

@@ -84,7 +84,7 @@ fn hashed(cookie: &str) -> String {
 
 /// A secret for a cookie or a code.
 pub fn new_secret() -> Result<Token, Failure> {
-    Token::random().map_err(|error| NodeError::System { reason: error.to_string() }.into())
+    Token::random().map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))
 }
 
 pub struct People {

@@ -18,7 +18,7 @@ pub async fn hash(password: String) -> Result<String, Failure> {
     let made = in_turn(password, |typed| {
         Argon2::default().hash_password(normal(typed).as_bytes()).map(|hash| hash.to_string())
     });
-    made.await.map_err(|error| NodeError::System { reason: error.to_string() }.into())
+    made.await.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))
 }
 
 /// Whether `hash` was made of this password.

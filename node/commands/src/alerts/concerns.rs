@@ -5,9 +5,10 @@
 mod tests;
 
 use chrono::DateTime;
+use safelight_common::advice::Step;
 use safelight_common::units::{age, counted, moment, rfc3339, short};
 use safelight_common::verdict::Verdict;
-use safelight_core::shown::{option, plain};
+use safelight_core::shown::plain;
 use safelight_engine::names::normal_name;
 use safelight_library::shoots::ShootDoc;
 
@@ -144,8 +145,9 @@ impl Picture<'_> {
                     (_, true) => " All its photos can still be read.",
                     (_, false) => " Some of its photos cannot be read right now.",
                 };
-                let next = shoot.remedy.as_deref().unwrap_or("See what to do: safelight status");
-                format!("{name} {what}. {reason}{now} {}", sentence(next))
+                let next =
+                    shoot.remedy.clone().unwrap_or_else(|| format!("See what to do: {}", Step::Status));
+                format!("{name} {what}. {reason}{now} {}", sentence(&next))
             }
         };
         (name, text)
@@ -159,10 +161,10 @@ impl Picture<'_> {
             (Phase::Over, false) => format!("Nobody waits for {place} any more. {}", self.photos()),
             _ => format!(
                 "No computer at {place} has answered since {}. {} See whether it is on and has internet; if it is \
-                 gone for good: safelight lost {}",
+                 gone for good: {}",
                 moment(&rfc3339(due.since)),
                 self.photos(),
-                option("--site", &place)
+                Step::LostSite { site: place.clone() }
             ),
         };
         (place, text)
@@ -180,17 +182,19 @@ impl Picture<'_> {
         let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
         let text = match (due.id.kind, due.phase == Phase::Over) {
             (Kind::DriveFailing, false) => format!(
-                "The {name} cannot be read or found. {photos} Check its cable and power; if it will not come back: safelight \
-                 volume lost {id}"
+                "The {name} cannot be read or found. {photos} Check its cable and power; if it will not come back: {}",
+                Step::LostVolume { id: id.clone() }
             ),
             (Kind::DriveFailing, true) => format!("The {name} works again. {photos}"),
             (Kind::DriveFull, false) => format!(
-                "The {name} is full. {photos} Free some room on it, or add another drive: safelight volume add"
+                "The {name} is full. {photos} Free some room on it, or add another drive: {}",
+                Step::AddVolume
             ),
             (Kind::DriveFull, true) => format!("The {name} has room again. {photos}"),
             (_, false) => format!(
                 "The {name} is {years} old, and old drives fail more often. {photos} Add a new one, then let this one \
-                 go: safelight volume retire {id}"
+                 go: {}",
+                Step::ReplaceVolume { id: id.clone() }
             ),
             (_, true) => format!("The {name} need not be replaced any more. {photos}"),
         };
@@ -200,7 +204,7 @@ impl Picture<'_> {
     fn of_drill(&self, due: &Due) -> (String, String) {
         let place = plain(&due.id.about);
         let drill = self.status.drills.iter().find(|drill| drill.without == due.id.about);
-        let again = format!("safelight drill {}", option("--without", &place));
+        let again = Step::Drill { without: place.clone() };
         let text = match (due.phase, drill) {
             (Phase::Over, Some(_)) => {
                 format!(
@@ -246,10 +250,11 @@ impl Picture<'_> {
             return format!("No files wait to be backed up any more. {}", self.photos());
         };
         format!(
-            "{} not backed up. {}: {} Keep the originals. To see all of them: safelight status",
+            "{} not backed up. {}: {} Keep the originals. To see all of them: {}",
             counted(backlog.files, "file is", "files are"),
             plain(&first.path),
-            sentence(&first.reason)
+            sentence(&first.reason),
+            Step::Status
         )
     }
 
@@ -271,13 +276,17 @@ impl Picture<'_> {
 
 fn of_phrase(phase: Phase) -> String {
     match phase {
-        Phase::Over => "You have checked your 24 words. Keep the sheet in another building than the studio.",
+        Phase::Over => {
+            "You have checked your 24 words. Keep the sheet in another building than the studio.".into()
+        }
         _ => {
-            "Do you still have the sheet with your 24 words? Your photos are safe, but after a fire only these words \
-             bring them back. Take the sheet and type: safelight phrase check. Keep it in another building than the studio."
+            format!(
+                "Do you still have the sheet with your 24 words? Your photos are safe, but after a fire only these words \
+             bring them back. Take the sheet and type: {}. Keep it in another building than the studio.",
+                Step::CheckPhrase
+            )
         }
     }
-    .to_owned()
 }
 
 fn is_at_risk(shoot: &ShootDoc) -> bool {

@@ -1,5 +1,6 @@
 //! One message: all that is due at a time, in plain words.
 
+use safelight_common::advice::Step;
 use safelight_common::units::rfc3339;
 use safelight_core::shown::plain;
 use serde::Serialize;
@@ -50,7 +51,7 @@ impl Message {
         let mut text: Vec<String> = lines.iter().take(MAX_NAMED).map(|line| line.text.clone()).collect();
         let unnamed = lines.len().saturating_sub(MAX_NAMED) as u64 + more;
         if unnamed > 0 {
-            text.push(format!("And {unnamed} more: `safelight status` lists them."));
+            text.push(format!("And {unnamed} more: `{}` lists them.", Step::Status));
         }
         let urgent = lines.iter().any(|line| line.phase != Phase::Over && line.event.is_urgent());
         Self {

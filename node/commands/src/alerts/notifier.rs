@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::{moment, rfc3339};
 use safelight_common::verdict::Verdict;
 use safelight_engine::home_disk::HomeState;
@@ -119,17 +121,18 @@ impl Notifier {
     }
 
     /// Ways in which nothing arrives, for `status`.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Advice> {
         let papers = self.papers();
         let sentence = |way: &Way| {
             let delivery = papers.notes.deliveries.get(&way.name)?;
             let (since, reason) = (delivery.failing_since?, delivery.reason.as_deref()?);
-            Some(format!(
+            Some(advice!(
                 "Messages by {} ({}) have not arrived since {}: {reason}. Photos are not touched by that. To try now: \
-                 safelight notify test",
-                way.name,
+                 {}",
+                way.name.as_str(),
                 way.how.shown(),
-                moment(&rfc3339(since))
+                moment(&rfc3339(since)),
+                Step::TestAlerts
             ))
         };
         papers.ways.iter().filter_map(sentence).collect()

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use safelight_common::advice::Step;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
@@ -74,7 +75,7 @@ impl Action for ArchiveImport {
             || blocking(move || paths.iter().all(is_missing)).await
         {
             return Err(Failure::usage("there is no folder with photos in it; nothing was stored")
-                .next("safelight ingest FOLDER --shoot NAME"));
+                .next(Step::IngestFolder));
         }
         let mut taken = ArchiveTakenDoc::default();
         self.options.explain(reporter);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use safelight_common::advice::Step;
 use safelight_common::units::{about, bytes, counted};
 
 use super::{ArchiveDoc, FolderDoc, NeedDoc};
@@ -45,9 +46,12 @@ fn room(found: &ArchiveDoc) -> Option<String> {
     let slow = found.needs.iter().any(|need| need.days.is_some_and(|days| days > QUICKER_BY_HAND_DAYS));
     let by_hand = match slow {
         true => {
-            " It is quicker to fill a computer here and then take it to its place: safelight join --seeding"
+            format!(
+                " It is quicker to fill a computer here and then take it to its place: {}",
+                Step::JoinSeeding
+            )
         }
-        false => "",
+        false => String::new(),
     };
     (!places.is_empty()).then(|| format!("It takes {}.{by_hand}", places.join(", ")))
 }

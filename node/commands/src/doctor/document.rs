@@ -1,5 +1,6 @@
 //! What `doctor` answers with.
 
+use safelight_common::advice::{Step, known_steps};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,9 @@ pub struct Finding {
     /// What to do about it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
+    /// The steps that `next` names.
+    #[serde(default, deserialize_with = "known_steps", skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<Step>,
 }
 
 /// Where an address comes from.

@@ -1,5 +1,7 @@
 //! What is wrong with this computer's connections, the worst first, each with what to do about it. Pure: it judges facts.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::plain;
 
 use super::document::{Finding, OwnAddress, Reached, Severity, Source};
@@ -26,32 +28,25 @@ const PORT: u16 = 3210;
 pub fn findings(facts: &Facts) -> Vec<Finding> {
     let mut found = Vec::new();
     found.extend(facts.names_without_address.iter().map(|name| {
-        Finding {
-            code: "name-without-address".into(),
-            severity: Severity::Problem,
-            text: format!(
-                "The name {} stands for no address. Others cannot find this computer by it",
-                plain(name)
-            ),
-            next: Some(
-                "put it right where the name is managed, or announce another: safelight config announce HOST"
-                    .into(),
-            ),
-        }
+        finding(
+            "name-without-address",
+            Severity::Problem,
+            format!("The name {} stands for no address. Others cannot find this computer by it", plain(name)),
+            Some(advice!("put it right where the name is managed, or announce another: {}", Step::Announce)),
+        )
     }));
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
     found.extend(reachability(facts));
-    found.extend(facts.clocks.iter().map(|text| Finding {
-        code: "clock".into(),
-        severity: Severity::Problem,
-        text: text.clone(),
-        next: Some("timedatectl set-ntp true".into()),
+    found.extend(facts.clocks.iter().map(|text| {
+        finding("clock", Severity::Problem, text.clone(), Some("timedatectl set-ntp true".into()))
     }));
-    found.extend(facts.drives.iter().map(|(folder, reason)| Finding {
-        code: "drive".into(),
-        severity: Severity::Problem,
-        text: format!("The drive at {} cannot be used: {}", plain(folder), plain(reason)),
-        next: Some("plug it in, or give Safelight's user the right to write there".into()),
+    found.extend(facts.drives.iter().map(|(folder, reason)| {
+        finding(
+            "drive",
+            Severity::Problem,
+            format!("The drive at {} cannot be used: {}", plain(folder), plain(reason)),
+            Some("plug it in, or give Safelight's user the right to write there".into()),
+        )
     }));
     found.sort_by_key(|finding| finding.severity);
     found
@@ -62,62 +57,70 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     let relayed = || facts.own.iter().any(|own| own.source == Source::Relay);
     let reached = |wanted| facts.own.iter().find(|own| own.reached == wanted && own.source != Source::Relay);
     if let Some(own) = reached(Reached::Yes) {
-        return Some(Finding {
-            code: "reachable".into(),
-            severity: Severity::Fine,
-            text: format!("Others reach this computer directly, at {}", own.address),
-            next: None,
-        });
+        return Some(finding(
+            "reachable",
+            Severity::Fine,
+            format!("Others reach this computer directly, at {}", own.address),
+            None,
+        ));
     }
     let lan = facts.own.iter().find(|own| own.source == Source::Machine && !own.public);
     let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
-    let advice = format!(
-        "forward port {PORT} (TCP and UDP) on your router to {lan}, then say where others find it: safelight config announce HOST, \
-         with your router's name or address. Or add a cloud server: `safelight join` there, `safelight nodes call HOST` here"
+    let advice = advice!(
+        "forward port {PORT} (TCP and UDP) on your router to {lan}, then say where others find it: {}, \
+         with your router's name or address. Or add a cloud server: `{}` there, `{}` here",
+        Step::Announce,
+        Step::Join,
+        Step::CallNode
     );
     let firewall = facts.own.iter().find(|own| own.reached == Reached::No && own.public);
     match firewall {
-        _ if relayed() => Some(Finding {
-            code: "reachable-through-others".into(),
-            severity: Severity::Note,
-            text: "Nobody reaches this computer directly. Others come through a computer that everybody reaches, which is slower".into(),
-            next: Some(advice),
-        }),
-        Some(own) => Some(Finding {
-            code: "blocked".into(),
-            severity: Severity::Problem,
-            text: format!(
+        _ if relayed() => Some(finding(
+            "reachable-through-others",
+            Severity::Note,
+            "Nobody reaches this computer directly. Others come through a computer that everybody reaches, which is slower",
+            Some(advice),
+        )),
+        Some(own) => Some(finding(
+            "blocked",
+            Severity::Problem,
+            format!(
                 "Others tried {} and did not get through ({}): a firewall or the router keeps them out",
                 own.address,
                 own.reason.as_deref().map(plain).unwrap_or_default()
             ),
-            next: Some(advice),
-        }),
-        None if facts.own.iter().any(|own| own.public) => Some(Finding {
-            code: "untried".into(),
-            severity: Severity::Note,
-            text: "Nobody at another place has tried yet whether this computer can be reached".into(),
-            next: Some(format!("if another one does not get through, {advice}")),
-        }),
-        None => Some(Finding {
-            code: "only-here".into(),
-            severity: Severity::Problem,
-            text: "Only computers in this home or office can reach this one. An invite from here is of no use elsewhere".into(),
-            next: Some(advice),
-        }),
+            Some(advice),
+        )),
+        None if facts.own.iter().any(|own| own.public) => Some(finding(
+            "untried",
+            Severity::Note,
+            "Nobody at another place has tried yet whether this computer can be reached",
+            Some(advice!("if another one does not get through, {}", advice)),
+        )),
+        None => Some(finding(
+            "only-here",
+            Severity::Problem,
+            "Only computers in this home or office can reach this one. An invite from here is of no use elsewhere",
+            Some(advice),
+        )),
     }
 }
 
+fn finding(code: &str, severity: Severity, text: impl Into<String>, next: Option<Advice>) -> Finding {
+    let (next, steps) = next.map_or_else(Default::default, |next| (Some(next.text), next.steps));
+    Finding { code: code.into(), severity, text: text.into(), next, steps }
+}
+
 fn away(node: &str, reason: &str) -> Finding {
-    Finding {
-        code: "not-connected".into(),
-        severity: Severity::Problem,
-        text: format!("{} is not connected: {}", plain(node), plain(reason)),
-        next: Some(format!(
-            "check that Safelight runs there. If its address has changed: safelight nodes address {} HOST",
-            plain(node)
+    finding(
+        "not-connected",
+        Severity::Problem,
+        format!("{} is not connected: {}", plain(node), plain(reason)),
+        Some(advice!(
+            "check that Safelight runs there. If its address has changed: {}",
+            Step::AddressOf { node: node.into() }
         )),
-    }
+    )
 }
 
 /// Nodes that should be here and are not.

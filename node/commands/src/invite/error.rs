@@ -1,5 +1,7 @@
 //! Why nobody is invited or let in.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -46,23 +48,20 @@ pub enum InvitingError {
 }
 
 impl Explain for InvitingError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NeedsPhrase => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::VaultHasNoKey => "invite from a studio".into(),
-            Self::MayNotInvite => "invite from a studio".into(),
-            Self::NobodyCame => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::WasLetInBefore { .. } => "safelight nodes".into(),
-            Self::NobodyWaits => {
-                "answer there, or invite again: safelight invite --role studio --phrase-file FILE".into()
-            }
-            Self::WrongCode { .. } => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::NothingToAnswer => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::Expired => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::Refused { .. } => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::Withdrawn => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::Restarted => "safelight invite --role studio --phrase-file FILE".into(),
-            Self::Declined { .. } => "safelight invite --role studio --phrase-file FILE".into(),
+            Self::VaultHasNoKey | Self::MayNotInvite => "invite from a studio".into(),
+            Self::WasLetInBefore { .. } => Step::Nodes.into(),
+            Self::NobodyWaits => advice!("answer there, or invite again: {}", Step::InviteStudio),
+            Self::NeedsPhrase
+            | Self::NobodyCame
+            | Self::WrongCode { .. }
+            | Self::NothingToAnswer
+            | Self::Expired
+            | Self::Refused { .. }
+            | Self::Withdrawn
+            | Self::Restarted
+            | Self::Declined { .. } => Step::InviteStudio.into(),
             _ => return None,
         })
     }

@@ -155,7 +155,7 @@ pub async fn invite(
     }
     let mut seed = [0; 10];
     getrandom::fill(&mut seed)
-        .map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
+        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let secret = ShortInvite::secret(&seed);
     let life = (expires_seconds.saturating_mul(1000)).min(limit::INVITE_MILLIS);
     let expires = wall_millis() + life;
@@ -256,9 +256,9 @@ pub async fn newcomers(engine: &Arc<Engine>) -> Result<Outcome<NewcomersDoc>, Fa
 
 /// Lets in the newcomer whose people read out this short code. After a wrong one nobody who waits is let in any more.
 async fn answer_code(engine: &Arc<Engine>, text: &str) -> Result<Outcome<NewcomerDoc>, Failure> {
-    let code: ShortCode = text.parse().map_err(|error: InviteError| {
-        Failure::from(InvitingError::WrongForm { reason: error.to_string() })
-    })?;
+    let code: ShortCode = text
+        .parse()
+        .map_err(|error: InviteError| Failure::caused(error, |reason| InvitingError::WrongForm { reason }))?;
     let waiting = engine.core.ask(|node| {
         let waiting = node.newcomers(wall_millis()).map(|(invite, newcomer)| (*invite, newcomer.clone()));
         waiting.collect::<Vec<_>>()

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use safelight_common::advice::Step;
 use safelight_common::failure::Failure;
 use safelight_common::reporter::{Progress, Reporter};
 use safelight_core::manifest::{Change, Manifest};
@@ -18,8 +19,13 @@ use super::error::{JoinError, refused};
 pub(super) const PAUSE: Duration = Duration::from_millis(500);
 
 /// What helps where the inviting computer lets nobody in.
-pub(super) const CALL_ME: &str = "No answer from the other computer yet. If this one can be reached from outside, type there: \
-                       safelight nodes call HOST, where HOST is the name or address of this one";
+pub(super) fn call_me() -> String {
+    format!(
+        "No answer from the other computer yet. If this one can be reached from outside, type there: \
+                       {}, where HOST is the name or address of this one",
+        Step::CallNode
+    )
+}
 
 /// Nodes near by are listened for so long: until then all have had time to answer.
 const NEIGHBOURS: Duration = Duration::from_secs(4);
@@ -98,7 +104,7 @@ pub(super) async fn network(
         Err(NetError::Listen(_)) => Net::start(config(vec![([0, 0, 0, 0], 0).into()])).await,
         started => started,
     };
-    started.map_err(|error| JoinError::NotReached { reason: error.to_string() }.into())
+    started.map_err(|error| Failure::caused(error, |reason| JoinError::NotReached { reason }))
 }
 
 /// Who answers at an address. What it is has to be proven.
@@ -119,7 +125,7 @@ pub async fn who_answers(
         }
     };
     net.shutdown().await;
-    found.map_err(|error| JoinError::NotReached { reason: error.to_string() }.into())
+    found.map_err(|error| Failure::caused(error, |reason| JoinError::NotReached { reason }))
 }
 
 /// The nodes that make themselves known in this home or office.
@@ -196,7 +202,7 @@ pub(super) async fn ask<T>(
                 tracing::debug!(%error, "asking again");
                 tokio::time::sleep(PAUSE).await;
             }
-            Err(error) => return Err(JoinError::NoAnswer { reason: error.to_string() }.into()),
+            Err(error) => return Err(Failure::caused(error, |reason| JoinError::NoAnswer { reason })),
         }
     }
 }
@@ -217,7 +223,7 @@ async fn reach(
             Ok(Err(error)) => {
                 let is_first = missed.replace(error.to_string()).is_none();
                 if is_first && Instant::now() < deadline {
-                    reporter.notice(CALL_ME);
+                    reporter.notice(call_me());
                 }
             }
             Err(_) => {}

@@ -1,6 +1,8 @@
 //! Why a computer does not come into the library.
 
 use chrono::Local;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use schemars::JsonSchema;
@@ -31,13 +33,20 @@ pub enum JoinError {
 }
 
 impl Explain for JoinError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::BadCode { .. } => "ask for the whole code again; `safelight invite` made it".into(),
-            Self::CodeExpired { .. } => {
-                "set the clock if it is wrong; else ask for a new code, which `safelight invite` makes".into()
+            Self::BadCode { .. } => {
+                advice!("ask for the whole code again; `{}` made it", Step::Invite.there())
             }
-            Self::NotLetIn { .. } => "ask for a new code; `safelight invite` on a studio makes it".into(),
+            Self::CodeExpired { .. } => {
+                advice!(
+                    "set the clock if it is wrong; else ask for a new code, which `{}` makes",
+                    Step::Invite.there()
+                )
+            }
+            Self::NotLetIn { .. } => {
+                advice!("ask for a new code; `{}` on a studio makes it", Step::Invite.there())
+            }
             Self::Unexpected { .. } => {
                 "check that both computers have the same version of Safelight, then ask for a new code".into()
             }
@@ -45,9 +54,11 @@ impl Explain for JoinError {
             Self::NoAddress => "ask for a new code, made while Safelight runs there".into(),
             Self::NoAnswer { .. } => "run the same command again".into(),
             Self::NotReached { .. } => {
-                "check that Safelight runs there. If its router lets nobody in, run the same command again with --timeout 10m, and \
-                 type there: safelight nodes call HOST, where HOST is the name or address of this computer"
-                    .into()
+                advice!(
+                    "check that Safelight runs there. If its router lets nobody in, run the same command again with --timeout 10m, and \
+                 type there: {}, where HOST is the name or address of this computer",
+                    Step::CallNode.there()
+                )
             }
             Self::NotComparedYet { .. } => {
                 "run the same command again when somebody is there; the code stays good until it expires"

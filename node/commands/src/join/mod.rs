@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
+use safelight_common::advice::Step;
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::Failure;
 use safelight_common::reporter::Reporter;
@@ -74,8 +75,9 @@ impl Compare {
         let Self { code, site, .. } = self;
         format!(
             "The short code of this joining is {code}. Tell it to the person who made the invite at {}. This computer waits \
-             until that person says yes to it, or types `safelight invite-answer {code}`.",
-            plain(site.name())
+             until that person says yes to it, or types `{}`.",
+            plain(site.name()),
+            Step::ConfirmInvite { code: code.to_string() }
         )
     }
 }

@@ -12,7 +12,7 @@ use safelight_proto::limit;
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::vocabulary::Site;
 
-use super::ask::{CALL_ME, PAUSE, ask};
+use super::ask::{PAUSE, ask, call_me};
 use super::error::{JoinError, check_expiry, refused};
 
 /// Stands for the library until the inviter has named it.
@@ -37,8 +37,9 @@ impl Code {
                 Ok(Self::Short(short))
             };
         }
-        let long: Invite =
-            text.parse().map_err(|error: InviteError| JoinError::BadCode { reason: error.to_string() })?;
+        let long: Invite = text
+            .parse()
+            .map_err(|error: InviteError| Failure::caused(error, |reason| JoinError::BadCode { reason }))?;
         check_expiry(long.expires)?;
         Ok(Self::Long(long))
     }
@@ -130,7 +131,7 @@ async fn find_inviter(
             return Err(JoinError::NotReached { reason }.into());
         }
         if !std::mem::replace(&mut told, true) {
-            reporter.notice(CALL_ME);
+            reporter.notice(call_me());
         }
         tokio::time::sleep(PAUSE).await;
     }

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
@@ -73,11 +75,11 @@ pub enum AddressingError {
 }
 
 impl Explain for AddressingError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NotAnAddress { .. } => "safelight nodes address NODE HOST:PORT".into(),
+            Self::NotAnAddress { .. } => Step::NodeAddress.into(),
             Self::ThisOne => {
-                "to tell others where this computer is found: safelight config announce HOST:PORT".into()
+                advice!("to tell others where this computer is found: {}", Step::AnnouncePort)
             }
         })
     }

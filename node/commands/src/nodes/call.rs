@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -35,8 +37,9 @@ impl Action for NodeCall {
         let endpoint: Endpoint =
             self.at.parse().map_err(|reason| AddressingError::NotAnAddress { reason })?;
         let called = app.net.call(endpoint.clone()).await;
-        let node =
-            called.map_err(|error| CallError::NobodyAnswers { at: self.at, reason: error.to_string() })?;
+        let node = called.map_err(|error| {
+            Failure::caused(error, |reason| CallError::NobodyAnswers { at: self.at, reason })
+        })?;
         // It will be a member soon, and cannot get through then either.
         remember(&app.engine, node, endpoint.addresses(node).to_vec()).await?;
         Ok(Outcome::done(NodeCallDoc { node: node.to_string() }))
@@ -52,11 +55,11 @@ enum CallError {
 }
 
 impl Explain for CallError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         let Self::NobodyAnswers { .. } = self;
-        Some(
-            "check that `safelight join` waits there now, and that port 3210 is open there for TCP or UDP"
-                .into(),
-        )
+        Some(advice!(
+            "check that `{}` waits there now, and that port 3210 is open there for TCP or UDP",
+            Step::Join
+        ))
     }
 }

@@ -1,22 +1,25 @@
 //! What looks like several drives or sites and counts as one, in sentences.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_core::place::{Collision, Topology};
 use safelight_proto::id::VolumeId;
 
 /// What `status` says of it.
-pub fn sentence(topology: &Topology, collision: &Collision) -> String {
+pub fn sentence(topology: &Topology, collision: &Collision) -> Advice {
     match collision {
         Collision::Drive(volumes) => {
-            format!("{} are on one drive, and count as one", names(topology, volumes))
+            Step::Volumes.after(format!("{} are on one drive, and count as one", names(topology, volumes)))
         }
-        Collision::Unclear(volumes) => format!(
+        Collision::Unclear(volumes) => advice!(
             "{} may be on one drive, so they count as one. If they are not, give each drive a name on its \
-             computer: safelight volume add PATH,drive=NAME",
-            names(topology, volumes)
+             computer: {}",
+            names(topology, volumes),
+            Step::NameVolume
         ),
         Collision::Host(sites) => {
             let names: Vec<&str> = sites.iter().map(|site| site.name()).collect();
-            format!("{} are on one computer, and count as one place", names.join(" and "))
+            Step::Nodes.after(format!("{} are on one computer, and count as one place", names.join(" and ")))
         }
     }
 }

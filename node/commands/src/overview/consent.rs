@@ -1,43 +1,39 @@
 //! What goes only when an owner agrees: this computer's, and those of the others.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::bytes;
 use safelight_core::node::Node;
 
 /// What people have to know and to decide.
-pub fn warnings(node: &Node) -> impl Iterator<Item = String> {
+pub fn warnings(node: &Node) -> impl Iterator<Item = Advice> {
     brake(node).into_iter().chain(held_back(node)).chain(elsewhere(node))
 }
 
-fn brake(node: &Node) -> Option<String> {
-    let mass = node.braked()?;
-    Some(format!(
-        "A LOT IS TO BE ERASED HERE, {} of {} files, so nothing is erased until you confirm. If you did not \
-         delete that: safelight trash, then safelight undelete SHOOT. If you meant it: safelight config brake \
-         release",
-        mass.files, mass.of_files
+fn brake(node: &Node) -> Option<Advice> {
+    let (files, all) = node.braked().map(|mass| (mass.files, mass.of_files))?;
+    Some(advice!(
+        "A LOT IS TO BE ERASED HERE, {files} of {all} files, so nothing is erased until you confirm. If you did not \
+         delete that: {}, then {}. If you meant it: {}",
+        Step::Trash,
+        Step::Undelete,
+        Step::ReleaseBrake
     ))
 }
 
-fn held_back(node: &Node) -> Option<String> {
+fn held_back(node: &Node) -> Option<Advice> {
     let waits: u64 = node.ledger().keys().map(|volume| node.held_back_on(volume)).sum();
     (waits > 0 && node.braked().is_none()).then(|| {
-        format!(
-            "{} on this computer's drives are not needed here any more, but without them photos could be lost \
-             with a single place. They stay until you say: safelight config brake release",
-            bytes(waits)
-        )
+        advice!("{} on this computer's drives are not needed here any more, but without them photos could be lost \
+             with a single place. They stay until you say: {}", bytes(waits), Step::ReleaseBrake)
     })
 }
 
 /// What others keep until their owners agree. They may not look at their machines for months.
-fn elsewhere(node: &Node) -> impl Iterator<Item = String> {
+fn elsewhere(node: &Node) -> impl Iterator<Item = Advice> {
     let others = node.manifest().each_volume().filter(|(host, info)| *host != node.id() && info.waits > 0);
     others.map(|(host, info)| {
-        format!(
-            "{} still keeps {} that were deleted or are not needed there any more. They go when its owner says, \
-             on that computer: safelight config brake release",
-            node.name_of(&host),
-            bytes(info.waits)
-        )
+        advice!("{} still keeps {} that were deleted or are not needed there any more. They go when its owner says, \
+             on that computer: {}", node.name_of(&host), bytes(info.waits), Step::ReleaseBrake.there())
     })
 }

@@ -1,5 +1,6 @@
 //! What `status` answers with.
 
+use safelight_common::advice::Advice;
 use safelight_common::verdict::Verdict;
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
@@ -45,7 +46,7 @@ pub struct StatusDoc {
     pub drills: Vec<CertificateDoc>,
     /// Sentences on anything that makes the verdict weaker than it looks (shared drives, a clock that is wrong).
     #[serde(default)]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Advice>,
     /// The chance that any of these shoots is lost within a year, if all stays as it is; null without photos, and where
     /// some of them cannot be read now.
     #[serde(default)]

@@ -1,5 +1,6 @@
 //! The library as it stands.
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::Failure;
 use safelight_common::units;
@@ -62,7 +63,7 @@ pub fn status(
         warnings: warnings(node, &sight.judged)
             .into_iter()
             .chain(aged(&volumes))
-            .chain(versions::behind(&nodes))
+            .chain(versions::behind(&nodes).map(Advice::from))
             .collect(),
         nodes,
         volumes,
@@ -104,6 +105,6 @@ fn tell_of_trash(node: &Node, shoots: &mut [ShootDoc]) {
     };
     for remedy in shoots.iter_mut().filter_map(|shoot| shoot.remedy.as_mut()).filter(|_| bytes > 0) {
         let bytes = units::bytes(bytes);
-        remedy.push_str(&format!(" The trash takes {bytes}, which are freed in time (`safelight trash`)."));
+        remedy.push_str(&format!(" The trash takes {bytes}, which are freed in time (`{}`).", Step::Trash));
     }
 }

@@ -1,25 +1,24 @@
 //! What people are told of nodes that do not belong to the library any more, and of those whose key two computers have.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::rfc3339;
 use safelight_core::node::Node;
 use safelight_proto::vocabulary::Role;
 
 /// Nodes that nobody who counts has let in any more: whether they are known is for the owner to say.
-pub fn cut_off(node: &Node) -> impl Iterator<Item = String> {
+pub fn cut_off(node: &Node) -> impl Iterator<Item = Advice> {
     let cut_off = node.manifest().cut_off();
     let others = cut_off.into_iter().filter(|(id, _)| *id != node.id() && node.belongs());
     others.map(|(id, name)| {
-        format!(
-            "{name} ({}) does not belong to your library any more: a computer that was removed had let it in. \
+        advice!("{name} ({}) does not belong to your library any more: a computer that was removed had let it in. \
              What is on its drives does not count. If you know it, invite it again, with a new data folder, and \
-             add its drives there: safelight volume add",
-            id.short()
-        )
+             add its drives there: {}", id.short(), Step::AddVolume.there())
     })
 }
 
 /// A sentence for each node of whose home a copy ran lately.
-pub fn twins(node: &Node) -> impl Iterator<Item = String> {
+pub fn twins(node: &Node) -> impl Iterator<Item = Advice> {
     node.manifest().members().iter().filter_map(|(id, member)| {
         let seen = rfc3339(node.twin_seen(id)?);
         let name = node.name_of(id);
@@ -30,18 +29,18 @@ pub fn twins(node: &Node) -> impl Iterator<Item = String> {
         let (can, next) = match member.role {
             Role::Studio => (
                 "can read your photos",
-                format!("stop Safelight {place}, give it a new key with `safelight rekey --phrase-file FILE`, and \
-                         start it again"),
+                advice!("stop Safelight {place}, give it a new key with `{}`, and \
+                         start it again", Step::RekeyWithPhrase),
             ),
             Role::Vault => (
                 "can pass for that computer, though not read your photos",
-                format!("`safelight remove {name}` on a studio shuts both out; then invite it again, with a new \
-                         data folder"),
+                advice!("`{}` on a studio shuts both out; then invite it again, with a new \
+                         data folder", Step::RemoveNode { node: name.clone() }),
             ),
         };
         Some(format!(
             "A COPY OF SAFELIGHT'S DATA FOLDER of {whose} was started elsewhere, last at {seen}. No photos are \
-             lost, and the copy stops by itself. But whoever has it {can}. If you do not know who that is: {next}"
+             lost, and the copy stops by itself. But whoever has it {can}. If you do not know who that is: {}", next
         ))
     })
 }

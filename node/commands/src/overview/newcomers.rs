@@ -1,5 +1,7 @@
 //! Studios that come by invite, as their owner sees them.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_core::event::{InviteState, Newcomer};
 use safelight_core::node::Node;
@@ -28,18 +30,19 @@ pub fn document(invite: &Hash, state: &InviteState, newcomer: &Newcomer) -> Newc
 
 /// Who waits to be let in, and what to type. The short code is left out: it has to come from the newcomer's screen, or
 /// nobody has compared anything.
-pub fn waiting(node: &Node) -> Vec<String> {
+pub fn waiting(node: &Node) -> Vec<Advice> {
     let sentence = |(invite, newcomer): (&Hash, &Newcomer)| {
         let rival = node.invited(invite).and_then(|state| state.rival.as_ref());
         let careful = rival.map(|(name, site)| {
             format!(". Careful: {name} at {site} came with the same code and was refused, so somebody else has the code")
         });
-        format!(
+        advice!(
             "{} at {} asks to become a studio, which can read every photo, and waits for your answer. Ask the people there \
-             for the short code on its screen, and type: safelight invite-answer SHORT-CODE. To refuse it: safelight \
-             invite-answer --no{}",
-            newcomer.name,
-            newcomer.site,
+             for the short code on its screen, and type: {}. To refuse it: {}{}",
+            newcomer.name.as_str(),
+            newcomer.site.to_string(),
+            Step::AnswerInvite,
+            Step::RefuseInvite,
             careful.unwrap_or_default()
         )
     };

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::{self, format_time};
 use safelight_core::node::{Backlog, Node};
 use safelight_core::seal::ReadingKey;
@@ -79,19 +81,21 @@ fn lines_of(node: &Node, shoot: &ShootView) -> Vec<ParcelDoc> {
 }
 
 /// What there is to decide about what vaults took in, one sentence for each of them where it is pressing.
-pub fn pressing(node: &Node) -> Vec<String> {
+pub fn pressing(node: &Node) -> Vec<Advice> {
     let sentence = |(by, Backlog { waiting, .. }): (NodeId, Backlog)| {
         let site = node.manifest().members().ever(&by).map(|member| format!(" at {}", member.site));
         let who = node.name_of(&by) + &site.unwrap_or_default();
         match waiting {
-            0 => format!(
+            0 => advice!(
                 "{who} has taken in half as much as others keep before a studio accepts it. On a studio, look at it before \
-                 more has to wait: safelight inbox"
+                 more has to wait: {}",
+                Step::Inbox
             ),
-            _ => format!(
+            _ => advice!(
                 "{} that {who} took in are not protected before a studio accepts them. Keep those cards, and look at it on a \
-                 studio: safelight inbox",
-                units::bytes(waiting)
+                 studio: {}",
+                units::bytes(waiting),
+                Step::Inbox
             ),
         }
     };

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::units;
 use safelight_core::node::{Node, TurnedAway};
@@ -20,8 +22,8 @@ use super::{collisions, consent, members, newcomers, parcels};
 /// Clocks that differ by more than this are worth a word.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
 
-pub fn warnings(node: &Node, topology: &Topology) -> Vec<String> {
-    let mut warnings: Vec<String> = topology
+pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
+    let mut warnings: Vec<Advice> = topology
         .collisions()
         .into_iter()
         .map(|collision| collisions::sentence(topology, &collision))
@@ -31,41 +33,42 @@ pub fn warnings(node: &Node, topology: &Topology) -> Vec<String> {
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
-    warnings.extend(failing(node));
+    warnings.extend(failing(node).map(|text| Step::Volumes.after(text)));
     warnings.extend(consent::warnings(node));
     warnings.extend(parcels::pressing(node));
-    warnings.extend(clocks(node, wall_millis()));
+    warnings.extend(clocks(node, wall_millis()).into_iter().map(Advice::from));
     warnings.extend(scrubs(node, wall_millis()));
-    warnings.extend(stuck(node).filter(|_| node.belongs()));
+    warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| Step::Volumes.after(text)));
     warnings.extend(full(node));
     if node.missing_catalogs() > 0 {
-        warnings.push(format!("{} lists of files are still on their way here", node.missing_catalogs()));
+        warnings
+            .push(format!("{} lists of files are still on their way here", node.missing_catalogs()).into());
     }
     warnings
 }
 
 /// What the owner of a machine has to know that was removed, perhaps by mistake.
-fn removed(node: &Node) -> Option<String> {
+fn removed(node: &Node) -> Option<Advice> {
     let members = node.manifest().members();
     let by = members.removed_by(&node.id())?;
     let by = match members.is_authority(&by) {
         true => "with the recovery phrase".to_owned(),
         false => format!("by {}", node.name_of(&by)),
     };
-    Some(format!(
+    Some(advice!(
         "THIS COMPUTER WAS REMOVED from the library, {by}. The others do not talk to it any more. What is on its \
-         drives is still there, and the recovery phrase opens it: safelight salvage. To belong again, it needs a \
-         new data folder and a new invite"
+         drives is still there, and the recovery phrase opens it: {}. To belong again, it needs a \
+         new data folder and a new invite",
+        Step::Salvage
     ))
 }
 
 /// What the owner of a machine has to know that nobody who counts has let in.
-fn stranger(node: &Node) -> Option<String> {
+fn stranger(node: &Node) -> Option<Advice> {
     (!node.belongs() && !node.is_removed()).then(|| {
-        "THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was removed. What is \
+        advice!("THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was removed. What is \
          on its drives is still there. To belong again, it needs a new data folder and a new invite; then add its \
-         drives: safelight volume add"
-            .to_owned()
+         drives: {}", Step::AddVolume)
     })
 }
 
@@ -86,7 +89,7 @@ fn failing(node: &Node) -> impl Iterator<Item = String> {
 }
 
 /// Drives that are to be replaced, all in one sentence.
-pub fn aged(volumes: &[VolumeDoc]) -> Option<String> {
+pub fn aged(volumes: &[VolumeDoc]) -> Option<Advice> {
     let old: Vec<&VolumeDoc> = volumes.iter().filter(|volume| volume.replace).collect();
     let days = old.iter().filter_map(|volume| volume.age_days).max()?;
     let age = units::age(days);
@@ -94,11 +97,11 @@ pub fn aged(volumes: &[VolumeDoc]) -> Option<String> {
         [one] => format!("The {} drive {} ({}) is {age} old", one.media, units::short(&one.id), one.site),
         several => format!("{} drives are to be replaced, the oldest is {age} old", several.len()),
     };
-    Some(format!("{which}: plan its replacement. `safelight volumes` says how"))
+    Some(advice!("{which}: plan its replacement. `{}` says how", Step::Volumes))
 }
 
 /// Volumes that count and that nobody has read through for long.
-fn scrubs(node: &Node, now: u64) -> Vec<String> {
+fn scrubs(node: &Node, now: u64) -> Vec<Advice> {
     let manifest = node.manifest();
     let most = node.settings().scrub_period.saturating_mul(2);
     let counting = manifest.volumes().into_iter().filter(|(volume, _)| node.volume_counts(volume));
@@ -108,11 +111,11 @@ fn scrubs(node: &Node, now: u64) -> Vec<String> {
         let name = node.name_of(&host);
         (age > most).then(|| {
             let span = humantime::format_duration(Duration::from_secs(age / 1000 / 3600 * 3600));
-            format!(
-                "{name}'s {} drive {} was last checked {span} ago. To check it now, on that computer: safelight \
-                 verify",
-                info.media,
-                volume.short()
+            advice!(
+                "{name}'s {} drive {} was last checked {span} ago. To check it now, on that computer: {}",
+                info.media.to_string(),
+                volume.short(),
+                Step::Verify.there()
             )
         })
     });
@@ -157,29 +160,30 @@ pub fn clocks(node: &Node, now: u64) -> Vec<String> {
 }
 
 /// Volumes with no room for what belongs there, where no other has room for it either: one sentence for each.
-pub fn full(node: &Node) -> Vec<String> {
+pub fn full(node: &Node) -> Vec<Advice> {
     let sentence = |(id, waits): (VolumeId, TurnedAway)| {
         let (host, info) = node.manifest().volume(&id)?;
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
         let shards = units::counted(waits.shards, "piece", "pieces");
-        Some(format!(
+        Some(advice!(
             "{name}'s {} drive {} is full, so {shards} ({bytes}) wait elsewhere, and some shoots are less \
              protected than you asked for. Nothing is lost. Free {bytes} on that drive, or add another: \
-             `safelight plan add` says what helps",
-            info.media,
-            id.short()
+             `{}` says what helps",
+            info.media.to_string(),
+            id.short(),
+            Step::PlanAdd
         ))
     };
     node.turned_away().into_iter().filter_map(sentence).collect()
 }
 
 /// Drives of this node on which nothing can be read any more: one sentence for each.
-pub fn failed(engine: &Engine) -> Vec<String> {
+pub fn failed(engine: &Engine) -> Vec<Advice> {
     let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
-        State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(format!(
-            "{}: {why}. What was on it is copied to other drives. If it will not come back: safelight volume lost {}",
-            path.display(),
-            id.short()
+        State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(advice!(
+            "{}: {why}. What was on it is copied to other drives. If it will not come back: {}",
+            path.display().to_string(),
+            Step::LostVolume { id: id.short() }
         )),
         _ => None,
     };
@@ -187,13 +191,16 @@ pub fn failed(engine: &Engine) -> Vec<String> {
 }
 
 /// What drives brought along and is still to be read: one sentence for each.
-pub fn coming(engine: &Engine) -> Vec<String> {
+pub fn coming(engine: &Engine) -> Vec<Advice> {
     let sentence = |open: Arc<FsVolume>| {
         let course = engine.volumes.intake(&open.id())?.course()?;
         let left = units::counted(course.shards - course.shards_done, "piece", "pieces");
         let bytes = units::bytes(course.bytes - course.bytes_done);
         let place = open.dir().display();
-        Some(format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count"))
+        Some(
+            format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count")
+                .into(),
+        )
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_common::advice::Step;
 use safelight_common::verdict::Verdict;
 use safelight_core::node::{Forecast, Node, WhatIf};
 use safelight_core::place::{
@@ -146,7 +147,7 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
     if can_meet(topology, rule, &rates, &rolls, &standing) {
         return match topology.volumes().iter().any(|view| view.role == Role::Studio) {
             true => "free some room on your drives, or add one".into(),
-            false => "turn on a studio, or make one from the recovery phrase: safelight recover".into(),
+            false => format!("turn on a studio, or make one from the recovery phrase: {}", Step::Recover),
         };
     }
     remedy(topology, rule, &rates, &rolls, &standing)

@@ -7,11 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
 use safelight_common::typed::VolumeName;
-use safelight_common::units::quoted;
 use safelight_core::node::{Node, WhatIf};
 use safelight_core::place::VolumeView;
 use safelight_drive::arg::VolumeArg;
@@ -130,7 +131,7 @@ struct Newcomer {
 /// What `text` would come to as a volume.
 fn newcomer(text: &str) -> Result<Newcomer, Failure> {
     let arg = text.parse::<VolumeArg>().map_err(|error| {
-        Failure::from(VolumeError::NotADrive { typed: text.to_owned(), reason: error.to_string() })
+        Failure::caused(error, |reason| VolumeError::NotADrive { typed: text.to_owned(), reason })
     })?;
     let path = arg.path.display().to_string();
     if !arg.path.is_dir() {
@@ -138,7 +139,7 @@ fn newcomer(text: &str) -> Result<Newcomer, Failure> {
             (Some(media), Some(free)) => Ok(Newcomer { arg, media, free, domain: None }),
             _ => Err(PlanError::NoFolder {
                 path,
-                command: format!("safelight plan add {},media=hdd,capacity=4TB", quoted(&arg.path)),
+                command: Step::PlanDrive { path: arg.path.display().to_string() }.into(),
             }
             .into()),
         };
@@ -243,7 +244,7 @@ fn volumes_of(
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum PlanError {
     #[error("there is no folder {path} here to look at")]
-    NoFolder { path: String, command: String },
+    NoFolder { path: String, command: Advice },
     #[error("{path} cannot be looked at: {reason}")]
     Unreadable { path: String, reason: String },
     #[error("{path} belongs to a library already")]
@@ -255,11 +256,11 @@ pub enum PlanError {
 }
 
 impl Explain for PlanError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoFolder { command, .. } => format!("say what it would be: {command}"),
+            Self::NoFolder { command, .. } => advice!("say what it would be: {}", command.clone()),
             Self::Unreadable { .. } => "check that its drive is plugged in".into(),
-            Self::IsADriveAlready { .. } => "safelight volumes".into(),
+            Self::IsADriveAlready { .. } => Step::Volumes.into(),
             Self::NoPlaceYet => "name one with --site".into(),
             _ => return None,
         })

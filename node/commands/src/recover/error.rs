@@ -1,5 +1,7 @@
 //! Why the library does not come back here.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -28,12 +30,15 @@ pub enum RecoverError {
 }
 
 impl Explain for RecoverError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoWayIn { .. } => "check the phrase and the address; any computer of the library that still runs will do. Without one, `safelight salvage DRIVE... --phrase-file FILE --to DIR` reads the photos from the drives themselves".into(),
-            Self::NoPeer => "safelight recover --phrase-file FILE --peer HOST".into(),
-            Self::BadAddress { .. } => "`safelight nodes` and the recovery kit list addresses".into(),
-            Self::FellSilent => "this computer is ready: safelight run, then safelight restore --all --to DIR".into(),
+            Self::NoWayIn { .. } => advice!(
+                "check the phrase and the address; any computer of the library that still runs will do. Without one, `{}` reads the photos from the drives themselves",
+                Step::SalvageDrives
+            ),
+            Self::NoPeer => Step::RecoverFromPeer.into(),
+            Self::BadAddress { .. } => advice!("`{}` and the recovery kit list addresses", Step::Nodes),
+            Self::FellSilent => advice!("this computer is ready: {}, then {}", Step::Run, Step::RestoreAll),
             Self::Target { .. } => "name another folder with --to".into(),
             _ => return None,
         })

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use safelight_common::advice::Step;
 use safelight_common::failure::{Failure, NodeError};
 use safelight_common::random::random;
 use safelight_common::reporter::{Progress, Reporter};
@@ -15,7 +16,6 @@ use safelight_common::units::counted;
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
-use safelight_core::shown::last_word;
 use safelight_engine::Engine;
 use safelight_engine::provision::folders::{Reusable, check, check_target};
 use safelight_engine::provision::init::studio_records;
@@ -115,8 +115,9 @@ pub async fn recover(
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
     let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
-    let running =
-        start(&made, listen).await.map_err(|error| NodeError::System { reason: error.to_string() })?;
+    let running = start(&made, listen)
+        .await
+        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let outcome =
         gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await;
     running.stop(|| ()).await;
@@ -165,10 +166,10 @@ async fn gather_and_restore(
     let silent = silent(engine, met + GATHER).await?;
     for node in &silent {
         reporter.notice(format!(
-            "{} at {} does not answer. If it is gone for good, run next: safelight lost {}",
+            "{} at {} does not answer. If it is gone for good, run next: {}",
             node.name,
             node.site,
-            last_word(&node.name)
+            Step::LostNode { node: node.name.clone() }
         ));
     }
     Ok((restored, complete, silent, as_of))
@@ -202,9 +203,12 @@ fn after_a_thief(deleted: Option<u64>) -> String {
         None => "Not all files came back".to_owned(),
     };
     format!(
-        "{what}. If a thief may have been at one of your studios: start this computer with `safelight run`, shut that studio out with \
-         `safelight remove STUDIO --phrase-file FILE`, which undoes what was deleted and changed there, and then bring back the rest with \
-         `safelight restore --all --to DIR`"
+        "{what}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
+         `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
+         `{}`",
+        Step::Run,
+        Step::RemoveStudio,
+        Step::RestoreAll
     )
 }
 
@@ -226,9 +230,9 @@ async fn bring_back(
     for (node, site) in &removed {
         reporter.notice(format!(
             "A studio had removed the computer {0} at {site}. It belongs to your library again, because some \
-             photos may be there alone. If it was stolen, shut it out next: safelight remove {0} --phrase-file \
-             FILE",
-            node.short()
+             photos may be there alone. If it was stolen, shut it out next: {1}",
+            node.short(),
+            Step::RemoveStolen { id: node.short() }
         ));
     }
     if removed.is_empty() {

@@ -1,5 +1,6 @@
 //! A computer of the library that survived: where it is, and that it lets this one in.
 
+use safelight_common::advice::Step;
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::Failure;
 use safelight_common::reporter::{Progress, Reporter};
@@ -126,8 +127,9 @@ fn let_in_again(members: &Members, node: NodeId) -> String {
     match members.removed_by(&node) {
         Some(by) => format!(
             "The studio {0} had removed this computer from your library. With your phrase it belongs again. If \
-             that studio was stolen, shut it out next: safelight remove {0} --phrase-file FILE",
-            by.short()
+             that studio was stolen, shut it out next: {1}",
+            by.short(),
+            Step::RemoveStolen { id: by.short() }
         ),
         None => {
             "The computer that had let this one in was removed. With your phrase it belongs again.".to_owned()

@@ -1,5 +1,7 @@
 //! Why a computer is not removed.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -10,9 +12,9 @@ use serde::Serialize;
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum RemoveError {
     #[error("{node} may open or admit others, so removing it needs the recovery phrase; nothing was changed")]
-    NeedsPhrase { node: String, command: String },
+    NeedsPhrase { node: String, command: Advice },
     #[error("this computer may not remove others without the recovery phrase; nothing was changed")]
-    MayNot { command: String },
+    MayNot { command: Advice },
     #[error("that computer was removed before")]
     RemovedBefore,
     #[error("a computer cannot remove itself; nothing was changed")]
@@ -22,12 +24,15 @@ pub enum RemoveError {
 }
 
 impl Explain for RemoveError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NeedsPhrase { command, .. } | Self::MayNot { command } => command.clone(),
-            Self::RemovedBefore => "safelight nodes".into(),
-            Self::ItIsThisOne => "remove it on another studio; to give this computer away, empty it first with `safelight retire`".into(),
-            Self::NotConcerned { .. } => "give the id that `safelight nodes` lists".into(),
+            Self::RemovedBefore => Step::Nodes.into(),
+            Self::ItIsThisOne => advice!(
+                "remove it on another studio; to give this computer away, empty it first with `{}`",
+                Step::Retire
+            ),
+            Self::NotConcerned { .. } => advice!("give the id that `{}` lists", Step::Nodes),
         })
     }
 

@@ -6,6 +6,7 @@ pub mod error;
 
 use std::sync::Arc;
 
+use safelight_common::advice::Step;
 use safelight_common::failure::Failure;
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -13,7 +14,6 @@ use safelight_common::typed::PhraseText;
 use safelight_common::verdict::Verdict;
 use safelight_core::event::{Confirmed, Event};
 use safelight_core::node::Node;
-use safelight_core::shown::last_word;
 use safelight_engine::Engine;
 use safelight_engine::resolve::{LostSubject, NameError, resolve_nodes};
 use safelight_engine::rights::studio_only;
@@ -66,7 +66,7 @@ pub async fn remove(app: &Arc<App>, asked: Remove) -> Result<Outcome<RemovalDoc>
     studio_only(app, "remove another computer")?;
     let id = node_to_remove(&app.engine, &text).await?;
     let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
-    let with_phrase = format!("safelight remove --phrase-file FILE {}", last_word(&text));
+    let with_phrase = Step::RemoveWithPhrase { node: text.clone() }.into();
     let authority = match &phrase {
         Some(text) => Some(Box::new(phrase_of(text, app)?.authority())),
         None if preview => None,

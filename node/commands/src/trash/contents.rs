@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_common::advice::Step;
 use safelight_common::units::format_time;
 use safelight_core::node::{Node, Sparse};
 use safelight_core::seal::ReadingKey;
@@ -105,7 +106,7 @@ fn deleted(node: &Node, shoot: &ShootView) -> DeletedDoc {
         running_seconds_left: left.map(|millis| millis.div_ceil(1000)),
         stays: match (left, node.braked()) {
             (None, _) => Some("another shoot has the same files".into()),
-            (Some(_), Some(_)) => Some("you have to confirm it: safelight config brake release".into()),
+            (Some(_), Some(_)) => Some(format!("you have to confirm it: {}", Step::ReleaseBrake)),
             (Some(_), None) => None,
         },
     }

@@ -1,5 +1,7 @@
 //! Why nothing is deleted or taken back.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,10 +19,10 @@ pub enum TrashError {
 }
 
 impl Explain for TrashError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoSuchFile { .. } => "`safelight files` and `safelight trash` list the names".into(),
-            Self::NothingDeleted { .. } => "safelight trash".into(),
+            Self::NoSuchFile { .. } => advice!("`{}` and `{}` list the names", Step::Files, Step::Trash),
+            Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),
         })
     }

@@ -1,5 +1,7 @@
 //! Why drives are not read through.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,10 +19,10 @@ pub enum VerifyError {
 }
 
 impl Explain for VerifyError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NotThere { .. } => "plug it in and run it again".into(),
-            Self::Elsewhere { host } => format!("run `safelight verify` on {host}"),
+            Self::Elsewhere { host } => advice!("run `{}` on {host}", Step::Verify.there()),
             Self::Interrupted => "run it again: it begins anew".into(),
         })
     }

@@ -52,9 +52,9 @@ const NOTICE: Duration = Duration::from_secs(12);
 /// elsewhere now. What it brings along is read and verified before it counts.
 pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
     let arg = text.parse::<VolumeArg>().map_err(|error| {
-        Failure::from(VolumeError::NotADrive { typed: text.to_owned(), reason: error.to_string() })
+        Failure::caused(error, |reason| VolumeError::NotADrive { typed: text.to_owned(), reason })
     })?;
-    let failed = |error: DriveError| Failure::from(VolumeError::CannotBeAdded { reason: error.to_string() });
+    let failed = |error: DriveError| Failure::caused(error, |reason| VolumeError::CannotBeAdded { reason });
     let folder = arg.path.clone();
     let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
     check_name(&app.engine, &arg).await?;
@@ -106,7 +106,7 @@ async fn check_name(engine: &Arc<Engine>, arg: &VolumeArg) -> Result<(), Failure
     let checked = blocking(move || {
         naming::check(&folder, &drive, open.iter().map(|volume| naming::as_marked(volume.dir())))
     });
-    checked.await.map_err(|error| VolumeError::NameTaken { reason: error.to_string() }.into())
+    checked.await.map_err(|error| Failure::caused(error, |reason| VolumeError::NameTaken { reason }))
 }
 
 /// Writes down on the drive what was said of it.

@@ -1,5 +1,7 @@
 //! Why a drive is not added, unplugged or given up.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -36,24 +38,24 @@ pub enum VolumeError {
 }
 
 impl Explain for VolumeError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::CannotBeAdded { .. } => "name another folder, or free this one".into(),
             Self::OtherLibrary { .. } => "name another folder".into(),
             Self::AddedButClosed { .. } => {
-                "it is used as soon as it can be; `safelight volumes` lists it".into()
+                advice!("it is used as soon as it can be; `{}` lists it", Step::Volumes)
             }
             Self::NameTaken { .. } => "give both the same name, or leave drive= out".into(),
             Self::IsACopy { folder, .. } => format!(
                 "to use it as a new drive, delete the folder {folder} and add it again; to use it instead of the other, unplug that one first"
-            ),
-            Self::Elsewhere { host } => format!("run `safelight volume eject` on {host}"),
+            ).into(),
+            Self::Elsewhere { host } => advice!("run `{}` on {host}", Step::EjectVolume.there()),
             Self::Busy { .. } => "wait until that has ended, then try again".into(),
             Self::StillOpen => "try again in a minute".into(),
             Self::InUse { .. } => {
-                "to empty it first: safelight volume retire; to unplug it: safelight volume eject".into()
+                advice!("to empty it first: {}; to unplug it: {}", Step::RetireVolume, Step::EjectVolume)
             }
-            Self::LeftBefore => "safelight volumes".into(),
+            Self::LeftBefore => Step::Volumes.into(),
             _ => return None,
         })
     }

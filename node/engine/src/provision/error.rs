@@ -1,5 +1,6 @@
 //! Why this computer does not become a node.
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -22,7 +23,7 @@ pub enum NewNodeError {
 }
 
 impl Explain for NewNodeError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::Drive { .. } => "choose another folder with --volume".into(),
             Self::Home { .. } => "name another folder with --home".into(),

@@ -5,9 +5,11 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use safelight_common::advice;
+use safelight_common::advice::Step;
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::Failure;
-use safelight_common::units::{bytes, quoted};
+use safelight_common::units::bytes;
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
@@ -165,11 +167,8 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
         true => return Ok(()),
         false => {}
     }
-    Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(format!(
-        "name a new folder; one on the same drive will do. If it is of the same library, add it once Safelight \
-         runs: safelight volume add {}",
-        quoted(path)
-    )))
+    Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(advice!("name a new folder; one on the same drive will do. If it is of the same library, add it once Safelight \
+         runs: {}", Step::AddFolder { path: path.display().to_string() })))
 }
 
 /// That `path`, or the folder it is to be made in, can be written and has some room.

@@ -57,14 +57,14 @@ fn begun(home: &Path) -> Vec<LibraryId> {
 /// its library never came to be.
 async fn note(home: &Path, plan: &NodePlan, library: LibraryId) -> Result<(), Failure> {
     let failed = |error: &dyn std::fmt::Display| {
-        Failure::from(NewNodeError::Home { path: home.display().to_string(), reason: error.to_string() })
+        Failure::caused(error, |reason| NewNodeError::Home { path: home.display().to_string(), reason })
     };
     let mut noted = begun(home);
     for earlier in noted.clone() {
         // A folder that the attempt had not come to yet has nothing in it to be freed.
         for volume in plan.volumes.iter().filter(|volume| volume.path.exists()) {
             let unmade = FsVolume::unmake(&volume.path, earlier).await;
-            unmade.map_err(|error| Failure::from(NewNodeError::Drive { reason: error.to_string() }))?;
+            unmade.map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
         }
     }
     Home::create(home)?;

@@ -83,7 +83,7 @@ fn keep(home: &Path, mark: [u8; 32], secret: [u8; 32]) -> Result<(), Failure> {
         written = written.or_else(|_| keys::put(home, &file, &bytes));
     }
     written.map_err(|error| {
-        Failure::from(NewNodeError::Home { path: home.display().to_string(), reason: error.to_string() })
+        Failure::caused(error, |reason| NewNodeError::Home { path: home.display().to_string(), reason })
     })
 }
 

@@ -39,7 +39,7 @@ impl NodePlan {
         }
         let parse = |text: &String| {
             text.parse::<VolumeArg>().map_err(|error| {
-                Failure::from(NewNodeError::NotADrive { typed: text.clone(), reason: error.to_string() })
+                Failure::caused(error, |reason| NewNodeError::NotADrive { typed: text.clone(), reason })
             })
         };
         let volumes = volumes.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
@@ -83,11 +83,11 @@ pub async fn make(
     let mut volumes = Vec::new();
     for volume in &plan.volumes {
         let path = std::path::absolute(&volume.path)
-            .map_err(|error| Failure::from(NewNodeError::Drive { reason: error.to_string() }))?;
+            .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
         let id = make_volume(volume, library).await?;
         if let Some(drive) = &volume.drive {
             Marker::set_drive(&path, drive.as_ref())
-                .map_err(|error| NewNodeError::Drive { reason: error.to_string() })?;
+                .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
         }
         volumes.push((id, path));
     }
@@ -104,7 +104,7 @@ pub async fn make(
 async fn make_volume(volume: &VolumeArg, library: LibraryId) -> Result<VolumeId, Failure> {
     let VolumeArg { media, capacity, site, .. } = volume.clone();
     let spec = VolumeSpec { library, media, capacity, site };
-    let failed = |error: DriveError| Failure::from(NewNodeError::Drive { reason: error.to_string() });
+    let failed = |error: DriveError| Failure::caused(error, |reason| NewNodeError::Drive { reason });
     match FsVolume::create(&volume.path, spec).await {
         Ok(made) => {
             tracing::info!(volume = %made.id(), media = %made.marker().media, "volume made");

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::places::Places;
 use safelight_common::runtime::blocking;
@@ -121,15 +123,16 @@ pub enum MoveError {
 }
 
 impl Explain for MoveError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
             Self::SameShoot => return None,
-            Self::NameTaken { .. } => "to make one of the two: safelight shoot merge SHOOT --into SHOOT",
-            Self::NothingFits { .. } => "safelight files SHOOT",
-            Self::ListNotStored { .. } => "safelight status",
-            Self::InBoth { .. } => "do what `safelight status` says; the move then finishes by itself",
-            Self::StillMoving => "try again when `safelight status` says that both shoots are safe",
-        };
-        Some(next.to_owned())
+            Self::NameTaken { .. } => advice!("to make one of the two: {}", Step::MergeShoots),
+            Self::NothingFits { .. } => Step::FilesOfShoot.into(),
+            Self::ListNotStored { .. } => Step::Status.into(),
+            Self::InBoth { .. } => {
+                advice!("do what `{}` says; the move then finishes by itself", Step::Status)
+            }
+            Self::StillMoving => advice!("try again when `{}` says that both shoots are safe", Step::Status),
+        })
     }
 }

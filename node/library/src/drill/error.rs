@@ -1,5 +1,6 @@
 //! Why a drill is not held.
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,9 +16,9 @@ pub enum DrillError {
 }
 
 impl Explain for DrillError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoPhotos => "safelight ingest CARD --shoot NAME".into(),
+            Self::NoPhotos => Step::IngestCard.into(),
             Self::Interrupted => "run it again: it begins anew".into(),
         })
     }

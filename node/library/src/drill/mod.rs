@@ -159,7 +159,7 @@ fn files_of(shoot: &ShootView, roll: &record::Roll) -> u64 {
 pub fn chance() -> Result<impl FnMut(u64) -> u64 + Send, Failure> {
     let mut seed = [0; 32];
     getrandom::fill(&mut seed)
-        .map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
+        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let mut rng = ChaCha20Rng::from_seed(seed);
     // The bias of a remainder is of no matter here.
     Ok(move |end: u64| rng.next_u64() % end.max(1))

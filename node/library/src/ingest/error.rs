@@ -1,5 +1,6 @@
 //! Why photos are not taken in.
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -30,7 +31,7 @@ pub enum IngestError {
 }
 
 impl Explain for IngestError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NoPhotos { .. } => {
                 "look whether the photos show up there, then try again; keep the cards".into()
@@ -38,8 +39,8 @@ impl Explain for IngestError {
             Self::NoShootName => "--shoot \"2026-11-21 Smith wedding\"".into(),
             Self::NotReady => "start one of the other computers, and try again in a minute".into(),
             Self::Interrupted => "run it again: nothing is stored twice".into(),
-            Self::WaitInterrupted => "safelight status".into(),
-            Self::NoDriveLeft { .. } => "safelight volumes".into(),
+            Self::WaitInterrupted => Step::Status.into(),
+            Self::NoDriveLeft { .. } => Step::Volumes.into(),
             Self::NotAMember => "keep the card, and take it in on another computer".into(),
             _ => return None,
         })

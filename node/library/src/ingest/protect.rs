@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::advice::Step;
 use safelight_common::failure::Failure;
 use safelight_common::places::Places;
 use safelight_common::reporter::{Progress, Reporter};
@@ -169,12 +170,14 @@ fn waits_for_a_studio(unaccepted: u64, is_studio: bool) -> String {
     let size = bytes(unaccepted);
     match is_studio {
         true => format!(
-            "{size} of this shoot came in on a vault and are not protected before you accept them: safelight inbox. Keep \
-             the cards."
+            "{size} of this shoot came in on a vault and are not protected before you accept them: {}. Keep \
+             the cards.",
+            Step::Inbox
         ),
         false => format!(
             "{size} of this shoot are not protected yet: this computer took in more than others keep before a studio \
-             accepts it. Keep the card, and ask for `safelight inbox accept` on a studio."
+             accepts it. Keep the card, and ask for `{}` on a studio.",
+            Step::AcceptInbox
         ),
     }
 }

@@ -2,6 +2,8 @@
 
 use std::io;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::{Explain, Failure};
 use safelight_platform::fs::reserve::is_full;
 use schemars::JsonSchema;
@@ -44,20 +46,21 @@ pub enum ReceiveError {
 }
 
 impl Explain for ReceiveError {
-    fn next(&self) -> Option<String> {
-        let next = match self {
-            Self::FileTooLarge { .. } => "keep it, and take it in from a drive: safelight ingest",
-            Self::NoRoomToReceive => "keep it, and send it again when twice its size is free there",
-            Self::TooManyArrivals => "keep it, and send it again in a minute",
-            Self::TooManyListed { .. } => "delete old folders there; the library keeps their files",
-            Self::CutOff | Self::LongerThanSaid | Self::NoUpload => "send the file again",
-            Self::UnusableName | Self::NameInUse => "choose another name",
-            Self::ReadOnly => "`safelight landing` lists those folders",
-            Self::NoFolderAbove => "make that folder first",
-            Self::CannotReceive { .. } => "keep it, and check the drive that Safelight's data folder is on",
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::FileTooLarge { .. } => advice!("keep it, and take it in from a drive: {}", Step::Ingest),
+            Self::NoRoomToReceive => "keep it, and send it again when twice its size is free there".into(),
+            Self::TooManyArrivals => "keep it, and send it again in a minute".into(),
+            Self::TooManyListed { .. } => "delete old folders there; the library keeps their files".into(),
+            Self::CutOff | Self::LongerThanSaid | Self::NoUpload => "send the file again".into(),
+            Self::UnusableName | Self::NameInUse => "choose another name".into(),
+            Self::ReadOnly => advice!("`{}` lists those folders", Step::Landing),
+            Self::NoFolderAbove => "make that folder first".into(),
+            Self::CannotReceive { .. } => {
+                "keep it, and check the drive that Safelight's data folder is on".into()
+            }
             Self::WrongOffset { .. } | Self::NotListed | Self::NotAsExpected => return None,
-        };
-        Some(next.to_owned())
+        })
     }
 }
 

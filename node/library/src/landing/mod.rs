@@ -18,6 +18,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::Failure;
 use safelight_common::runtime::blocking;
 use safelight_common::units::counted;
@@ -124,13 +125,13 @@ impl Landing {
     }
 
     /// For `status`, whose verdict counts the files that wait here only once they are late.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Advice> {
         let waiting = Some(self.waiting(|_| true)).filter(|files| *files > 0).map(|files| {
             let files =
                 counted(files, "file from a phone or browser is", "files from phones or browsers are");
             format!("{files} received, but not in the library yet. Keep the originals")
         });
-        waiting.into_iter().chain(self.trouble()).collect()
+        waiting.into_iter().chain(self.trouble()).map(Advice::from).collect()
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {

@@ -1,5 +1,7 @@
 //! Why photos are not brought back.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -21,12 +23,12 @@ pub enum RestoringError {
 }
 
 impl Explain for RestoringError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NoSuchFile { .. } => "`safelight files SHOOT` lists the names".into(),
+            Self::NoSuchFile { .. } => advice!("`{}` lists the names", Step::FilesOfShoot),
             Self::Interrupted => "run it again: what is there already is kept".into(),
             Self::NotReadableNow { .. } => {
-                "`safelight status` says who does not answer, and what is safe".into()
+                advice!("`{}` says who does not answer, and what is safe", Step::Status)
             }
             Self::Target { .. } => "name another folder with --to".into(),
             Self::NotDurable { .. } => {

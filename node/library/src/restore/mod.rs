@@ -120,7 +120,8 @@ pub async fn restore_files(
     let _reading = engine.volumes.begin("a restore");
     let folder = to.clone();
     let (is_new, target) = runtime::blocking(move || (!folder.exists(), Target::folder(&folder))).await;
-    let target = target.map_err(|error| RestoringError::Target { reason: error.to_string() })?;
+    let target =
+        target.map_err(|error| Failure::caused(error, |reason| RestoringError::Target { reason }))?;
     let mut work = Work::new(engine, target, without, reporter, "restoring");
     if filter.is_empty() {
         // So that the time left is that of all shoots, from the start.

@@ -90,7 +90,7 @@ impl<'a> Work<'a> {
         let target = Arc::clone(&self.target);
         blocking(move || target.finish())
             .await
-            .map_err(|error| Failure::from(RestoringError::NotDurable { reason: error.to_string() }))?;
+            .map_err(|error| Failure::caused(error, |reason| RestoringError::NotDurable { reason }))?;
         self.doc.files_failed.sort_by(|a, b| a.path.cmp(&b.path));
         self.doc.renamed.sort_by(|a, b| a.path.cmp(&b.path));
         let source = |(site, bytes)| SourceDoc { site, bytes };

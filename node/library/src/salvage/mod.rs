@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
+use safelight_common::advice::Advice;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::outcome::Outcome;
 use safelight_common::reporter::Reporter;
@@ -44,8 +45,8 @@ pub fn salvage(
 ) -> Result<Outcome<RestoreDoc>, Failure> {
     let began = Instant::now();
     let mut found = find(dirs, phrase, reporter)?;
-    let target =
-        RestoreTarget::new(to).map_err(|error| SalvagingError::Target { reason: error.to_string() })?;
+    let target = RestoreTarget::new(to)
+        .map_err(|error| Failure::caused(error, |reason| SalvagingError::Target { reason }))?;
     let mut doc = RestoreDoc::default();
     let tally = Tally::new(reporter.clone(), "restoring");
     let mut folders = Folders::default();
@@ -86,7 +87,7 @@ pub fn salvage(
             found.bring(file, &target, &tally, &mut doc)?;
         }
     }
-    target.finish().map_err(|error| Failure::from(SalvagingError::Target { reason: error.to_string() }))?;
+    target.finish().map_err(|error| Failure::caused(error, |reason| SalvagingError::Target { reason }))?;
     doc.sources = found.reads.take();
     doc.files_failed.sort_by(|a, b| a.path.cmp(&b.path));
     doc.seconds = began.elapsed().as_secs_f64();
@@ -338,7 +339,7 @@ enum SalvagingError {
 }
 
 impl Explain for SalvagingError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
             Self::NothingFound => "name the drives that kept photos, or copies of them".into(),

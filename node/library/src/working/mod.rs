@@ -14,6 +14,7 @@ pub mod staging;
 
 use std::path::Path;
 
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_platform::path::from_bytes;
 use schemars::JsonSchema;
@@ -31,7 +32,8 @@ pub enum WorkingError {
     #[error("this needs a working folder, and this computer has none")]
     NoWorkingFolder,
     #[error(
-        "the working folder {path} is not there. Plug its drive in, or name it again with `safelight config working.folder`"
+        "the working folder {path} is not there. Plug its drive in, or name it again with `{}`",
+        Step::Setting { key: "working.folder".into() }
     )]
     FolderGone { path: String },
     #[error("the drive of the working folder does not answer")]
@@ -43,7 +45,7 @@ pub enum WorkingError {
 }
 
 impl Explain for WorkingError {
-    fn next(&self) -> Option<String> {
-        Some("safelight config working.folder FOLDER".into())
+    fn next(&self) -> Option<Advice> {
+        Some(Step::WorkingFolder.into())
     }
 }

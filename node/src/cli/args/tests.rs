@@ -1,4 +1,5 @@
 use clap::CommandFactory;
+use safelight_common::advice::Step;
 use safelight_proto::vocabulary::Rule;
 
 use super::*;
@@ -167,5 +168,31 @@ fn a_rule_and_its_full() {
 fn every_command_says_what_it_is_for() {
     for command in Cli::command().get_subcommands() {
         assert!(command.get_about().is_some(), "{}", command.get_name());
+    }
+}
+
+#[test]
+fn every_step_is_a_command() {
+    use clap::error::ErrorKind;
+    for step in Step::examples("482913") {
+        let step = match step {
+            Step::InHome { home, .. } => Step::InHome { home, verb: "run".into() },
+            Step::DecideInbox { vault, shoots, .. } => {
+                Step::DecideInbox { verb: "accept".into(), vault, shoots }
+            }
+            step => step,
+        };
+        let line = step
+            .to_string()
+            .replace("SHORT-CODE", "482913")
+            .replace("HOST", "example.org")
+            .replace("PORT", "3210");
+        // A sentence may name a command without its arguments.
+        let is_bare = line.split(' ').all(|word| word.chars().all(|c| c.is_ascii_lowercase()));
+        match Cli::try_parse_from(line.split(' ')).map(drop).map_err(|error| error.kind()) {
+            Ok(()) | Err(ErrorKind::DisplayHelp) => {}
+            Err(ErrorKind::MissingRequiredArgument) if is_bare => {}
+            Err(kind) => panic!("{line}: {kind:?}"),
+        }
     }
 }

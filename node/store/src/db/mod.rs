@@ -349,10 +349,9 @@ impl From<StoreError> for Failure {
         if error.is_full() {
             return NodeError::HomeFull.into();
         }
-        let reason = error.to_string();
         match error {
-            StoreError::Keys(_) => NodeError::Keys { reason }.into(),
-            _ => NodeError::Database { reason }.into(),
+            StoreError::Keys(_) => Failure::caused(error, |reason| NodeError::Keys { reason }),
+            _ => Failure::caused(error, |reason| NodeError::Database { reason }),
         }
     }
 }

@@ -6,6 +6,7 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use safelight_common::advice::Step;
 use safelight_common::synced::{Synced, synced};
 use safelight_platform::fs::access::owner;
 use safelight_platform::fs::file::FileId;
@@ -134,11 +135,8 @@ impl Places {
         );
         let kept = self.folders.iter().find(|folder| matches!(read(folder, node), Ok(Some(_))));
         let keys = match kept.filter(|folder| **folder != self.inside) {
-            Some(outside) => format!(
-                "Its key is kept outside, in {}, so a copy of the data folder cannot be started elsewhere; nor can a backup of it without \
-                 that file. If it was synced while its key still lay in it, a studio gets a new one by `safelight rekey`",
-                outside.display()
-            ),
+            Some(outside) => format!("Its key is kept outside, in {}, so a copy of the data folder cannot be started elsewhere; nor can a backup of it without \
+                 that file. If it was synced while its key still lay in it, a studio gets a new one by `{}`", outside.display(), Step::Rekey),
             None => "Its key lies there, too, for no other place on this computer can keep it: whoever has a copy of the folder can \
                      start it elsewhere, and read what this computer can read"
                 .to_owned(),

@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::extract::{Request, State};
+use axum::http::header::CONTENT_LENGTH;
 use axum::http::header::WWW_AUTHENTICATE;
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
@@ -18,13 +19,14 @@ use headers::authorization::Basic;
 use headers::{Authorization, HeaderMapExt};
 use safelight_commands::App;
 use safelight_commands::accounts::{Person, Role, passwords};
+use safelight_common::failure::Failure;
 use safelight_common::random::Token;
 use safelight_common::typed::PhraseText;
 
 use self::attempts::Attempts;
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
-use crate::frame::Refusal;
+use crate::frame::{Refusal, failure_page};
 use crate::http::guard::check_token;
 use crate::text::in_url;
 
@@ -94,8 +96,15 @@ async fn admit(
     if let Some(token) = &visitor.csrf {
         cookie::check_csrf(&mut request, token).await?;
     }
+    let sees_buttons = !is_program && visitor.role == Role::Owner && access.app.reading_key.is_some();
     request.extensions_mut().insert(visitor);
-    Ok(next.run(request).await)
+    let mut response = next.run(request).await;
+    // A refusal does not know who asked, so its page has no buttons yet.
+    if sees_buttons && let Some(failure) = response.extensions_mut().remove::<Failure>() {
+        *response.body_mut() = failure_page(&failure, true).into_string().into();
+        response.headers_mut().remove(CONTENT_LENGTH);
+    }
+    Ok(response)
 }
 
 impl Access {

@@ -9,6 +9,7 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 use maud::{Markup, html};
 use safelight_commands::accounts::new_secret;
+use safelight_common::advice::Step;
 use safelight_common::failure::Failure;
 
 use super::{Access, cookie};
@@ -34,12 +35,12 @@ fn password_page(fields: &Fields, failure: Option<&Failure>) -> Markup {
     let body = html! {
         form.verdict.narrow method="post" action="/sign-in" {
             h1 { "Sign in" }
-            @if let Some(failure) = failure { div.card.risk role="alert" { (explained(failure)) } }
+            @if let Some(failure) = failure { div.card.risk role="alert" { (explained(failure, false)) } }
             input type="hidden" name="then" value=(fields.exact("then"));
             label.field { "Name" input name="name" value=(fields.exact("name")) autocomplete="username" required; }
             label.field { "Password" input type="password" name="password" autocomplete="current-password" required; }
             button.button.main { "Sign in" }
-            small { "No password yet? On the computer itself, " code { "safelight open" } " lets you in. Add people in Settings there." }
+            small { "No password yet? On the computer itself, " code { (Step::Open.to_string()) } " lets you in. Add people in Settings there." }
         }
     };
     plain("Sign in", body)

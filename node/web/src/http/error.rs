@@ -1,5 +1,7 @@
 //! Why a request to the local API is refused.
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use safelight_common::outcome::Exit;
 use schemars::JsonSchema;
@@ -30,7 +32,7 @@ pub enum ApiError {
 }
 
 impl Explain for ApiError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::OtherHost => "use http://127.0.0.1 and the port that Safelight runs on".into(),
             Self::NoToken => "the token stands in api.json in its data folder".into(),
@@ -38,7 +40,7 @@ impl Explain for ApiError {
             Self::Busy { .. } => "wait until one has ended, then try again".into(),
             Self::TooSlow => "try again".into(),
             Self::BrokeOff => {
-                "try again; if it happens again, please report it with the log of `safelight run`".into()
+                advice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
             }
             _ => return None,
         })

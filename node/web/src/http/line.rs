@@ -1,5 +1,6 @@
 //! An answer on its way: lines of JSON, one report each, the last one the end.
 
+use safelight_common::advice::{Advice, Step, known_steps};
 use safelight_common::failure::Failure;
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::{Progress, Report};
@@ -43,6 +44,9 @@ pub struct ErrorBody {
     pub message: String,
     /// What to do next, if there is anything.
     pub next: Option<String>,
+    /// The steps that `next` names.
+    #[serde(default, deserialize_with = "known_steps", skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<Step>,
     /// What it is called, in every version; nodes of before say nothing.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub code: String,
@@ -52,21 +56,23 @@ pub struct ErrorBody {
 }
 
 impl From<Failure> for ErrorBody {
-    fn from(Failure { message, next, code, details, exit: _ }: Failure) -> Self {
-        Self { message, next, code, details }
+    fn from(Failure { message, next, code, details, .. }: Failure) -> Self {
+        let (next, steps) = next.map_or_else(Default::default, |next| (Some(next.text), next.steps));
+        Self { message, next, steps, code, details }
     }
 }
 
 impl ErrorBody {
     /// The failure that it tells of.
     pub fn failure(self, exit: Exit) -> Failure {
-        let Self { message, next, code, details } = self;
+        let Self { message, next, steps, code, details } = self;
+        let next = next.map(|text| Box::new(Advice { text, steps }));
         let code = match (code.is_empty(), exit) {
             (false, _) => code,
             (true, Exit::Usage) => "usage".to_owned(),
             (true, _) => "failed".to_owned(),
         };
-        Failure { message, next, exit, code, details }
+        Failure { message, next, exit, code, details, source: None }
     }
 }
 
@@ -117,6 +123,10 @@ mod tests {
             (
                 Failure::usage("no").next("yes").into(),
                 r#"{"error":{"message":"no","next":"yes","code":"usage"},"exit":2}"#,
+            ),
+            (
+                Failure::usage("no").next(Step::Trash).into(),
+                r#"{"error":{"message":"no","next":"safelight trash","steps":[{"step":"trash"}],"code":"usage"},"exit":2}"#,
             ),
             (
                 Report::Progress(Progress { phase: "copying".into(), files_done: 2, ..Progress::default() })

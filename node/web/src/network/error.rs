@@ -2,6 +2,8 @@
 
 use std::net::SocketAddr;
 
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::failure::Explain;
 use serde::Serialize;
 
@@ -33,28 +35,36 @@ pub enum Trouble {
 
 impl Trouble {
     /// All that people are told of it.
-    pub fn told(&self) -> String {
-        format!("{self}. Your photos are not affected. Next: {}.", self.next().unwrap_or_default())
+    pub fn told(&self) -> Advice {
+        advice!("{self}. Your photos are not affected. Next: {}.", self.next().unwrap_or_default())
     }
 }
 
 impl Explain for Trouble {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::CannotListen { setting, .. } => {
-                format!("choose another port with `safelight config {setting}`")
+                advice!("choose another port with `{}`", Step::Setting { key: (*setting).into() })
             }
-            Self::NoCertificate { .. } => "`safelight doctor`".into(),
+            Self::NoCertificate { .. } => advice!("`{}`", Step::Doctor),
             Self::NoName | Self::NameTaken => {
-                "give this computer a name of its own with `safelight config web.name`".into()
+                advice!(
+                    "give this computer a name of its own with `{}`",
+                    Step::Setting { key: "web.name".into() }
+                )
             }
             Self::BadCertificate { .. } => "check the files that web.certificate and web.key name".into(),
             Self::NotIssued { name, .. } => {
-                format!("check that port 443 of {name} leads to this computer or its gateway")
+                format!("check that port 443 of {name} leads to this computer or its gateway").into()
             }
-            Self::GatewayAway => "see with `safelight nodes` whether it is on".into(),
-            Self::NoGateway => "update Safelight there, and set `safelight config gateway.listen`".into(),
-            Self::NoGatewayAddress => "say it there with `safelight config gateway.address`".into(),
+            Self::GatewayAway => advice!("see with `{}` whether it is on", Step::Nodes),
+            Self::NoGateway => advice!(
+                "update Safelight there, and set `{}`",
+                Step::Setting { key: "gateway.listen".into() }.there()
+            ),
+            Self::NoGatewayAddress => {
+                advice!("say it there with `{}`", Step::Setting { key: "gateway.address".into() }.there())
+            }
         })
     }
 }

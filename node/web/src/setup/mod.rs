@@ -21,6 +21,7 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use data_encoding::HEXLOWER;
 use safelight_commands::accounts::{People, new_secret};
+use safelight_common::advice::Step;
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::Failure;
 use safelight_common::random::{Token, random};
@@ -200,7 +201,11 @@ impl Course {
         let broke_off = job
             .failure()
             .map(|failure| format!("It broke off, so shoots and computers may be missing here: {failure}"));
-        job.notices.into_iter().filter(|notice| !notice.contains("safelight lost")).chain(broke_off).collect()
+        job.notices
+            .into_iter()
+            .filter(|notice| !notice.contains(&Step::Lost.to_string()))
+            .chain(broke_off)
+            .collect()
     }
 
     fn is_working(&self) -> bool {

@@ -6,13 +6,14 @@ use axum::Extension;
 use axum::extract::State;
 use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
+use safelight_common::advice::Step;
 use safelight_common::container;
 
 use super::{RELOAD_SECONDS, Setup, WORKING, drives};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::forms::{checkbox, form, input, phrase};
-use crate::frame::{Refusal, failed, plain, plain_with};
+use crate::frame::{Refusal, failure_page, plain, plain_with};
 use crate::widgets::{self, heading, how_far, reloading};
 
 pub async fn first() -> Markup {
@@ -108,7 +109,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
             .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
         (this_computer(&setup, caller, "studio").await)
         button.button.main { "Find my library" }
-        small { "No computer is left, but drives are? " code { "safelight salvage --help" } " shows the way." }
+        small { "No computer is left, but drives are? " code { (Step::Salvage.to_string()) " --help" } " shows the way." }
     };
     let about = "Your words and one computer's address are the way in. The photos come from all places that survive, so have \
                  those switched on. Next you choose what comes back first.";
@@ -122,7 +123,7 @@ pub async fn working(
     setup.looked.notify_waiters();
     let now = setup.course().job.as_ref().ok_or(WebError::NoSuchPage)?.now();
     if let Some(failure) = now.failure().filter(|_| !setup.course().wishes.has_made_home) {
-        return Ok(plain("That did not work", failed(&failure)));
+        return Ok(failure_page(&failure, false));
     }
     let body = html! {
         // From another computer a script would not get past the node's new certificate, so the browser reloads.

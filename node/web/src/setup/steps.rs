@@ -106,7 +106,7 @@ pub async fn draft(
     // Whoever goes back to change a folder may have written the words down already.
     let phrase = course.draft.take().map_or_else(new_phrase, |draft| Ok(draft.phrase))?;
     let asked = places_to_ask(phrase.words().count());
-    let asked = asked.map_err(|error| Failure::from(NodeError::System { reason: error.to_string() }))?;
+    let asked = asked.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     course.draft = Some(Draft { plan, wishes, phrase, asked });
     Ok(Redirect::to("/setup/words"))
 }

@@ -45,7 +45,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     let Some(done) = now.done.as_ref().and_then(|done| IngestDoc::deserialize(&done.document).ok()) else {
         return Ok(html! {
             (answer(Tone::Risk, "This did not finish.", "Keep the card", which))
-            section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure)) } (again) }
+            section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure, page.may_decide())) } (again) }
         });
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.

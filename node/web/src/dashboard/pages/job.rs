@@ -25,7 +25,7 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
     let now = begun.job.now();
     let story = match (&begun.view, &now.done, now.failure()) {
         (View::Card(card), ..) => card::story(&page, &begun, card, &now).await?,
-        (.., Some(failure)) => failed(&failure),
+        (.., Some(failure)) => failed(&failure, page.may_decide()),
         (_, None, _) => under_way(&page, &begun, &now),
         (View::Document(show), Some(done), _) => show(&done.document, &page).unwrap_or_default(),
         (View::Back, Some(done), _) if done.exit == Exit::Done => {

@@ -6,15 +6,17 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use safelight_commands::overview::document::{SilentDoc, SilentKind};
 use safelight_commands::watch::WatchLeaveOut;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::units::{counted, moment, number, short};
 use safelight_common::verdict::Verdict;
 use safelight_library::backlog::BacklogDoc;
 
+use crate::advice::{advised, buttons, worded};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::Page;
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
-use crate::text::sentence;
+use crate::text::{sentence, with_code};
 use crate::widgets::{item, list, verdict_words};
 
 /// Different remedies that are shown.
@@ -23,25 +25,6 @@ const MAX_REMEDIES: usize = 5;
 const MAX_GAPS: usize = 10;
 
 pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
-
-/// Advice names a command or what is lacking. The first of these that it has gives its button.
-const BUTTONS: [(&str, &str, &str); 15] = [
-    ("safelight invite-answer", "Answer it", "/places/add"),
-    ("safelight inbox", "Review the photos", "/add"),
-    ("safelight phrase", "Check the words", "/settings/phrase"),
-    ("safelight notify", "See your alerts", "/settings/alerts"),
-    ("safelight doctor", "Check the connections", "/places#connections"),
-    ("safelight config brake", "See the trash", "/trash"),
-    ("safelight working", "See the folders", "/settings/folders"),
-    ("safelight watch", "See the folders", "/settings/folders"),
-    ("safelight invite", "Add a place", "/places/add"),
-    ("safelight volume add", "Add a drive", "/places#drive"),
-    ("safelight rule", "Change the rule", "/settings/rule"),
-    ("safelight config", "Change the setting", "/settings/all"),
-    ("at another place", "Add a place", "/places/add"),
-    ("place", "See your places", "/places"),
-    ("drive", "See your drives", "/places"),
-];
 
 pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     let status = &glance.status;
@@ -74,7 +57,9 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
                 @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
             }
         }
-        (list("Needs your attention", &status.warnings, |warning| html! { p { (warning) } (button(page, warning, false)) }))
+        (list("Needs your attention", &status.warnings, |warning| html! {
+            p { (with_code(&worded(warning, page.may_decide()))) } (buttons(warning, page.may_decide(), false))
+        }))
     }
 }
 
@@ -109,13 +94,16 @@ pub fn leave_out(fields: &Fields) -> Asked {
 pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<String>) -> Markup {
     html! {
         @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
-        @if let Some(remedy) = remedy { p { (sentence(remedy)) } (button(page, remedy, true)) }
+        @if let Some(remedy) = remedy { (advised(&remedy_advice(remedy), page.may_decide(), true)) }
     }
 }
 
-fn button(page: &Page, advice: &str, is_urgent: bool) -> Markup {
-    let found = BUTTONS.iter().find(|(words, ..)| page.may_decide() && advice.contains(words));
-    html! { @if let Some((_, label, path)) = found { a.button.main[is_urgent] href=(path) { (label) } } }
+/// Finds the steps of a remedy, which the core gives as text only.
+fn remedy_advice(text: &str) -> Advice {
+    let names = |step: &Step| text.contains(&step.to_string());
+    let first = [Step::Inbox, Step::AddVolume.there(), Step::Lost].into_iter().find(names);
+    let first = first.unwrap_or(if text.contains("at another place") { Step::Invite } else { Step::Nodes });
+    Advice { text: text.into(), steps: [first].into_iter().chain(Some(Step::Trash).filter(names)).collect() }
 }
 
 fn silent(page: &Page, silent: &SilentDoc) -> Markup {
@@ -134,5 +122,33 @@ fn silent(page: &Page, silent: &SilentDoc) -> Markup {
     html! {
         (item(format!("{name} does not answer"), since + advice))
         @if page.may_decide() { a.button href={ "/places/" (kind) "/" (silent.id) } { "What can I do?" } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::advice::page_of;
+
+    #[test]
+    fn every_button_leads_to_a_page() {
+        let routes = format!("{:?}", crate::dashboard::pages::routes());
+        for (_, address) in Step::examples("x").iter().filter_map(page_of) {
+            let (path, fold) = address.split_once('#').unwrap_or((address, ""));
+            assert!(routes.contains(&format!("{path:?}")), "{address} is not in {routes}");
+            assert!(
+                fold.is_empty() || include_str!("places/mod.rs").contains(&format!("fold({fold:?}")),
+                "{address}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_remedy_of_the_core_gets_its_steps() {
+        assert_eq!(remedy_advice("add a drive with 4 GB of room at another place").steps, [Step::Invite]);
+        assert_eq!(
+            remedy_advice("Look at it: safelight inbox (`safelight trash`).").steps,
+            [Step::Inbox, Step::Trash]
+        );
     }
 }

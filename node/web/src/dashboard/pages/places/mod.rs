@@ -18,8 +18,10 @@ use safelight_commands::plan::{Plan, Supposed};
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
 use safelight_commands::volume::add::VolumeAdd;
+use safelight_common::advice::Advice;
 use safelight_common::units::{age, bytes, counted, number, short};
 
+use crate::advice::{buttons, worded};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
@@ -251,11 +253,13 @@ fn verified(done: &VerifyDoc, _: &Page) -> Markup {
     }
 }
 
-fn diagnosed(done: &DoctorDoc, _: &Page) -> Markup {
+fn diagnosed(done: &DoctorDoc, page: &Page) -> Markup {
     html! {
         (heading("Connections", "The most important comes first."))
         (list("Findings", &done.findings, |finding| html! {
-            p { (finding.text) @if let Some(next) = &finding.next { small { (sentence(next)) } } }
+            @let next = Advice { text: finding.next.clone().unwrap_or_default(), steps: finding.steps.clone() };
+            p { (finding.text) @if !next.is_empty() { small { (sentence(&worded(&next, page.may_decide()))) } } }
+            (buttons(&next, page.may_decide(), false))
             (badge(match finding.severity {
                 Severity::Problem => (Tone::Risk, "problem"),
                 Severity::Note => (Tone::Quiet, "note"),

@@ -8,12 +8,13 @@ use safelight_commands::config::{ConfigDoc, ConfigGet};
 use safelight_commands::people::{MIN_PASSWORD_CHARS, PeopleAdd, PeopleList, PeopleRemove};
 
 use super::setting;
+use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::{input, select};
-use crate::text::{qr, sentence};
+use crate::text::qr;
 use crate::widgets::{fold, heading, item, list, to_copy};
 
 const HERE: &str = "/settings/access";
@@ -36,7 +37,7 @@ async fn access(page: Page) -> Shown {
     ];
     let body = html! {
         (heading("People and devices", "On other devices, everybody signs in with a name and a password."))
-        @if let Some(trouble) = &web.trouble { p.card.risk { (sentence(trouble)) } }
+        @if let Some(trouble) = &web.trouble { div.card.stack.risk { (advised(trouble, page.may_decide(), false)) } }
         (list("People", &people, |person| html! {
             (item(&person.name, person.role.word()))
             @if person.name != page.visitor.name { (page.button("Remove", "/settings/access/remove", &[("name", &person.name)])) }

@@ -1,0 +1,206 @@
+//! Next steps as data. A [`Step`] displays as its command line; the dashboard shows it as a button.
+
+use std::fmt::{self, Display};
+use std::ops::Deref;
+
+use safelight_core::shown::{last_word, option, quoted};
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize};
+
+/// Defines [`Step`] from a table of variants and their command lines.
+macro_rules! steps {
+    ($($name:ident $({ $($field:ident),+ })? => $line:expr,)+) => {
+        /// A command that a person can give next. Words in capitals are theirs to fill in.
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[serde(tag = "step", rename_all = "kebab-case")]
+        pub enum Step {
+            $($name $({ $($field: String),+ })?,)+
+            /// A step on another computer, which no page of this one can do.
+            Remote { there: Box<Step> },
+        }
+
+        impl Display for Step {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $(Self::$name $({ $($field),+ })? => write!(f, "safelight {}", $line),)+
+                    Self::Remote { there } => Display::fmt(there, f),
+                }
+            }
+        }
+
+        impl Step {
+            /// Lists every step, with `text` in each field, for the tests of whoever shows them.
+            pub fn examples(text: &str) -> Vec<Self> {
+                vec![$(Self::$name $({ $($field: text.to_owned()),+ })?),+]
+            }
+        }
+    };
+}
+
+steps! {
+    Status => "status",
+    Shoots => "shoots",
+    Files => "files",
+    FilesOfShoot => "files SHOOT",
+    MergeShoots => "shoot merge SHOOT --into SHOOT",
+    Ingest => "ingest",
+    IngestCard => "ingest CARD --shoot NAME",
+    IngestFolder => "ingest FOLDER --shoot NAME",
+    Inbox => "inbox",
+    AcceptInbox => "inbox accept",
+    Trash => "trash",
+    Undelete => "undelete SHOOT",
+    ReleaseBrake => "config brake release",
+    Restore => "restore",
+    RestoreAll => "restore --all --to DIR",
+    Recover => "recover",
+    RecoverFromPeer => "recover --phrase-file FILE --peer HOST",
+    Salvage => "salvage",
+    SalvageDrives => "salvage DRIVE... --phrase-file FILE --to DIR",
+    Verify => "verify",
+    Nodes => "nodes",
+    NodeAddress => "nodes address NODE HOST:PORT",
+    CallNode => "nodes call HOST",
+    Doctor => "doctor",
+    Lost => "lost",
+    Remove => "remove",
+    RemoveStudio => "remove STUDIO --phrase-file FILE",
+    Retire => "retire",
+    Rekey => "rekey",
+    RekeyWithPhrase => "rekey --phrase-file FILE",
+    Invite => "invite",
+    InviteStudio => "invite --role studio --phrase-file FILE",
+    AnswerInvite => "invite-answer SHORT-CODE",
+    RefuseInvite => "invite-answer --no",
+    Join => "join",
+    JoinSeeding => "join --seeding",
+    Volumes => "volumes",
+    AddVolume => "volume add",
+    NameVolume => "volume add PATH,drive=NAME",
+    EjectVolume => "volume eject",
+    RetireVolume => "volume retire",
+    PlanAdd => "plan add",
+    Links => "links",
+    EndLink => "links end ID",
+    Landing => "landing",
+    AddLanding => "landing add",
+    RemoveLanding => "landing remove FOLDER",
+    Watches => "watch list",
+    NamingHelp => "naming --help",
+    WorkingFolder => "config working.folder FOLDER",
+    RestoreWorking => "working restore",
+    ForgetWorking => "working forget",
+    Config => "config",
+    Announce => "config announce HOST",
+    AnnouncePort => "config announce HOST:PORT",
+    People => "people",
+    CheckPhrase => "phrase check",
+    Alerts => "notify list",
+    AddAlert => "notify add --help",
+    RemoveAlert => "notify remove NAME",
+    TestAlerts => "notify test",
+    Open => "open",
+    Run => "run",
+    Setting { key } => format!("config {key}"),
+    AddressOf { node } => format!("nodes address {} HOST", quoted(node)),
+    LostNode { node } => format!("lost {}", last_word(node)),
+    LostSite { site } => format!("lost {}", option("--site", site)),
+    RemoveNode { node } => format!("remove {}", last_word(node)),
+    RemoveWithPhrase { node } => format!("remove --phrase-file FILE {}", last_word(node)),
+    RemoveStolen { id } => format!("remove {id} --phrase-file FILE"),
+    ConfirmInvite { code } => format!("invite-answer {code}"),
+    Drill { without } => format!("drill {}", option("--without", without)),
+    AddFolder { path } => format!("volume add {}", quoted(path)),
+    PlanDrive { path } => format!("plan add {},media=hdd,capacity=4TB", quoted(path)),
+    LostVolume { id } => format!("volume lost {id}"),
+    ReplaceVolume { id } => format!("volume retire {id}"),
+    DecideInbox { verb, vault, shoots } => format!("inbox {verb} {} {shoots}", option("--from", vault)),
+    InHome { home, verb } => format!("--home {} {verb}", quoted(home)),
+}
+
+impl Step {
+    /// Marks the step as one for another computer.
+    pub fn there(self) -> Self {
+        Self::Remote { there: Box::new(self) }
+    }
+
+    /// Attaches the step to a text that does not name its command.
+    pub fn after(self, text: String) -> Advice {
+        Advice { text, steps: vec![self] }
+    }
+}
+
+/// Deserializes steps, without those that only another version knows.
+pub fn known_steps<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Step>, D::Error> {
+    let all = Vec::<serde_json::Value>::deserialize(from)?;
+    Ok(all.iter().filter_map(|step| Step::deserialize(step).ok()).collect())
+}
+
+/// Text for a person, and the steps in it. Its JSON is the text alone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+pub struct Advice {
+    /// The wording for a terminal, with command lines.
+    pub text: String,
+    /// The steps, in the order in which the text names them.
+    #[serde(skip)]
+    pub steps: Vec<Step>,
+}
+
+/// Formats an [`Advice`] as `format!` does, and keeps the steps among the positional arguments.
+#[macro_export]
+macro_rules! advice {
+    ($text:literal $(, $part:expr)+ $(,)?) => {{
+        let mut steps = Vec::new();
+        let text = format!($text $(, { let part = $crate::advice::Advice::from($part); steps.extend(part.steps); part.text })+);
+        $crate::advice::Advice { text, steps }
+    }};
+}
+
+impl From<Step> for Advice {
+    fn from(step: Step) -> Self {
+        Self { text: step.to_string(), steps: vec![step] }
+    }
+}
+
+impl From<String> for Advice {
+    fn from(text: String) -> Self {
+        Self { text, steps: Vec::new() }
+    }
+}
+
+impl From<&str> for Advice {
+    fn from(text: &str) -> Self {
+        text.to_owned().into()
+    }
+}
+
+impl Deref for Advice {
+    type Target = str;
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn advice_keeps_its_steps_and_is_text_in_json() {
+        let (lost, days) = (Step::LostNode { node: "-tom's".into() }, 3);
+        let advice = advice!("{} is away for {days} days: {}", "tom", advice!("say {}", lost.clone()));
+        assert_eq!(advice.steps, [lost]);
+        let text = r"tom is away for 3 days: say safelight lost -- '-tom'\''s'";
+        assert_eq!(json!(advice), json!(text));
+        assert_eq!(Advice::deserialize(json!(text)).unwrap(), Advice::from(text));
+    }
+
+    #[test]
+    fn steps_of_other_versions_are_skipped() {
+        let steps = json!([{"step": "fly"}, {"step": "lost-node"}, {"step": "trash"}, Step::Verify.there()]);
+        assert_eq!(known_steps(steps).unwrap(), [Step::Trash, Step::Verify.there()]);
+    }
+}
