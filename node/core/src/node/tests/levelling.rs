@@ -112,7 +112,7 @@ fn where_nothing_has_room_it_waits_and_says_so() {
     assert!(!is_safe(&world, 1, &roll));
     assert_eq!(world.wish(&roll), [1, 2, 3, 4], "there is no better wish");
     assert_eq!(world.refuses(3), SHARD);
-    assert!(!world.node(1).can_be_bettered(&roll));
+    assert!(!world.node(1).can_be_improved(&roll));
     assert_eq!(world.node(1).pending([roll]).values().sum::<u64>(), 0, "nothing is under way");
     assert!(world.node(1).work().is_empty());
     assert_eq!(
@@ -245,7 +245,7 @@ fn work_under_way_says_that_it_is_levelling() {
 fn a_volume_is_relieved_only_where_the_rule_still_holds() {
     let mut world = crowded(19, 20);
     let wishes = world.wishes();
-    let levels = world.node(1).levels(&world.node(1).ground);
+    let levels = world.node(1).levels(world.node(1).pool());
     assert!(
         levels[&volume(2)].is_nearly_full()
             && [1, 3, 4].iter().all(|n| levels[&volume(*n)].could_take(SHARD))
