@@ -11,7 +11,7 @@ use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::random::random;
-use safelight_core::event::{Event, Step};
+use safelight_core::event::{self, Event};
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_core::time::Now;
@@ -64,7 +64,12 @@ pub fn rekey(home: &Home, phrase: &RecoveryPhrase) -> Result<RekeyDoc, Failure> 
 }
 
 /// What the node with the new `keys` says when it takes the place of the `former` one.
-fn succession(store: &Store, former: NodeId, keys: &Keys, phrase: &RecoveryPhrase) -> Result<Step, Failure> {
+fn succession(
+    store: &Store,
+    former: NodeId,
+    keys: &Keys,
+    phrase: &RecoveryPhrase,
+) -> Result<event::Step, Failure> {
     let identity = Identity {
         key: SigningKey::from_bytes(&keys.secret),
         library: phrase.library(),

@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 macro_rules! steps {
     ($($name:ident $({ $($field:ident),+ })? => $line:expr,)+) => {
         /// A command that a person can give next. Words in capitals are theirs to fill in.
+        /// Paths need not be text, so `path` and `home` come from [`crate::units::quoted`]; `shoots` is quoted too.
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(tag = "step", rename_all = "kebab-case")]
         pub enum Step {
@@ -110,12 +111,12 @@ steps! {
     RemoveStolen { id } => format!("remove {id} --phrase-file FILE"),
     ConfirmInvite { code } => format!("invite-answer {code}"),
     Drill { without } => format!("drill {}", option("--without", without)),
-    AddFolder { path } => format!("volume add {}", quoted(path)),
-    PlanDrive { path } => format!("plan add {},media=hdd,capacity=4TB", quoted(path)),
+    AddFolder { path } => format!("volume add {path}"),
+    PlanDrive { path } => format!("plan add {path},media=hdd,capacity=4TB"),
     LostVolume { id } => format!("volume lost {id}"),
     ReplaceVolume { id } => format!("volume retire {id}"),
     DecideInbox { verb, vault, shoots } => format!("inbox {verb} {} {shoots}", option("--from", vault)),
-    InHome { home, verb } => format!("--home {} {verb}", quoted(home)),
+    InHome { home, verb } => format!("--home {home} {verb}"),
 }
 
 impl Step {

@@ -13,6 +13,7 @@ use safelight_common::advice;
 use safelight_common::advice::{Advice, Step};
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::{Explain, as_display_path, as_text};
+use safelight_common::units::quoted;
 use safelight_platform::fs::access;
 use safelight_platform::fs::reserve::Reserve;
 use safelight_platform::fs::{dir, file, rights};
@@ -120,7 +121,7 @@ pub fn start_it(dir: &Path) -> Advice {
 }
 
 fn in_home(dir: &Path, verb: &str) -> Step {
-    Step::InHome { home: dir.display().to_string(), verb: verb.into() }
+    Step::InHome { home: quoted(dir), verb: verb.into() }
 }
 
 /// A node's data folder.

@@ -38,7 +38,7 @@ pub fn twins(node: &Node) -> impl Iterator<Item = Advice> {
                          data folder", Step::RemoveNode { node: name.clone() }),
             ),
         };
-        Some(format!(
+        Some(advice!(
             "A COPY OF SAFELIGHT'S DATA FOLDER of {whose} was started elsewhere, last at {seen}. No photos are \
              lost, and the copy stops by itself. But whoever has it {can}. If you do not know who that is: {}", next
         ))

@@ -13,6 +13,7 @@ use safelight_common::failure::{Explain, Failure, NodeError};
 use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::reporter::Reporter;
 use safelight_common::typed::VolumeName;
+use safelight_common::units::quoted;
 use safelight_core::node::{Node, WhatIf};
 use safelight_core::place::VolumeView;
 use safelight_drive::arg::VolumeArg;
@@ -137,11 +138,10 @@ fn newcomer(text: &str) -> Result<Newcomer, Failure> {
     if !arg.path.is_dir() {
         return match (arg.media, arg.capacity) {
             (Some(media), Some(free)) => Ok(Newcomer { arg, media, free, domain: None }),
-            _ => Err(PlanError::NoFolder {
-                path,
-                command: Step::PlanDrive { path: arg.path.display().to_string() }.into(),
+            _ => {
+                Err(PlanError::NoFolder { path, command: Step::PlanDrive { path: quoted(&arg.path) }.into() }
+                    .into())
             }
-            .into()),
         };
     }
     let failed = |error: String| Failure::from(PlanError::Unreadable { path: path.clone(), reason: error });

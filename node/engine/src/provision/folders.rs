@@ -9,7 +9,7 @@ use safelight_common::advice;
 use safelight_common::advice::Step;
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::Failure;
-use safelight_common::units::bytes;
+use safelight_common::units::{bytes, quoted};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
@@ -168,7 +168,7 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
         false => {}
     }
     Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(advice!("name a new folder; one on the same drive will do. If it is of the same library, add it once Safelight \
-         runs: {}", Step::AddFolder { path: path.display().to_string() })))
+         runs: {}", Step::AddFolder { path: quoted(path) })))
 }
 
 /// That `path`, or the folder it is to be made in, can be written and has some room.

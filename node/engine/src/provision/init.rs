@@ -56,7 +56,7 @@ fn begun(home: &Path) -> Vec<LibraryId> {
 /// Notes durably that `library` is being founded in `home`, and frees the volumes of an attempt that broke off there:
 /// its library never came to be.
 async fn note(home: &Path, plan: &NodePlan, library: LibraryId) -> Result<(), Failure> {
-    let failed = |error: &dyn std::fmt::Display| {
+    let failed = |error: std::io::Error| {
         Failure::caused(error, |reason| NewNodeError::Home { path: home.display().to_string(), reason })
     };
     let mut noted = begun(home);
@@ -70,7 +70,7 @@ async fn note(home: &Path, plan: &NodePlan, library: LibraryId) -> Result<(), Fa
     Home::create(home)?;
     noted.push(library);
     let text: Vec<u8> = noted.iter().flat_map(|library| library.0).collect();
-    durable::replace(&home.join(NOTE), &text).map_err(|error| failed(&error))
+    durable::replace(&home.join(NOTE), &text).map_err(failed)
 }
 
 /// What the authority says to make `node` a studio: the founding, its admission, and leave to admit vaults.

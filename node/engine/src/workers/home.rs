@@ -28,7 +28,7 @@ pub async fn run(engine: Arc<Engine>) {
         {
             before = home.state;
             match home_disk::warning(&home) {
-                Some(sentence) => tracing::warn!("{sentence}"),
+                Some(warning) => tracing::warn!("{}", warning.text),
                 None => tracing::info!("the disk of the node's home has room again"),
             }
         }
