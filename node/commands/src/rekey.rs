@@ -6,10 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::SigningKey;
+use safelight_common::advice;
+use safelight_common::advice::{Advice, Step};
 use safelight_common::clock::wall_millis;
 use safelight_common::failure::{Explain, Failure};
 use safelight_common::random::random;
-use safelight_core::event::{Event, Step};
+use safelight_core::event::{self, Event};
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_core::time::Now;
@@ -62,7 +64,12 @@ pub fn rekey(home: &Home, phrase: &RecoveryPhrase) -> Result<RekeyDoc, Failure> 
 }
 
 /// What the node with the new `keys` says when it takes the place of the `former` one.
-fn succession(store: &Store, former: NodeId, keys: &Keys, phrase: &RecoveryPhrase) -> Result<Step, Failure> {
+fn succession(
+    store: &Store,
+    former: NodeId,
+    keys: &Keys,
+    phrase: &RecoveryPhrase,
+) -> Result<event::Step, Failure> {
     let identity = Identity {
         key: SigningKey::from_bytes(&keys.secret),
         library: phrase.library(),
@@ -94,11 +101,18 @@ enum RekeyError {
 }
 
 impl Explain for RekeyError {
-    fn next(&self) -> Option<String> {
+    fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::IsRunning { .. } => "stop it, run this command again, and start it again".into(),
-            Self::IsAVault => "shut it out with `safelight remove` on a studio, and invite it again, with a new data folder and its old drives".into(),
-            Self::WasRemoved => "set this computer up anew, with a new data folder: `safelight recover`, or `safelight join` with a studio's code".into(),
+            Self::IsAVault => advice!(
+                "shut it out with `{}` on a studio, and invite it again, with a new data folder and its old drives",
+                Step::Remove.there()
+            ),
+            Self::WasRemoved => advice!(
+                "set this computer up anew, with a new data folder: `{}`, or `{}` with a studio's code",
+                Step::Recover,
+                Step::Join
+            ),
         })
     }
 }
