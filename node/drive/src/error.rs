@@ -73,9 +73,6 @@ pub enum DriveError {
     /// A request outside the bounds of this module.
     #[error("{0}")]
     Refused(&'static str),
-    /// The index of iroh-blobs failed, also after it was rebuilt.
-    #[error("the index of pieces failed: {0}")]
-    Index(String),
 }
 
 /// Groups of a shard that are not what its hash says.

@@ -1,4 +1,4 @@
-//! A volume is let go: its work breaks off, and its files and its database are closed, so that the drive can be unmounted.
+//! A volume is let go: its work breaks off, and its files are closed, so that the drive can be unmounted.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -22,10 +22,9 @@ impl FilesInUse {
 }
 
 impl FsVolume {
-    /// Closes the index and waits for it. Work under way breaks off.
+    /// Cancels work in progress and refuses further work. Files close when the last clone is dropped.
     pub async fn shutdown(&self) {
         self.0.closing.cancel();
-        self.0.index.shutdown().await;
     }
 
     /// Closes the volume and returns when nothing of it is open any more: its drive may keep the last call for long, and must

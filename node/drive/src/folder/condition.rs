@@ -25,9 +25,6 @@ pub struct Reconciled {
     pub partial: Vec<Hash>,
     /// Damaged shards that were moved aside, and that no good one has replaced.
     pub aside: Vec<Hash>,
-    /// The index did not open and was made anew. Nothing is lost; shards enter it again when they are next
-    /// used.
-    pub index_rebuilt: bool,
 }
 
 /// What a volume holds and what it can still take, in bytes.

@@ -168,10 +168,11 @@ impl Folders {
     }
 
     pub(super) fn make(&self) -> io::Result<()> {
-        for dir in [self.base.clone(), self.shards(), self.drafts(), self.bad(), self.store()] {
+        for dir in [self.base.clone(), self.shards(), self.drafts(), self.bad(), self.outboards()] {
             fs::create_dir_all(dir)?;
         }
         // Their own names too: a power cut must not take the folder with everything in it.
+        durable::sync_dir(&self.store())?;
         durable::sync_dir(&self.base)?;
         self.base.parent().map_or(Ok(()), durable::sync_dir)
     }
@@ -191,9 +192,17 @@ impl Folders {
         self.base.join("bad")
     }
 
-    /// iroh-blobs' store.
+    /// Parent of the outboards' folder.
     pub(super) fn store(&self) -> PathBuf {
         self.base.join("store")
+    }
+
+    pub(super) fn outboards(&self) -> PathBuf {
+        self.store().join("data")
+    }
+
+    pub(super) fn outboard(&self, hash: Hash) -> PathBuf {
+        self.outboards().join(format!("{hash}.obao4"))
     }
 
     pub(super) fn lock(&self) -> PathBuf {

@@ -1,10 +1,9 @@
-//! The honest write: fsync, name, fsync of the directory, read back past the page cache, index; only then
+//! The durable write: fsync, rename, fsync of the directory, read-back past the page cache, outboard; only then
 //! [`Durable`].
 
 use std::sync::Arc;
 use std::{fs, io};
 
-use safelight_core::code::HashedTree;
 use safelight_platform::fs::durable::{sync_dir, sync_file};
 use safelight_proto::id::Hash;
 
@@ -17,7 +16,7 @@ use crate::groups::Groups;
 
 impl FsVolume {
     /// Makes written shards durable, each under the hash it is to have. Many at once share the fsyncs of
-    /// directories and database. One that reads back as something else is moved aside; the others are not
+    /// directories. One that reads back as something else is moved aside; the others are not
     /// affected.
     pub async fn finish(&self, drafts: Vec<(ShardDraft, Hash)>) -> Vec<Result<Durable>> {
         let count = drafts.len();
@@ -106,42 +105,30 @@ impl FsVolume {
         self.0.work(name).await.map(|()| len)
     }
 
-    /// Reads a shard file from the medium, which makes its outboard on the way, and enters it in the index. A
-    /// file with other content is moved aside.
+    /// Verifies a shard file from the medium and writes its outboard. A file with other content is quarantined.
     pub(super) async fn read_back(&self, hash: Hash, len: u64) -> Result<()> {
         let read = move |inner: &Arc<Inner>| {
             let read = read_tree(&inner.folders.shard(hash)).map_err(|error| inner.fail(hash, error))?;
             if read.hash() == hash && read.len() == len {
-                return Ok(read);
+                return inner.write_outboard(&read);
             }
             inner.move_aside(hash)?;
             Err(DriveError::ReadBack { expected: hash, got: read.hash() })
         };
-        let read = self.0.work(read).await?;
-        self.enter(read).await
+        self.0.work(read).await
     }
 
-    /// Enters a shard that was read in the index.
-    pub(super) async fn enter(&self, read: HashedTree) -> Result<()> {
-        match self.0.while_open(self.0.index.enter(read)).await? {
-            Ok(()) => Ok(()),
-            Err(error) => Err(self.explain(self.0.index_error(error)).await),
-        }
-    }
-
-    /// Makes outboards and index durable, and only then calls the shards durable and held.
+    /// Fsyncs the outboards, and only then marks the shards as durable and held.
     async fn settle(&self, placed: Vec<Result<(Hash, u64)>>) -> Vec<Result<Durable>> {
         let good: Vec<Hash> = placed.iter().flatten().map(|(hash, _)| *hash).collect();
         let synced = self.0.work(move |inner| Ok(inner.sync_outboards(&good))).await;
-        let committed = self.0.while_open(self.0.index.sync()).await;
         let mut settled = Vec::with_capacity(placed.len());
         for one in placed {
-            settled.push(match (one, &synced, &committed) {
-                (Err(error), ..) => Err(error),
-                (Ok((hash, _)), Ok(Err(error)), _) => Err(self.fail(hash, error).await),
-                (Ok(_), _, Ok(Err(error))) => Err(DriveError::Index(format!("{error:?}"))),
-                (Ok(_), Err(_), _) | (Ok(_), _, Err(_)) => Err(Inner::closing()),
-                (Ok((hash, len)), Ok(Ok(())), Ok(Ok(()))) => {
+            settled.push(match (one, &synced) {
+                (Err(error), _) => Err(error),
+                (Ok((hash, _)), Ok(Err(error))) => Err(self.fail(hash, error).await),
+                (Ok(_), Err(_)) => Err(Inner::closing()),
+                (Ok((hash, len)), Ok(Ok(()))) => {
                     let mut state = self.0.state();
                     state.held.insert(hash, len);
                     state.released.remove(&hash);
@@ -178,7 +165,7 @@ impl Inner {
             other => other.map_err(fail)?,
         }
         // An outboard alone is never trusted: whoever brings the shard again makes it anew.
-        let _ = fs::remove_file(self.index.outboard(hash));
+        let _ = fs::remove_file(self.folders.outboard(hash));
         // The drive may take its time, and others need the state.
         let left = size_of(&bad, ".shard");
         {
@@ -206,17 +193,6 @@ impl Inner {
             self.state().bad = left;
         }
         Ok(!copies.is_empty())
-    }
-
-    fn sync_outboards(&self, shards: &[Hash]) -> io::Result<()> {
-        for hash in shards {
-            match sync_file(&self.index.outboard(*hash)) {
-                // A shard of one group has none.
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => {}
-            }
-        }
-        sync_dir(&self.index.outboards())
     }
 
     /// A shard whose file cannot be there at all: every group is bad.

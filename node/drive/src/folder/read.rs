@@ -133,7 +133,7 @@ impl FsVolume {
     /// Opens data and outboard as they are.
     pub(super) async fn open_reader(&self, hash: Hash, len: u64) -> Result<ShardReader> {
         let open = move |volume: &Arc<Inner>| {
-            let outboard = match File::open(volume.index.outboard(hash)) {
+            let outboard = match File::open(volume.folders.outboard(hash)) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 other => other.ok(),
             };
@@ -146,27 +146,23 @@ impl FsVolume {
     /// Whether the outboard's file is there in full.
     async fn has_outboard(&self, hash: Hash, len: u64) -> Result<bool> {
         let there = move |inner: &Arc<Inner>| {
-            std::fs::metadata(inner.index.outboard(hash)).is_ok_and(|meta| meta.len() == outboard_len(len))
+            std::fs::metadata(inner.folders.outboard(hash)).is_ok_and(|meta| meta.len() == outboard_len(len))
         };
         Ok(outboard_len(len) == 0 || self.0.work(move |inner| Ok(there(inner))).await?)
     }
 
-    /// Makes the outboard and the index entry of a held shard again, from its file. Damage is reported, and
-    /// nothing moved.
+    /// Rebuilds the outboard of a held shard from its file. Damage is reported, and nothing is moved.
     async fn heal(&self, hash: Hash, len: u64) -> Result<()> {
-        let read = move |inner: &Arc<Inner>| {
+        let heal = move |inner: &Arc<Inner>| {
             let path = inner.folders.shard(hash);
-            match std::fs::metadata(&path) {
+            let tree = match std::fs::metadata(&path) {
                 Ok(there) if there.len() == len => read_tree(&path).map_err(|error| inner.fail(hash, error)),
                 Ok(_) => Err(inner.all_bad(hash, len)),
                 Err(error) => Err(inner.miss(hash, len, error)),
-            }
+            }?;
+            if tree.hash() == hash { inner.write_outboard(&tree) } else { Err(inner.all_bad(hash, len)) }
         };
-        let read = self.0.work(read).await?;
-        if read.hash() != hash {
-            return Err(self.0.all_bad(hash, len));
-        }
-        self.enter(read).await
+        self.0.work(heal).await
     }
 }
 

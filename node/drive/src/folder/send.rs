@@ -1,8 +1,4 @@
 //! Held shards as verified streams: to peers that ask for groups, and to auditors that ask for proofs.
-//!
-//! The stream is made from the shard's file and its outboard, not through iroh-blobs' `export_bao`: that one
-//! needs its database, which may be lost or know the drive by an older mount point, and until the shard was
-//! read through again no audit could be answered in time.
 
 use std::io;
 use std::io::Write;

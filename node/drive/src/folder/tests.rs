@@ -245,29 +245,36 @@ async fn a_good_shard_with_a_bad_outboard_is_mended() {
 }
 
 #[tokio::test]
-async fn the_index_may_be_lost_garbled_or_cut_at_any_time() {
-    let mut bench = Bench::new().await;
+async fn the_database_of_a_released_version_is_removed_and_its_outboards_stay() {
+    let bench = Bench::new().await;
     let bytes = content(200_000, 9);
     let row = put(&bench.volume, &bytes).await.row();
-    type Spoil = fn(&Path);
-    let spoil: [(&str, Spoil); 6] = [
-        ("deleted", |db| fs::remove_file(db).unwrap()),
-        ("garbled", |db| fs::write(db, b"not a database").unwrap()),
-        ("empty", |db| fs::write(db, b"").unwrap()),
-        ("cut", |db| fs::File::options().write(true).open(db).unwrap().set_len(4096).unwrap()),
-        ("zeroed", |db| fs::write(db, vec![0; 100_000]).unwrap()),
-        ("store gone", |db| fs::remove_dir_all(db.parent().unwrap()).unwrap()),
-    ];
-    for (what, spoil) in spoil {
-        let (next, found) =
-            bench.reopen(std::slice::from_ref(&row), |base| spoil(&base.join("store/blobs.db"))).await;
-        assert_eq!((found.missing.len(), found.damaged.len()), (0, 0), "{what}");
-        assert_eq!(next.volume.read(row.hash, 0..row.len).await.unwrap(), bytes, "{what}");
-        let proof = next.volume.prove(row.hash, &Groups::from_indexes([3])).await.unwrap();
-        assert!(check_proof(row.hash, row.len, &Groups::from_indexes([3]), &proof), "{what}");
-        put(&next.volume, &content(40_000, what.len() as u64)).await;
-        bench = next;
-    }
+    let outboard = fs::read(bench.outboard(row.hash)).unwrap();
+    let (bench, found) = bench
+        .reopen(std::slice::from_ref(&row), |base| {
+            fs::create_dir(base.join("store/temp")).unwrap();
+            for name in ["blobs.db", "blobs.new", "blobs.aside", "temp/x.temp"] {
+                fs::write(base.join("store").join(name), "left over").unwrap();
+            }
+        })
+        .await;
+    assert_eq!(found, Reconciled::default());
+    assert_eq!(fs::read_dir(bench.dir.path().join("safelight/store")).unwrap().count(), 1);
+    assert_eq!(fs::read(bench.outboard(row.hash)).unwrap(), outboard);
+    assert_eq!(bench.volume.read(row.hash, 0..row.len).await.unwrap(), bytes);
+}
+
+#[tokio::test]
+async fn all_outboards_may_be_lost() {
+    let bench = Bench::new().await;
+    let row = put(&bench.volume, &content(200_000, 9)).await.row();
+    let (bench, found) = bench
+        .reopen(std::slice::from_ref(&row), |base| fs::remove_dir_all(base.join("store")).unwrap())
+        .await;
+    assert_eq!(found, Reconciled::default());
+    let proof = bench.volume.prove(row.hash, &Groups::from_indexes([3])).await.unwrap();
+    assert!(check_proof(row.hash, row.len, &Groups::from_indexes([3]), &proof));
+    put(&bench.volume, &content(40_000, 1)).await;
 }
 
 #[tokio::test]
@@ -279,8 +286,7 @@ async fn leftovers_of_a_kill_are_cleared_or_listed() {
     let (bench, found) = bench
         .reopen(&rows, |base| {
             fs::write(base.join("drafts/0.draft"), "half a shard").unwrap();
-            fs::write(base.join("store/temp/x.temp"), "half an outboard").unwrap();
-            fs::write(base.join("store/blobs.new"), "half a database").unwrap();
+            fs::write(base.join(format!("drafts/{good}.outboard")), "half an outboard").unwrap();
             fs::write(base.join(format!("shards/{good}.shard")), &unknown).unwrap();
             fs::write(base.join(format!("shards/{bad}.shard")), "rot").unwrap();
             fs::write(base.join("shards/README"), "from the owner").unwrap();
@@ -296,7 +302,6 @@ async fn leftovers_of_a_kill_are_cleared_or_listed() {
     assert!(matches!(bench.volume.adopt(bad).await, Err(StoreError::NotHere(_))));
     let base = bench.dir.path().join("safelight");
     assert_eq!(fs::read_dir(base.join("drafts")).unwrap().count(), 0);
-    assert_eq!(fs::read_dir(base.join("store/temp")).unwrap().count(), 0);
     assert!(base.join("shards/README").exists());
 }
 
@@ -635,7 +640,7 @@ async fn a_volume_dropped_without_a_close_opens_again() {
     assert_eq!(volume.read(row.hash, 0..row.len).await.unwrap(), bytes);
 }
 
-/// Unmounts, also when the test fails; lazily, because the store's threads may still hold a file.
+/// Unmounts, also when the test fails; lazily, because a blocking thread may still hold a file.
 struct Mounted(PathBuf);
 
 impl Drop for Mounted {

@@ -18,8 +18,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::condition::{Reconciled, Usage, reconcile, size_of};
 use super::durable::{LedgerRow, Reservation, ShardDraft};
-use super::index::{Index, IndexError};
 use super::marker::{Folders, Marker, base, why};
+use super::outboard::remove_legacy_database;
 use crate::bao::MAX_SHARD;
 use crate::error::{DriveError, Result, Unavailable};
 use crate::groups::Groups;
@@ -27,9 +27,6 @@ use crate::groups::Groups;
 /// Room that is never used, so that databases, logs and the owner can still breathe: this much, or 2 % of a
 /// small disk.
 const RESERVE: u64 = 2_000_000_000;
-
-/// A file system with less than this left is full: what a database takes when it grows.
-const NO_ROOM: u64 = 1 << 20;
 
 /// A volume to be made.
 #[derive(Debug, Clone)]
@@ -55,7 +52,6 @@ pub(super) struct Inner {
     pub(super) folders: Folders,
     pub(super) marker: Marker,
     pub(super) device: Device,
-    pub(super) index: Index,
     pub(super) state: Mutex<State>,
     /// One shard or batch takes its place at a time: a spinning disk would gain nothing by more.
     pub(super) placing: tokio::sync::Mutex<()>,
@@ -146,28 +142,42 @@ impl FsVolume {
         Ok(())
     }
 
-    /// Opens the volume that is expected in `dir` and compares its files with the ledger's rows for it.
-    /// Drafts that were being written are removed: their roll starts again. Nothing else is ever deleted
-    /// here.
+    /// Opens the volume expected in `dir` and reconciles its files with the ledger's rows. Unfinished drafts are
+    /// removed: their roll starts again.
     pub async fn open(
         dir: &Path,
         expected: VolumeId,
         library: LibraryId,
         rows: &[LedgerRow],
     ) -> Result<(Self, Reconciled)> {
-        let dir = absolute(dir)?;
-        let (at, rows) = (dir.clone(), rows.to_vec());
-        let found = blocking(move || Found::at(&at, expected, library, &rows)).await?;
-        let store = found.folders.store();
-        let (index, rebuilt) = Index::open(store).await.map_err(|error| index_error(&dir, error))?;
-        let reconciled = Reconciled { index_rebuilt: rebuilt, ..found.reconciled };
+        let (dir, rows) = (absolute(dir)?, rows.to_vec());
+        blocking(move || Self::load(dir, expected, library, &rows)).await
+    }
+
+    fn load(
+        dir: PathBuf,
+        expected: VolumeId,
+        library: LibraryId,
+        rows: &[LedgerRow],
+    ) -> Result<(Self, Reconciled)> {
+        let marker = Self::identify(&dir, expected)?;
+        if marker.library != library {
+            return Err(Unavailable::OtherLibrary { path: dir, found: marker.library }.into());
+        }
+        let folders = Folders::of(&dir);
+        let lock = lock(&folders, &dir)?;
+        remove_legacy_database(&folders);
+        // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
+        folders.make().map_err(|e| why(&dir, &e))?;
+        let device = Device::of(&dir).map_err(|e| why(&dir, &e))?;
+        let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(&dir, e))?;
+        state.bad = size_of(&folders.bad(), ".shard");
         let inner = Inner {
             dir,
-            folders: found.folders,
-            marker: found.marker,
-            device: found.device,
-            index,
-            state: Mutex::new(found.state),
+            folders,
+            marker,
+            device,
+            state: Mutex::new(state),
             placing: tokio::sync::Mutex::new(()),
             closing: CancellationToken::new(),
             // Nothing was read past the memory yet.
@@ -176,7 +186,7 @@ impl FsVolume {
             reserved: Arc::default(),
             reserving: Mutex::default(),
             drafts: AtomicU64::new(0),
-            _lock: found.lock,
+            _lock: lock,
         };
         Ok((Self(Arc::new(inner)), reconciled))
     }
@@ -275,33 +285,6 @@ impl FsVolume {
     }
 }
 
-/// What is in the folder of a volume, before its index is open.
-struct Found {
-    folders: Folders,
-    marker: Marker,
-    device: Device,
-    state: State,
-    reconciled: Reconciled,
-    lock: File,
-}
-
-impl Found {
-    fn at(dir: &Path, expected: VolumeId, library: LibraryId, rows: &[LedgerRow]) -> Result<Self> {
-        let marker = FsVolume::identify(dir, expected)?;
-        if marker.library != library {
-            return Err(Unavailable::OtherLibrary { path: dir.to_owned(), found: marker.library }.into());
-        }
-        let folders = Folders::of(dir);
-        let lock = lock(&folders, dir)?;
-        // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
-        folders.make().map_err(|e| why(dir, &e))?;
-        let device = Device::of(dir).map_err(|e| why(dir, &e))?;
-        let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(dir, e))?;
-        state.bad = size_of(&folders.bad(), ".shard");
-        Ok(Self { folders, marker, device, state, reconciled, lock })
-    }
-}
-
 impl Inner {
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
         // The state is a set of facts, each true by itself: a panic elsewhere does not make it wrong.
@@ -318,38 +301,19 @@ impl Inner {
         Ok(FsVolume::identify(&self.dir, self.marker.volume).map(drop)?)
     }
 
-    /// The error itself, or that the whole volume went away or is full, which explains it better.
+    /// Replaces an I/O error by "unavailable" if the whole volume is gone. Blocks.
     pub(super) fn judge(&self, error: DriveError) -> DriveError {
         match error {
             DriveError::Io { .. } => {
                 self.suspect();
                 self.check().err().unwrap_or(error)
             }
-            DriveError::Index(_) => self.check().err().or_else(|| self.full()).unwrap_or(error),
             other => other,
         }
     }
-
-    /// That the file system has no room left. The index does not say so by itself: its database just fails.
-    fn full(&self) -> Option<DriveError> {
-        let room = Space::of(&self.dir).ok()?.free;
-        (room < NO_ROOM).then(|| DriveError::DiskFull(self.dir.clone()))
-    }
-
-    /// What a failure of the index is.
-    pub(super) fn index_error(&self, error: IndexError) -> DriveError {
-        index_error(&self.dir, error)
-    }
 }
 
-fn index_error(dir: &Path, error: IndexError) -> DriveError {
-    match error {
-        IndexError::Io(source) => DriveError::io(dir, source),
-        IndexError::Database(why) => DriveError::Index(why),
-    }
-}
-
-/// The index takes no relative path, and the working directory may change.
+/// Makes `dir` absolute, since the working directory may change.
 fn absolute(dir: &Path) -> std::result::Result<PathBuf, Unavailable> {
     std::path::absolute(dir).map_err(|e| why(dir, &e))
 }
@@ -362,7 +326,7 @@ fn lock(folders: &Folders, dir: &Path) -> std::result::Result<File, Unavailable>
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(Unavailable::InUse(dir.to_owned())),
         Err(TryLockError::Error(error)) => {
-            // Some network file systems have no locks. The database below still has its own.
+            // Some network file systems have no locks.
             tracing::warn!(%error, "the volume cannot be locked against other processes");
             Ok(file)
         }

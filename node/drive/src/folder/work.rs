@@ -27,13 +27,8 @@ impl Inner {
             inner.calls.fetch_sub(1, Ordering::Relaxed);
             done
         };
-        self.while_open(blocking(call)).await?
-    }
-
-    /// Waits for what the drive has a part in.
-    pub(super) async fn while_open<T>(&self, work: impl Future<Output = T>) -> Result<T> {
         self.goes_on()?;
-        self.closing.run_until_cancelled(work).await.ok_or_else(Self::closing)
+        self.closing.run_until_cancelled(blocking(call)).await.ok_or_else(Self::closing)?
     }
 
     /// That the volume is being closed, for whoever works with it.
@@ -52,7 +47,7 @@ impl Inner {
 }
 
 impl FsVolume {
-    /// The error itself, or that the volume went away or is full.
+    /// Runs [`Inner::judge`] on a blocking thread.
     pub(super) async fn explain(&self, error: DriveError) -> DriveError {
         match self.0.work(move |inner| Ok(inner.judge(error))).await {
             Ok(error) | Err(error) => error,

@@ -1,43 +1,45 @@
-//! What a studio keeps at hand and can make again: files in its home, sealed, since a home may land in a cloud drive.
+//! A studio's cache of search indexes and thumbnails. Entries are encrypted, since a home may land in a cloud drive.
 //!
-//! Nothing here is fsynced. What a power cut has damaged does not open, and counts as missing.
+//! Any entry may be lost at any time, and is then rebuilt from catalogs and rolls. A damaged entry counts as missing.
 
 pub mod albums;
 pub mod recent;
 pub(crate) mod sheets;
+mod store;
+#[cfg(test)]
+mod tests;
 pub(crate) mod windows;
 
 use std::collections::BTreeSet;
-use std::io::Read;
 use std::path::PathBuf;
-use std::{fs, io};
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use safelight_platform::device::Space;
 
 use self::albums::Albums;
 use self::sheets::OpenSheets;
+use self::store::BlobStore;
 use self::windows::Windows;
 
-/// So much of the home's disk is left for what matters more; a tenth of a small one.
+/// Free space that the cache leaves on the home's disk; a tenth of a small disk.
 const LEFT_FREE_BYTES: u64 = 5_000_000_000;
 
-/// Blocks. That of a vault keeps nothing.
+/// Encrypted entries on disk, by name. Methods block, and belong on the runtime's blocking threads.
 pub struct Cache {
-    folder: PathBuf,
+    store: BlobStore,
     key: Option<LessSafeKey>,
-    // What is being looked at is kept in memory.
+    // In-memory caches of what is being viewed.
     pub(super) albums: Albums,
     pub(super) sheets: OpenSheets,
     pub(super) windows: Windows,
 }
 
 impl Cache {
-    /// The folder is made when it is needed.
+    /// Touches no file: the first `put` creates the folder. Without a key, as on a vault, nothing is stored.
     pub fn new(folder: PathBuf, reading_key: Option<&[u8; 32]>) -> Self {
         let key = reading_key.map(|secret| blake3::derive_key("safelight cache v1", secret));
         Self {
-            folder,
+            store: BlobStore::new(folder),
             key: key.and_then(|key| UnboundKey::new(&AES_256_GCM, &key).ok()).map(LessSafeKey::new),
             albums: Albums::default(),
             sheets: OpenSheets::default(),
@@ -45,65 +47,43 @@ impl Cache {
         }
     }
 
+    /// Whether the home's disk has space for more entries.
     pub fn has_room(&self) -> bool {
-        let space = self.folder.parent().and_then(|home| Space::of(home).ok());
+        let space = self.store.folder().parent().and_then(|home| Space::of(home).ok());
         space.is_some_and(|space| space.free > LEFT_FREE_BYTES.min(space.total / 10))
     }
 
-    /// Keeps bytes under a name where there is room; whether it did.
+    /// Returns a number that changes whenever the cache in use loses all its entries. Does not block.
+    pub(crate) fn generation(&self) -> u64 {
+        self.store.generation()
+    }
+
+    /// Stores `bytes` under `name` if there is space. Returns whether they were stored.
     pub fn put(&self, name: &str, bytes: &[u8]) -> bool {
-        self.has_room()
-            && self.write(name, bytes).inspect_err(|error| tracing::debug!(%error, "not cached")).is_ok()
+        self.has_room() && self.seal(name, bytes).is_some_and(|sealed| self.store.put(name, sealed))
     }
 
-    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        let key = self.key.as_ref().ok_or(io::ErrorKind::Unsupported)?;
-        let (mut nonce, mut sealed) = ([0; NONCE_LEN], bytes.to_vec());
-        getrandom::fill(&mut nonce).map_err(|error| io::Error::other(error.to_string()))?;
+    /// Encrypts an entry and binds it to its name: ciphertext, tag, nonce.
+    fn seal(&self, name: &str, bytes: &[u8]) -> Option<Vec<u8>> {
+        let (key, mut nonce, mut sealed) = (self.key.as_ref()?, [0; NONCE_LEN], bytes.to_vec());
+        getrandom::fill(&mut nonce).ok()?;
         key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(name), &mut sealed)
-            .map_err(|_| io::ErrorKind::FileTooLarge)?;
+            .ok()?;
         sealed.extend(nonce);
-        if !self.folder.is_dir() {
-            fs::create_dir(&self.folder)?;
-        }
-        fs::write(self.folder.join(name), sealed)
+        Some(sealed)
     }
 
-    /// What is kept under a name, read into `buffer`.
+    /// Returns the entry `name`, decrypted in `buffer`.
     pub fn get<'a>(&self, name: &str, buffer: &'a mut Vec<u8>) -> Option<&'a [u8]> {
-        buffer.clear();
-        fs::File::open(self.folder.join(name)).and_then(|mut file| file.read_to_end(buffer)).ok()?;
+        let key = self.key.as_ref()?;
+        *buffer = self.store.get(name)?;
         let (sealed, nonce) = buffer.split_last_chunk_mut()?;
-        let opened =
-            self.key.as_ref()?.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(name), sealed);
+        let opened = key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(name), sealed);
         opened.ok().map(|plain| &*plain)
     }
 
-    /// Removes what is not `wanted`, and gives the names of the rest.
+    /// Deletes the entries that are not `wanted` from the disk. Returns the names of the rest.
     pub fn keep_only(&self, wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
-        let files = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        let names = files.filter_map(|file| file.file_name().into_string().ok());
-        names.filter(|name| wanted(name) || fs::remove_file(self.folder.join(name)).is_err()).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_what_is_whole_opens_and_only_with_the_key() {
-        let home = tempfile::tempdir().unwrap();
-        let (folder, buffer) = (home.path().join("cache"), &mut Vec::new());
-        let cache = Cache::new(folder.clone(), Some(&[1; 32]));
-        cache.write("a", b"Smith wedding").unwrap();
-        assert_eq!(cache.get("a", buffer), Some(&b"Smith wedding"[..]));
-        assert_eq!(Cache::new(folder.clone(), Some(&[2; 32])).get("a", buffer), None);
-        let sealed = fs::read(folder.join("a")).unwrap();
-        assert!(!sealed.windows(5).any(|part| part == b"Smith"));
-        fs::write(folder.join("b"), &sealed).unwrap();
-        fs::write(folder.join("a"), &sealed[1..]).unwrap();
-        assert!(cache.get("a", buffer).is_none() && cache.get("b", buffer).is_none());
-        assert_eq!(cache.keep_only(|name| name == "b"), ["b".to_owned()].into());
+        self.store.retain(wanted)
     }
 }

@@ -31,13 +31,14 @@ pub async fn run(library: Arc<Library>) {
     while library.reading_key.is_some() {
         tokio::time::sleep(ROUND).await;
         let Ok(version) = library.core.ask(|node| node.manifest().version()).await else { return };
-        if done == Some(version) || library.scrubs.is_busy() {
+        let generation = library.cache.generation();
+        if done == Some((version, generation)) || library.scrubs.is_busy() {
             continue;
         }
         let outcome = round(&library).await;
         blocking(memory::release_free_memory).await;
         match outcome {
-            Ok(Duration::ZERO) => done = Some(version),
+            Ok(Duration::ZERO) => done = Some((version, generation)),
             Ok(in_vain) => tokio::time::sleep(LONGEST_REST.min(in_vain * REST_FACTOR)).await,
             Err(failure) => tracing::debug!(%failure, "the cache is not up to date"),
         }
@@ -67,9 +68,9 @@ async fn round(library: &Arc<Library>) -> Result<Duration, Failure> {
     Ok(in_vain)
 }
 
-/// Puts what belongs to one shoot into the cache; whether all of it is there now.
+/// Caches a shoot's index and thumbnails. Returns whether all of them are cached now.
 async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Result<bool, Failure> {
-    let keeper = Arc::clone(library);
+    let (keeper, generation) = (Arc::clone(library), library.cache.generation());
     if !blocking(move || keeper.cache.has_room()).await {
         return Ok(false);
     }
@@ -87,5 +88,6 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
         }
     }
     let (keeper, name) = (Arc::clone(library), index::name(shoot) + WHOLE);
-    Ok(blocking(move || keeper.cache.put(&name, &[])).await)
+    // A cache that started anew meanwhile has lost the first sheets.
+    Ok(library.cache.generation() == generation && blocking(move || keeper.cache.put(&name, &[])).await)
 }

@@ -1,0 +1,154 @@
+//! Named blobs in an iroh-blobs `FsStore`: a name is a tag, and every read is verified against the blob's hash.
+//!
+//! The store is disposable. A damaged blob is a miss; a database that fails is deleted with all its blobs.
+//!
+//! Properties of iroh-blobs 0.104 that shape this file:
+//! - Only `export_bao` verifies what it reads.
+//! - A write is acknowledged up to half a second before its commit, so a crash leaves files that the database does not
+//!   know. Its garbage collector, the only way to delete a blob, misses those and runs on a timer. It is off, and
+//!   [`BlobStore::retain`] deletes untagged files itself. The row of such a blob, its hash and size, stays behind.
+//! - Inlined blobs would stay in the database's pages after their removal, so nothing is inlined.
+//! - A database whose creation was interrupted never opens, and one whose commit failed answers nothing more.
+
+use std::collections::BTreeSet;
+use std::error::Error;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use futures::TryStreamExt;
+use iroh_blobs::protocol::ChunkRanges;
+use iroh_blobs::store::fs::FsStore;
+use iroh_blobs::store::fs::options::{InlineOptions, Options};
+use tokio::runtime::Handle;
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+/// A lazily opened store. Its methods block, and belong on the runtime's blocking threads.
+pub(super) struct BlobStore {
+    folder: PathBuf,
+    database: PathBuf,
+    options: Options,
+    open: Mutex<Option<Arc<FsStore>>>,
+    /// Keeps `retain` from deleting a blob that is not tagged yet.
+    writing: Mutex<()>,
+    generation: AtomicU64,
+}
+
+impl BlobStore {
+    pub(super) fn new(folder: PathBuf) -> Self {
+        Self {
+            database: folder.join("blobs.db"),
+            options: Options { inline: InlineOptions::NO_INLINE, ..Options::new(&folder) },
+            folder,
+            open: Mutex::default(),
+            writing: Mutex::default(),
+            generation: AtomicU64::new(0),
+        }
+    }
+
+    pub(super) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Counts how often the open store was discarded.
+    pub(super) fn generation(&self) -> u64 {
+        self.generation.load(Ordering::Relaxed)
+    }
+
+    /// Stores `bytes` under `name`, creating the store if necessary. A replaced blob goes with the next `retain`.
+    pub(super) fn put(&self, name: &str, bytes: Vec<u8>) -> bool {
+        let _writing = lock(&self.writing);
+        self.run(true, async |store| Ok(store.add_bytes(bytes).with_named_tag(name).await?)).is_some()
+    }
+
+    /// Returns the verified blob that is tagged `name`.
+    pub(super) fn get(&self, name: &str) -> Option<Vec<u8>> {
+        self.run(false, async |store| {
+            let Some(tag) = store.tags().get(name).await? else { return Ok(None) };
+            Ok(store.export_bao(tag.hash, ChunkRanges::all()).data_to_vec().await.ok())
+        })?
+    }
+
+    /// Deletes every blob whose name is not `wanted`, and every stray file. Returns the remaining names.
+    pub(super) fn retain(&self, wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
+        let (_writing, paths) = (lock(&self.writing), &self.options.path);
+        let names = self.run(false, async |store| {
+            let (mut names, mut files) = (BTreeSet::new(), BTreeSet::from([self.database.clone()]));
+            for tag in store.tags().list().await?.try_collect::<Vec<_>>().await? {
+                let (name, data) = (String::from_utf8_lossy(tag.name.as_ref()), paths.data_path(&tag.hash));
+                if wanted(&name) && data.exists() {
+                    names.insert(name.into_owned());
+                    files.extend([data, paths.outboard_path(&tag.hash)]);
+                } else {
+                    store.tags().delete(&tag.name).await?;
+                }
+            }
+            self.remove_files_except(&files);
+            Ok(names)
+        });
+        names.unwrap_or_default()
+    }
+
+    /// Runs `operation` on the store, and discards the store if it fails.
+    fn run<T>(&self, create: bool, operation: impl AsyncFnOnce(&FsStore) -> Result<T>) -> Option<T> {
+        let store = self.open(create)?;
+        let failed = |error: &_| {
+            tracing::debug!(%error, "the cache failed and starts anew");
+            let mut open = lock(&self.open);
+            // Another thread may have replaced it already.
+            if open.as_ref().is_some_and(|open| Arc::ptr_eq(open, &store)) {
+                self.discard(&mut open);
+            }
+        };
+        Handle::current().block_on(operation(&store)).inspect_err(failed).ok()
+    }
+
+    /// Returns the open store, opening it if necessary. Files without a usable database are deleted.
+    fn open(&self, create: bool) -> Option<Arc<FsStore>> {
+        let load = || {
+            let load = FsStore::load_with_opts(self.database.clone(), self.options.clone());
+            let loaded = Handle::current().block_on(load).map(Arc::new);
+            loaded.inspect_err(|error| tracing::debug!(%error, "the cache does not open")).ok()
+        };
+        let (mut open, exists) = (lock(&self.open), self.database.exists());
+        if exists && open.is_none() {
+            *open = load();
+        }
+        if !exists || open.is_none() {
+            self.discard(&mut open);
+            *open = create.then(load).flatten();
+        }
+        open.clone()
+    }
+
+    /// Closes the store and deletes its files.
+    fn discard(&self, open: &mut Option<Arc<FsStore>>) {
+        if let Some(store) = open.take() {
+            // An error means that the database has stopped already.
+            let _ = Handle::current().block_on(store.shutdown());
+            self.generation.fetch_add(1, Ordering::Relaxed);
+        }
+        self.remove_files_except(&BTreeSet::new());
+    }
+
+    /// Also removes the loose files that versions up to 0.2 keep in the folder. Failures are retried by the next call.
+    fn remove_files_except(&self, kept: &BTreeSet<PathBuf>) {
+        let folders = [&self.folder, &self.options.path.data_path, &self.options.path.temp_path];
+        let entries = folders.into_iter().flat_map(fs::read_dir).flatten().flatten();
+        for path in entries.map(|entry| entry.path()).filter(|path| !kept.contains(path)) {
+            let _ = fs::remove_file(path);
+        }
+    }
+
+    /// Commits and closes the database, as if the process had ended.
+    #[cfg(test)]
+    pub(super) fn close(&self) {
+        Handle::current().block_on(lock(&self.open).take().unwrap().shutdown()).unwrap();
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
