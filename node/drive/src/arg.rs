@@ -7,23 +7,23 @@ use safelight_common::units::understood::Interpretation;
 use safelight_platform::device::DriveName;
 use safelight_proto::vocabulary::{Media, Site, UnknownWord};
 
-/// A volume as it was typed.
+/// A parsed volume argument.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VolumeArg {
-    /// Its directory.
+    /// The volume's directory.
     pub path: PathBuf,
-    /// Its medium, where it was said.
+    /// The medium, if given.
     pub media: Option<Media>,
-    /// Most bytes to use on it, where it was said.
+    /// The capacity limit in bytes, if given.
     pub capacity: Option<u64>,
-    /// The site it is at while it travels unmounted, where it was said.
+    /// The site of the drive while it travels unmounted, if given.
     pub site: Option<Site>,
-    /// What the drive below it is called, where it was said; an empty word takes its name away.
+    /// The name of the underlying drive, if given; `Some(None)` removes the name.
     pub drive: Option<Option<DriveName>>,
 }
 
 impl VolumeArg {
-    /// How its limit was understood, if it has one.
+    /// Describes the parsed capacity limit, if there is one.
     pub fn limit(&self) -> Option<String> {
         Some(
             Interpretation::size(self.capacity?)
@@ -32,7 +32,7 @@ impl VolumeArg {
     }
 }
 
-/// A text that names no volume.
+/// Error from parsing a [`VolumeArg`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VolumeArgError {
     /// No path.
@@ -60,7 +60,7 @@ pub enum VolumeArgError {
     Drive(String),
 }
 
-/// A text that is no size.
+/// Error from [`parse_size`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("'{0}' is no size; write a number with KB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 4TB or 1.5TB")]
 pub struct NotASize(pub String);
@@ -97,8 +97,7 @@ impl FromStr for VolumeArg {
     }
 }
 
-/// Bytes in a text such as `4TB`, `1.5 TiB` or `1000000`. Case does not matter; `B` may be left out. At least
-/// one byte.
+/// Parses a size of at least one byte, such as `4TB`, `1.5 TiB` or `1000000`. Ignores case; `B` is optional.
 pub fn parse_size(text: &str) -> Result<u64, NotASize> {
     let error = || NotASize(text.trim().to_owned());
     let lower = text.trim().to_ascii_lowercase();

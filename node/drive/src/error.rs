@@ -1,5 +1,4 @@
-//! What can go wrong with a volume. "Unavailable" is never "deleted": nothing here says that a shard is gone
-//! for good.
+//! Errors of volumes. "Unavailable" never means "deleted": no error says that a shard is gone for good.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,7 +7,7 @@ use safelight_proto::id::{Hash, LibraryId, VolumeId};
 
 use crate::groups::Groups;
 
-/// Why a store could not do what it was asked.
+/// Error from an operation on a volume.
 #[derive(Debug, thiserror::Error)]
 pub enum DriveError {
     /// The volume cannot be used now; its shards count as they did, and nothing was deleted.
@@ -32,7 +31,7 @@ pub enum DriveError {
     Io {
         /// The file or directory.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// The volume does not hold the shard.
@@ -47,7 +46,7 @@ pub enum DriveError {
     /// The shard's bytes are not what its hash says: it is to be quarantined and repaired.
     #[error(transparent)]
     Damaged(#[from] Damage),
-    /// What was read back after writing is not what was to be written. The bytes were moved aside.
+    /// The read-back after a write gave another hash. The file was quarantined.
     #[error("shard {expected} was read back from the disk as {got}")]
     ReadBack {
         /// The hash it was to have.
@@ -59,7 +58,7 @@ pub enum DriveError {
     BadStream {
         /// The shard.
         hash: Hash,
-        /// Where it broke.
+        /// The verification error.
         why: String,
     },
     /// A transfer broke off; it goes on with what is missing.
@@ -67,7 +66,7 @@ pub enum DriveError {
     Cut {
         /// The shard.
         hash: Hash,
-        /// What the connection said.
+        /// The connection's error.
         why: String,
     },
     /// A request outside the bounds of this module.
@@ -85,7 +84,7 @@ pub struct Damage {
     pub bad: Groups,
 }
 
-/// Why a volume cannot be used.
+/// Reason why a volume cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unavailable {
     /// Nothing is at the path.
@@ -131,7 +130,7 @@ pub enum Unavailable {
     Marker {
         /// The marker file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The parse error.
         why: String,
     },
     /// The marker is of a later version of this program.
@@ -144,7 +143,7 @@ pub enum Unavailable {
     /// Another process uses it.
     #[error("{0} is in use by another Safelight process")]
     InUse(PathBuf),
-    /// It has the name of a drive that is in use elsewhere.
+    /// The marker is a duplicate of that of a volume in use.
     #[error("{path} is a copy of {original}; only one of the two can be in use")]
     Copy {
         /// The directory.
@@ -152,10 +151,10 @@ pub enum Unavailable {
         /// The other one, as a person would say it.
         original: String,
     },
-    /// It was let go of on purpose.
+    /// The user ejected the drive.
     #[error("it was ejected and can be unplugged")]
     Ejected,
-    /// It is plugged in, and nothing on it can be read.
+    /// The drive is plugged in and unreadable.
     #[error("the drive has failed: nothing on it can be read ({0})")]
     Dead(String),
     /// The drive went away or does not answer.
@@ -163,7 +162,7 @@ pub enum Unavailable {
     Gone {
         /// The directory.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         why: String,
     },
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-/// Bytes in a group: what one pair of hashes in an outboard vouches for.
+/// Bytes in a chunk group, the leaf of a shard's hash tree.
 pub const GROUP: u64 = 16 * 1024;
 /// Most separate ranges a set may have; a set built from more is widened to fewer.
 const MAX_RANGES: usize = 4096;
@@ -76,7 +76,7 @@ impl Groups {
         range.start < range.end && self.0.get(after).is_some_and(|r| r.start < range.end)
     }
 
-    /// Both sets together.
+    /// Returns the groups that are in either set.
     pub fn union(&self, other: &Self) -> Self {
         Self::from_ranges(self.0.iter().chain(&other.0).cloned())
     }
@@ -96,7 +96,7 @@ impl Groups {
         Self::from_ranges(left)
     }
 
-    /// The part of the set that a shard of `len` bytes has.
+    /// Clips the set to a shard of `len` bytes.
     pub fn within(&self, len: u64) -> Self {
         let end = count(len);
         Self::from_ranges(self.0.iter().map(|r| r.start.min(end)..r.end.min(end)))

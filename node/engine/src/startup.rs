@@ -161,7 +161,7 @@ impl Running {
         })
         .await;
         for volume in engine.volumes.open() {
-            in_time("a volume's index", volume.shutdown()).await;
+            in_time("a volume", volume.shutdown()).await;
         }
     }
 }

@@ -62,8 +62,8 @@ pub fn check_proof(hash: Hash, len: u64, groups: &Groups, proof: &[u8]) -> bool 
     decode(hash, len, &groups, &mut rest, |_| Ok(())).is_ok() && rest.is_empty()
 }
 
-/// Reads the stream of `groups` of a shard that is to be used and not kept: hands on each group with its place in the
-/// shard, in order, once it is verified. Blocks; holds one group.
+/// Decodes the stream of `groups` without storing it, and passes on each verified group with its offset, in order.
+/// Blocks; buffers one group.
 pub fn verify_stream(
     hash: Hash,
     len: u64,

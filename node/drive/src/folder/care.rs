@@ -19,8 +19,8 @@ impl FsVolume {
         self.verify_stepwise(hash, |_| true).await
     }
 
-    /// The same, in steps: `step` hears how many bytes were read since it was last asked, on a thread that may block,
-    /// and says whether to go on; when it does not, the verification is refused.
+    /// Verifies like [`FsVolume::verify`], and calls `step` on a blocking thread with the bytes read since its last call.
+    /// Fails with `Refused` if `step` returns false.
     pub async fn verify_stepwise(
         &self,
         hash: Hash,

@@ -1,4 +1,4 @@
-//! A volume is let go: its work breaks off, and its files are closed, so that the drive can be unmounted.
+//! Closing a volume: work is cancelled and files are closed, so that the drive can be unmounted.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -10,12 +10,12 @@ use super::volume::{FsVolume, Inner};
 /// Between two looks whether a volume that is closed is still in use.
 const GLANCE: Duration = Duration::from_millis(20);
 
-/// What may be left of a volume that is closed: files that somebody still reads or writes.
+/// Weak handle to a closed volume, which tells whether any of its files are still open.
 #[derive(Debug, Clone)]
 pub struct FilesInUse(Weak<Inner>);
 
 impl FilesInUse {
-    /// Whether nobody has a file on the volume open any more.
+    /// Whether all files on the volume are closed.
     pub fn are_gone(&self) -> bool {
         self.0.strong_count() == 0
     }
@@ -39,7 +39,7 @@ impl FsVolume {
         blocking(move || drop(last)).await;
     }
 
-    /// What will tell whether all of it is closed, once nobody has it any more.
+    /// Returns a handle that tells when all files on the volume are closed.
     pub fn remains(&self) -> FilesInUse {
         FilesInUse(Arc::downgrade(&self.0))
     }

@@ -1,4 +1,4 @@
-//! What a volume is found to hold, and what room it has.
+//! Reconciliation of a volume's files with the ledger, and its space usage.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use super::durable::LedgerRow;
 use super::marker::{Folders, hash_of};
 use super::volume::State;
 
-/// How the files on a volume compare with the ledger's rows, found when it was opened.
+/// Differences between a volume's files and the ledger, found on opening.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Reconciled {
     /// Recorded as good, and no file is there. Missing, not deleted: repair it from elsewhere.
@@ -27,7 +27,7 @@ pub struct Reconciled {
     pub aside: Vec<Hash>,
 }
 
-/// What a volume holds and what it can still take, in bytes.
+/// Used and free space of a volume, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Usage {
     /// Finished shards.
@@ -36,7 +36,7 @@ pub struct Usage {
     pub bad: u64,
     /// Set aside for shards being written or received.
     pub reserved: u64,
-    /// What may still be written: the least of what capacity and file system leave.
+    /// Bytes that may still be written, within both the capacity limit and the file system.
     pub room: u64,
     /// The file system.
     pub space: Space,

@@ -16,7 +16,7 @@ use crate::error::DriveError;
 /// one before it records a holding.
 ///
 /// On tmpfs and the like the same steps succeed and prove only that memory is sound: see
-/// [`Device::volatile`](crate::disk::device::Device::volatile). Behind a network share or a drive's own cache
+/// [`Device::volatile`](safelight_platform::device::Device::volatile). Behind a network share or a drive's own cache
 /// the reading may be answered from there; no program can see through that.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Durable {
@@ -51,7 +51,7 @@ impl Durable {
 pub struct LedgerRow {
     /// The shard.
     pub hash: Hash,
-    /// Its bytes.
+    /// Length in bytes.
     pub len: u64,
 }
 

@@ -13,14 +13,14 @@ use super::volume::{FsVolume, Inner};
 /// Shards that are tried before a drive is taken for dead.
 const TRIED: usize = 8;
 
-/// What a drive does when it is asked past the memory.
+/// Result of probing a drive with reads that bypass the page cache.
 #[derive(Debug, PartialEq, Eq)]
 pub enum DriveAnswer {
-    /// It reads something.
+    /// At least one read succeeded.
     Reads,
-    /// It is plugged in, and nothing that was tried can be read. What the system said of it.
+    /// The drive is plugged in and every read failed, with this error.
     Dead(String),
-    /// Nothing can be read, and nothing proves that a drive which is plugged in is to blame: it may be out, or a server off.
+    /// Reads fail, but the drive may just be unplugged, or its server off.
     Away(String),
 }
 
@@ -49,12 +49,12 @@ impl DriveAnswer {
 }
 
 impl FsVolume {
-    /// Whether something on it could not be read since this was asked last. So it is for one that was just opened.
+    /// Returns and clears the flag that a read has failed. The flag is set on a newly opened volume.
     pub fn take_suspicion(&self) -> bool {
         self.0.suspect.swap(false, Ordering::Relaxed)
     }
 
-    /// Whether somebody works with its files now: then asking it past the memory wakes no drive that sleeps.
+    /// Whether file operations are in progress, so that a probe wakes no sleeping drive.
     pub fn is_at_work(&self) -> bool {
         self.0.calls.load(Ordering::Relaxed) > 0
     }

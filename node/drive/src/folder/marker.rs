@@ -14,21 +14,21 @@ use crate::error::{DriveError, Unavailable};
 /// Format of the marker and of the folders beside it.
 const FORMAT: u32 = 1;
 
-/// What the marker says.
+/// Identity and settings of a volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
     pub volume: VolumeId,
     /// The library whose shards it holds.
     pub library: LibraryId,
-    /// Its medium, as declared or detected when it was made.
+    /// The medium, as declared or detected at creation.
     pub media: Media,
     /// Most bytes Safelight may use on it; `None` leaves it to the file system.
     pub capacity: Option<u64>,
-    /// When it was made, milliseconds since 1970: drives age. Zero where an older marker does not say.
+    /// Creation time in milliseconds since 1970; zero in older markers.
     pub made: u64,
-    /// The site it is at while it travels unmounted, where it has one of its own.
+    /// The site of the drive while it travels unmounted, if it has its own.
     pub site: Option<Site>,
-    /// What its owner calls the drive below it, to tell it from others.
+    /// The owner's name for the underlying drive.
     pub drive: Option<DriveName>,
 }
 
@@ -84,12 +84,12 @@ impl Marker {
         durable::replace(&path, &bytes).map_err(|e| DriveError::io(&path, e))
     }
 
-    /// Writes down where the volume in `dir` is while it travels.
+    /// Records the site of the volume in `dir` while it travels.
     pub fn set_site(dir: &Path, site: &Site) -> Result<(), DriveError> {
         Self::change(dir, |marker| marker.site = Some(site.clone()))
     }
 
-    /// Writes down the kind and the limit of the volume in `dir`, as far as they are given. They apply when it is next opened.
+    /// Records the medium and capacity of the volume in `dir`, where given. They apply when it is next opened.
     pub fn set_terms(dir: &Path, media: Option<Media>, capacity: Option<u64>) -> Result<(), DriveError> {
         let changed = |marker: &Self| (media.unwrap_or(marker.media), capacity.or(marker.capacity));
         // A drive that can only be read is still welcome where nothing changes.
@@ -99,7 +99,7 @@ impl Marker {
         Self::change(dir, |marker| (marker.media, marker.capacity) = changed(marker))
     }
 
-    /// Writes down what the drive below the volume in `dir` is called; `None` takes its name away.
+    /// Records the name of the drive below the volume in `dir`; `None` removes it.
     pub fn set_drive(dir: &Path, drive: Option<&DriveName>) -> Result<(), DriveError> {
         Self::change(dir, |marker| marker.drive = drive.cloned())
     }

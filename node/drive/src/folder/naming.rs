@@ -14,6 +14,7 @@ use super::marker::Marker;
     path.display(),
     other.display()
 )]
+/// Error: two folders on one drive were given different drive names.
 pub struct TwoNames {
     path: PathBuf,
     name: String,
@@ -24,13 +25,12 @@ pub struct TwoNames {
 /// A folder that is a volume or becomes one, and the name of its drive.
 pub type Named = (PathBuf, Option<DriveName>);
 
-/// The volume in `dir` and what its marker says of its drive.
+/// Returns `dir` with the drive name in its marker.
 pub fn as_marked(dir: &Path) -> Named {
     (dir.to_owned(), Marker::read(dir).ok().flatten().and_then(|marker| marker.drive))
 }
 
-/// Whether the drive below `path` may be called `name`, beside what the drives of `others` are called. The folders need
-/// not be there yet.
+/// Checks that no folder in `others` gives the drive below `path` a name other than `name`. The folders need not exist.
 pub fn check(path: &Path, name: &DriveName, others: impl IntoIterator<Item = Named>) -> Result<(), TwoNames> {
     let own = device(path);
     for (other, other_name) in others {

@@ -39,7 +39,7 @@ impl ShardReader {
         self.len
     }
 
-    /// Verified bytes. A damaged group among them is an error that names it.
+    /// Reads and verifies a byte range. The error names any damaged groups.
     pub fn read(&self, bytes: Range<u64>) -> Result<Vec<u8>> {
         if bytes.start > bytes.end || bytes.end > self.len || bytes.end - bytes.start > MAX_READ {
             return Err(DriveError::Refused("a reading lies within its shard and is at most 64 MiB long"));
@@ -104,7 +104,7 @@ impl ShardReader {
 }
 
 impl FsVolume {
-    /// What a shard's file says of itself in its first block. To be believed only where the whole file was verified.
+    /// Reads the header in a shard file's first block. Trust it only once the whole file is verified.
     pub fn header(&self, hash: Hash) -> Result<ShardId> {
         let path = self.0.folders.shard(hash);
         let mut block = [0; BLOCK];

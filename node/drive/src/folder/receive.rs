@@ -29,12 +29,12 @@ const PIECE: usize = 64 * 1024;
 /// Pieces that wait between the network and the disk.
 const WAITING: usize = 16;
 
-/// What became of a stream that was taken in.
+/// Outcome of receiving a stream.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Received {
     /// The shard is complete and durable.
     Complete(Durable),
-    /// What was asked for has come; these groups are still missing.
+    /// The requested groups arrived; these are still missing.
     Partial(Groups),
 }
 
@@ -100,7 +100,7 @@ impl FsVolume {
         self.complete(partial).await.map(Received::Complete)
     }
 
-    /// Removes what has come of a shard that nobody is receiving now. One that became whole stays.
+    /// Deletes the partial download of a shard, unless it is in progress. A complete shard stays.
     pub async fn forget(&self, hash: Hash) -> Result<()> {
         let _one = self.0.placing.lock().await;
         self.0.work(move |inner| inner.forget_partial(hash).map(drop)).await

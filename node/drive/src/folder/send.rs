@@ -24,8 +24,8 @@ const WAITING: usize = 16;
 
 impl FsVolume {
     /// Writes the stream of `groups`, and returns its length. Every group is verified before it is written,
-    /// so a peer never gets a wrong byte from us. On [`StoreError::Damaged`] the shard is to be quarantined;
-    /// on [`StoreError::Cut`] the writer failed, or the stream stopped over an outboard that has been made
+    /// so a peer never gets a wrong byte from us. On [`DriveError::Damaged`] the shard is to be quarantined;
+    /// on [`DriveError::Cut`] the writer failed, or the stream stopped over an outboard that has been made
     /// again: ask anew for what is missing.
     pub async fn send(
         &self,
@@ -54,7 +54,7 @@ impl FsVolume {
         }
     }
 
-    /// The stream of a few groups, as a proof that the shard is here. [`super::check_proof`] checks it
+    /// The stream of a few groups, as a proof that the shard is here. [`crate::check_proof`] checks it
     /// anywhere.
     pub async fn prove(&self, hash: Hash, groups: &Groups) -> Result<Vec<u8>> {
         if groups.count() > MAX_PROOF_GROUPS {

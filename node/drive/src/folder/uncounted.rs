@@ -9,14 +9,14 @@ use super::condition::shard_files;
 use super::volume::{FsVolume, Inner};
 use crate::error::{DriveError, Result};
 
-/// A shard file that is not counted. What it says of itself is to be believed only once all of it was verified.
+/// A shard file that the ledger does not list. Trust its header only once the whole file is verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Uncounted {
-    /// The hash that is its name.
+    /// The hash in the file's name.
     pub hash: Hash,
-    /// Its length in bytes.
+    /// Length in bytes.
     pub bytes: u64,
-    /// What its header says.
+    /// The shard's identity according to its header.
     pub id: ShardId,
 }
 

@@ -28,16 +28,16 @@ use crate::groups::Groups;
 /// small disk.
 const RESERVE: u64 = 2_000_000_000;
 
-/// A volume to be made.
+/// Parameters of a new volume.
 #[derive(Debug, Clone)]
 pub struct VolumeSpec {
-    /// The library it is to hold shards of.
+    /// The library whose shards it will hold.
     pub library: LibraryId,
-    /// Its medium, where it was declared; else it is detected, else it is `hdd`.
+    /// The declared medium. Without one it is detected, with `hdd` as the fallback.
     pub media: Option<Media>,
     /// Most bytes to use on it; `None` leaves it to the file system.
     pub capacity: Option<u64>,
-    /// The site it is at while it travels unmounted, where it has one of its own.
+    /// The site of the drive while it travels unmounted, if it has its own.
     pub site: Option<Site>,
 }
 
@@ -191,7 +191,7 @@ impl FsVolume {
         Ok((Self(Arc::new(inner)), reconciled))
     }
 
-    /// The marker of the volume that is expected in `dir`; or what is there instead. Blocks.
+    /// Reads the marker in `dir` and checks that it is that of the `expected` volume. Blocks.
     pub fn identify(dir: &Path, expected: VolumeId) -> std::result::Result<Marker, Unavailable> {
         let marker = Marker::read(dir)?.ok_or_else(|| Unavailable::NotMounted(dir.to_owned()))?;
         if marker.volume != expected {
@@ -205,7 +205,7 @@ impl FsVolume {
         self.0.marker.volume
     }
 
-    /// Its marker: medium, capacity, library.
+    /// The marker as it was when the volume was opened.
     pub fn marker(&self) -> &Marker {
         &self.0.marker
     }
@@ -215,7 +215,7 @@ impl FsVolume {
         &self.0.device
     }
 
-    /// Its directory.
+    /// The volume's directory.
     pub fn dir(&self) -> &Path {
         &self.0.dir
     }
@@ -231,7 +231,7 @@ impl FsVolume {
         self.0.check()
     }
 
-    /// What is used and what is free.
+    /// Returns the used and free space.
     pub fn usage(&self) -> Result<Usage> {
         let space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
         let (shards, bad) = {
@@ -247,7 +247,7 @@ impl FsVolume {
         Ok(Usage { shards, bad, reserved, room, space })
     }
 
-    /// A new shard of at most `len` bytes, to be written from a thread that may block.
+    /// Reserves `len` bytes and starts a shard, to be written from a blocking thread.
     pub fn draft(&self, len: u64) -> Result<ShardDraft> {
         self.0.goes_on()?;
         let (volume, inner) = (self.clone(), Arc::clone(&self.0));
@@ -261,7 +261,7 @@ impl FsVolume {
         wait_for(&goes_on, make).unwrap_or_else(|error| Err(DriveError::io(self.dir(), error)))
     }
 
-    /// Says whether there is room for a shard of `len` bytes that is to be received: what was begun has its room.
+    /// Checks that a shard of `len` bytes can be received. A partial download has its space already.
     pub async fn has_room(&self, hash: Hash, len: u64) -> Result<()> {
         let volume = self.clone();
         let room = move |inner: &Arc<Inner>| {

@@ -1,4 +1,4 @@
-//! How far the reading of shards is that a volume brought along, and when it is looked for more of them.
+//! Progress and schedule of scans for shards that a volume has and the ledger lacks.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -8,20 +8,21 @@ const FIRST_GAP: Duration = Duration::from_secs(4);
 /// Each gap is twice as long as the one before, up to this.
 const LONGEST_GAP: Duration = Duration::from_secs(3600);
 
-/// What of a volume was read, and what is still to be read before it counts.
+/// Progress of verifying the unrecorded shards of a volume.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct IntakeProgress {
     /// Shards that were read.
     pub shards_done: u64,
     pub shards: u64,
-    /// Their bytes that were read.
+    /// Bytes that were read.
     pub bytes_done: u64,
     pub bytes: u64,
 }
 
+/// State of one volume's scans for unrecorded shards.
 #[derive(Debug, Default)]
 pub struct Intake {
-    /// Whoever reads has it, one at a time.
+    /// Held during a scan.
     pub turn: tokio::sync::Mutex<()>,
     plan: Mutex<Plan>,
 }
@@ -35,12 +36,12 @@ struct Plan {
 }
 
 impl Intake {
-    /// The next look is due at once: the volume was just opened, or something on it was found missing.
+    /// Makes the next scan due now: the volume was just opened, or a shard on it is missing.
     pub fn look_soon(&self) {
         self.plan().next = None;
     }
 
-    /// Whether it is time for another look. A disk of a pool that comes late is found after as long as it was late.
+    /// Whether a scan is due. The interval doubles, so a pool's late disk is found within twice its delay.
     pub fn is_due(&self) -> bool {
         if self.turn.try_lock().is_err() {
             return false;
@@ -55,35 +56,35 @@ impl Intake {
         true
     }
 
-    /// So much is to be read.
+    /// Starts counting progress towards these totals.
     pub fn begin(&self, shards: u64, bytes: u64) {
         self.plan().course = IntakeProgress { shards, bytes, ..IntakeProgress::default() };
     }
 
-    /// One more shard was read.
+    /// Counts one shard as read.
     pub fn pass(&self, bytes: u64) {
         let mut plan = self.plan();
         plan.course.shards_done += 1;
         plan.course.bytes_done += bytes;
     }
 
-    /// Nothing is to be read any more.
+    /// Clears the progress.
     pub fn end(&self) {
         self.plan().course = IntakeProgress::default();
     }
 
-    /// How far it is; nothing when there is nothing to read.
+    /// Returns the progress, if shards are being read.
     pub fn course(&self) -> Option<IntakeProgress> {
         Some(self.plan().course).filter(|course| course.shards > 0)
     }
 
-    /// Somebody waits for it, as long as the guard lives.
+    /// Registers a waiting user until the guard is dropped.
     pub fn awaited(&self) -> Awaited<'_> {
         self.plan().awaited += 1;
         Awaited(self)
     }
 
-    /// Whether somebody waits for it.
+    /// Whether a user waits for the scan.
     pub fn is_awaited(&self) -> bool {
         self.plan().awaited > 0
     }
@@ -93,6 +94,7 @@ impl Intake {
     }
 }
 
+/// Guard returned by [`Intake::awaited`].
 #[derive(Debug)]
 pub struct Awaited<'a>(&'a Intake);
 

@@ -19,13 +19,13 @@ use self::timeout::Line;
 use crate::folder::closing::FilesInUse;
 use crate::folder::volume::FsVolume;
 
-/// One volume as this node sees it.
+/// Availability of a volume on this node.
 #[derive(Clone)]
 pub enum State {
     Open(Arc<FsVolume>),
-    /// It is there and is being opened; with many shards on it that takes a while.
+    /// Present and being opened, which takes a while with many shards.
     Opening,
-    /// It is not available, and why. Nothing on it is given up.
+    /// Unavailable, with the reason. Its shards still count.
     Unavailable(String),
 }
 
@@ -51,17 +51,18 @@ struct Known {
     dead: Option<Instant>,
 }
 
+/// Registry of this node's volumes.
 pub struct Volumes {
-    /// When the node started.
+    /// Start time of the node.
     pub started: Instant,
     known: RwLock<BTreeMap<VolumeId, Known>>,
-    /// The way to look through the folders in which drives are mounted: one that hangs there stops no more than that.
+    /// Serialises searches of the mount points, so that a hung mount blocks only those.
     pub mounts: Line,
     /// What people are doing with the drives now, and how often.
     jobs: Mutex<BTreeMap<&'static str, usize>>,
 }
 
-/// Somebody's work with the drives, as long as it lives: see [`Volumes::begin`].
+/// Guard returned by [`Volumes::begin`].
 pub struct Job<'a>(&'a Volumes, &'static str);
 
 impl Default for Volumes {
@@ -76,7 +77,7 @@ impl Default for Volumes {
 }
 
 impl Volumes {
-    /// Notes that a volume belongs to this node, and the folder where it was added.
+    /// Registers a volume of this node, with the folder where it was added.
     pub fn expect(&self, volume: VolumeId, home: PathBuf) {
         let unavailable = State::Unavailable("it has not been opened yet".into());
         let mut all = self.write();
@@ -96,7 +97,7 @@ impl Volumes {
         (known.ejected, known.left, known.dead) = (false, false, None);
     }
 
-    /// Notes that a volume is open.
+    /// Marks a volume as open.
     pub fn set_open(&self, volume: VolumeId, open: Arc<FsVolume>) {
         if let Some(known) = self.write().get_mut(&volume) {
             known.at = open.dir().to_owned();
@@ -105,7 +106,7 @@ impl Volumes {
         }
     }
 
-    /// Notes that a volume is not available, and why. True when that is news.
+    /// Marks a volume as unavailable. Returns whether that is a change.
     pub fn set_unavailable(&self, volume: VolumeId, why: String) -> bool {
         let mut all = self.write();
         let Some(known) = all.get_mut(&volume) else { return false };
@@ -118,14 +119,14 @@ impl Volumes {
         news
     }
 
-    /// Notes that a volume is being opened.
+    /// Marks a volume as being opened.
     pub fn set_opening(&self, volume: VolumeId) {
         if let Some(known) = self.write().get_mut(&volume) {
             known.state = State::Opening;
         }
     }
 
-    /// Notes that nothing on a volume can be read, and when that is to be tried again.
+    /// Marks a volume as unreadable, to be retried at `again`.
     pub fn set_dead(&self, volume: VolumeId, again: Instant) {
         if let Some(known) = self.write().get_mut(&volume) {
             known.dead = Some(again);
@@ -147,13 +148,13 @@ impl Volumes {
         self.read().keys().copied().collect()
     }
 
-    /// The right to open or close a volume, for as long as the guard lives.
+    /// Acquires the lock for opening or closing a volume.
     pub async fn turn(&self, volume: &VolumeId) -> Option<OwnedMutexGuard<()>> {
         let turn = Arc::clone(&self.read().get(volume)?.turn);
         Some(turn.lock_owned().await)
     }
 
-    /// Asks the drive of a volume something that blocks; nothing when it does not answer in time.
+    /// Runs a blocking call on a volume's drive. Returns `None` on timeout.
     pub async fn ask<T: Send + 'static>(
         &self,
         volume: &VolumeId,
@@ -163,7 +164,7 @@ impl Volumes {
         line.ask(question).await
     }
 
-    /// What a person means by the name of a volume, with its folder as this node knows it: several paths lead to one folder.
+    /// Resolves a folder that the user typed to the path under which this node knows the volume.
     pub async fn resolve(&self, name: VolumeName) -> VolumeName {
         let (here, path) = (self.all(), name.path.as_path().to_owned());
         let known = move || here.into_values().map(|(at, _)| at).find(|at| is_same_folder(at, &path));
@@ -178,14 +179,14 @@ impl Volumes {
         self.read().values().any(|known| matches!(known.state, State::Opening))
     }
 
-    /// Notes whether a volume was let go of on purpose and is still plugged in.
+    /// Sets whether a volume is ejected and still plugged in.
     pub fn set_ejected(&self, volume: VolumeId, ejected: bool) {
         if let Some(known) = self.write().get_mut(&volume) {
             known.ejected = ejected;
         }
     }
 
-    /// Notes whether a volume that is not open has left for good.
+    /// Sets whether a closed volume has left for good.
     pub fn set_left(&self, volume: VolumeId, left: bool) {
         if let Some(known) = self.write().get_mut(&volume) {
             known.left = left;
@@ -220,13 +221,13 @@ impl Volumes {
         join_all(self.open().into_iter().map(room)).await.into_iter().flatten().collect()
     }
 
-    /// All of them that have not left, with where they are.
+    /// Returns the folder and state of every volume that has not left.
     pub fn all(&self) -> BTreeMap<VolumeId, (PathBuf, State)> {
         let there = |(id, known): (&VolumeId, &Known)| (*id, (known.at.clone(), known.state.clone()));
         self.read().iter().filter(|(_, known)| !known.left).map(there).collect()
     }
 
-    /// Whether a volume was let go of on purpose, and has not been unplugged since.
+    /// Whether a volume was ejected and has not been unplugged since.
     pub fn is_ejected(&self, volume: &VolumeId) -> bool {
         self.read().get(volume).is_some_and(|known| known.ejected)
     }
@@ -244,18 +245,18 @@ impl Volumes {
         self.read().get(volume).map(|known| known.home.clone())
     }
 
-    /// What an open volume brought along, as far as it was read.
+    /// Returns the state of an open volume's scans for unrecorded shards.
     pub fn intake(&self, volume: &VolumeId) -> Option<Arc<Intake>> {
         self.read().get(volume).map(|known| Arc::clone(&known.intake))
     }
 
-    /// A person's work with the drives begins, such as "a restore": until it ends none of them is let go of.
+    /// Registers a user's job, such as "a restore". No volume is ejected until the guard is dropped.
     pub fn begin(&self, what: &'static str) -> Job<'_> {
         *self.jobs.lock().unwrap_or_else(PoisonError::into_inner).entry(what).or_default() += 1;
         Job(self, what)
     }
 
-    /// What people are doing with the drives now.
+    /// Returns the name of a running job, if any.
     pub fn job(&self) -> Option<&'static str> {
         self.jobs.lock().unwrap_or_else(PoisonError::into_inner).keys().next().copied()
     }

@@ -1,4 +1,4 @@
-//! Where a drive may be mounted when it is not where it was: the folders in which systems mount drives.
+//! Search for a volume in the system's usual mount points.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,8 +11,7 @@ use crate::folder::marker::Marker;
 /// Folders that are looked at in one place at most.
 const MAX_FOLDERS: usize = 256;
 
-/// The folder of `volume` on a drive that is mounted in a usual place, when it was in `home` before. Looks at markers only.
-/// Blocks.
+/// Searches the usual mount points for `volume`, which was in `home` before. Reads only markers. Blocks.
 pub fn find(volume: VolumeId, home: &Path) -> Option<PathBuf> {
     MOUNT_FOLDERS.iter().find_map(|(place, depth)| find_in(Path::new(place), *depth, volume, home))
 }

@@ -1,4 +1,4 @@
-//! Questions to drives, which may never answer.
+//! Timeouts for calls to drives, which may hang.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,16 +7,15 @@ use safelight_common::runtime::blocking;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-/// A drive that has not answered for so long does not answer. One that sleeps needs ten seconds to turn again.
+/// Time after which a drive counts as unresponsive. A sleeping drive needs ten seconds to spin up.
 pub const DRIVE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The way to ask one drive. A question that it keeps for itself is the only one: the next waits its turn, and keeps no
-/// further thread.
+/// Serialises blocking calls to one drive, so that a hung drive ties up one thread at most.
 #[derive(Debug, Clone, Default)]
 pub struct Line(Arc<Mutex<()>>);
 
 impl Line {
-    /// Asks something that blocks; nothing when no answer comes in time.
+    /// Runs a blocking call. Returns `None` on timeout.
     pub async fn ask<T: Send + 'static>(&self, question: impl FnOnce() -> T + Send + 'static) -> Option<T> {
         self.ask_within(DRIVE_TIMEOUT, question).await
     }

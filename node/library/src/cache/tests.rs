@@ -131,6 +131,21 @@ fn a_folder_that_is_deleted_while_in_use_starts_anew() {
 }
 
 #[test]
+fn files_that_are_emptied_while_in_use_give_no_wrong_bytes() {
+    with_cache(|cache, folder| {
+        put(cache, "a", &sheet());
+        cache.store.close();
+        assert_eq!(get(cache, "a"), Some(sheet()));
+        files(folder).iter().for_each(|file| fs::write(file, "").unwrap());
+        assert_eq!(get(cache, "a"), None);
+        // The first write may be the one that finds the damage.
+        cache.store.put("b", sheet());
+        put(cache, "a", &sheet());
+        assert_eq!(get(cache, "a"), Some(sheet()));
+    });
+}
+
+#[test]
 fn a_damaged_blob_is_a_miss_and_spares_the_others() {
     let damages: [fn(&Path); 3] = [
         |file| fs::remove_file(file).unwrap(),
