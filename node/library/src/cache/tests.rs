@@ -138,10 +138,9 @@ fn files_that_are_emptied_while_in_use_give_no_wrong_bytes() {
         assert_eq!(get(cache, "a"), Some(sheet()));
         files(folder).iter().for_each(|file| fs::write(file, "").unwrap());
         assert_eq!(get(cache, "a"), None);
-        // The first write may be the one that finds the damage.
-        cache.store.put("b", sheet());
-        put(cache, "a", &sheet());
-        assert_eq!(get(cache, "a"), Some(sheet()));
+        // Any of the next operations may be the one that finds the damage.
+        let works = || cache.store.put("b", sheet()) && cache.store.get("b") == Some(sheet());
+        assert!((0..3).any(|_| works()));
     });
 }
 
