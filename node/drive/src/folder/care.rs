@@ -19,8 +19,8 @@ impl FsVolume {
         self.verify_stepwise(hash, |_| true).await
     }
 
-    /// The same, in steps: `step` hears how many bytes were read since it was last asked, on a thread that may block,
-    /// and says whether to go on; when it does not, the verification is refused.
+    /// Verifies like [`FsVolume::verify`], and calls `step` on a blocking thread with the bytes read since its last call.
+    /// Fails with `Refused` if `step` returns false.
     pub async fn verify_stepwise(
         &self,
         hash: Hash,
@@ -64,9 +64,7 @@ impl FsVolume {
         if anew { Ok(()) } else { self.0.work(move |inner| inner.move_aside(hash)).await }
     }
 
-    /// Deletes a shard for good, durably, or what has come of one that nobody is receiving now, and what of it was damaged
-    /// and moved aside. iroh-blobs keeps a stale line in its database; the shard can only come back by a write that is
-    /// read back, which replaces that line.
+    /// Durably deletes a shard, its quarantined copies, and its partial download unless that is in progress.
     pub async fn remove(&self, hash: Hash) -> Result<()> {
         let _one = self.0.placing.lock().await;
         let removed = self.unlink(hash).await;
@@ -103,7 +101,7 @@ impl FsVolume {
                 other => other.map_err(|e| inner.judge(DriveError::io(&path, e)))?,
             }
             // An outboard without its shard is only room; it is made anew, never trusted, should the hash come again.
-            let _ = fs::remove_file(inner.index.outboard(hash));
+            let _ = fs::remove_file(inner.folders.outboard(hash));
             sync_dir(&inner.folders.shards()).map_err(|e| inner.judge(DriveError::io(&path, e)))
         };
         let unlinked = self.0.work(unlink).await;
