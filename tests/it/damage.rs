@@ -68,11 +68,11 @@ fn deleted_shards_are_missed_and_never_counted() {
 }
 
 #[test]
-fn a_lost_index_and_unfinished_leftovers_are_no_matter() {
+fn lost_outboards_and_unfinished_leftovers_are_no_matter() {
     let (mut cluster, went) = a_spread_wedding(73);
     cluster.kill("studio");
     let volume = cluster.volume("studio", "hdd").join("safelight");
-    fs::remove_dir_all(volume.join("store")).expect("an index, to be made anew");
+    fs::remove_dir_all(volume.join("store")).expect("outboards, to be made anew");
     fs::create_dir_all(volume.join("drafts")).expect("a folder");
     fs::write(volume.join("drafts/half.draft"), b"half a shard").expect("a file");
     cluster.start("studio");

@@ -42,8 +42,8 @@ fn files_are_found_by_what_people_remember() {
     cluster.ask("studio", &words!["delete", "Müller wedding", "*.JPG"]).done();
     assert_eq!(find("img_1"), "DCIM/IMG_1.NEF DCIM/IMG_1.xmp");
     // A power cut has emptied what was kept at hand.
-    for file in fs::read_dir(cluster.home("studio").join("cache")).into_iter().flatten().flatten() {
-        fs::write(file.path(), "").expect("emptied");
+    for file in disk::files(&cluster.home("studio").join("cache")) {
+        fs::write(file, "").expect("emptied");
     }
     let shoots = cluster.ask("studio", &words!["shoots"]).done();
     assert_eq!(column(&shoots["shoots"], "last_taken"), ["2019-05-11T09:00:00", "2021-11-21T14:30:05"]);
@@ -91,10 +91,9 @@ fn a_recovered_studio_shows_thumbnails_while_all_others_are_off() {
     cluster.ask("new", &recover).done();
     cluster.start("new");
     let cache = cluster.home("new").join("cache");
-    let is_whole = |file: fs::DirEntry| file.file_name().to_string_lossy().ends_with("whole");
-    cluster.until("new", "the thumbnails came", |_| {
-        fs::read_dir(&cache).into_iter().flatten().flatten().any(is_whole)
-    });
+    // Names are tags in the cache's database; this one says that all thumbnails of a shoot are there.
+    let is_whole = |database: Vec<u8>| database.windows(6).any(|name| name == b"-whole");
+    cluster.until("new", "the thumbnails came", |_| fs::read(cache.join("blobs.db")).is_ok_and(is_whole));
     cluster.stop("friend");
     cluster.stop("cloud");
     cluster.ask("new", &words!["previews", "Smith", "--to", after]).done();
