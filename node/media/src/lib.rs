@@ -8,6 +8,8 @@ mod date;
 mod examiner;
 mod findings;
 mod formats;
+#[doc(hidden)]
+pub mod fuzzing;
 mod span;
 mod thumbnail;
 mod wire;
