@@ -19,7 +19,7 @@ mkdir "$work/memory" "$work/root"
 mount -t tmpfs tmpfs "$work/memory"
 mkdir "$work/memory"/{upper,work}
 if ! mount -t overlay overlay -o "lowerdir=/,upperdir=$work/memory/upper,workdir=$work/memory/work" "$work/root"; then
-  echo "!!! SKIPPED: package: this machine mounts no overlay, so nothing was installed"
+  echo "!!! SKIPPED: package: this machine mounts no overlay, so nothing was installed [needs overlay]"
   exit
 fi
 mount --rbind /proc "$work/root/proc"

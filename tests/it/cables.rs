@@ -2,7 +2,6 @@
 //!
 //! This takes root, `ip` and `nft`. Where it cannot be done, the test says so and passes.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread;
@@ -11,6 +10,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::skip::skip;
 use crate::support::cluster::DEADLINE;
 use crate::support::process::{Job, Reply, command};
 use crate::words;
@@ -156,11 +156,7 @@ fn nodes_behind_pulled_cables_are_away_and_a_laptop_that_moved_is_found() {
     let others = ["friend", "cloud", "laptop"];
     let mut lan = match Lan::new(&["studio", "friend", "cloud", "laptop"]) {
         Ok(lan) => lan,
-        Err(why) => {
-            // Past the test's own output, which nobody sees when it passes.
-            let told = writeln!(std::io::stderr(), "!!! SKIPPED: cables cannot be pulled here: {why}");
-            return told.expect("standard error takes it");
-        }
+        Err(why) => return skip(&["bridge"], format!("cables cannot be pulled: {why}")),
     };
     let (phrase, drive) = (lan.place("phrase.txt"), volume(&lan.place("studio-drive")));
     let init =

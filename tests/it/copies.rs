@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::cluster::DEADLINE;
 use crate::support::disk::files;
 use crate::support::photos::handful;
@@ -71,8 +72,7 @@ fn until(what: &str, done: impl Fn() -> bool) {
 fn waits_in_a_container(cluster: &Cluster, node: &str) {
     let alone = ["--pid", "--fork", "--kill-child=TERM"];
     if !Command::new("unshare").args(alone).arg("true").status().is_ok_and(|status| status.success()) {
-        eprintln!("SKIPPED: this needs root");
-        return;
+        return skip(&["namespaces"], "no process namespace can be made");
     }
     let home = cluster.home(node);
     let plain = command(Some(&home), &["run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"]);
@@ -201,8 +201,7 @@ fn what_root_does_leaves_the_home_to_its_owner() {
     let home = cluster.home("studio");
     for path in files(&home).iter().chain([&home, &home.join("keys")]) {
         if chown(path, Some(1234), Some(1234)).is_err() {
-            eprintln!("SKIPPED: this needs root");
-            return;
+            return skip(&["root"], "files cannot be given to another user");
         }
     }
     cluster.ask("studio", &words!["rekey", "--phrase-file", cluster.phrase()]).done();

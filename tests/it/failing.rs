@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::drive::{MortalDrive, Share};
 use crate::support::photos::handful;
 use crate::support::{Cluster, assert_same};
@@ -23,7 +24,7 @@ fn a_drive_that_died_counts_no_longer_and_is_made_good() {
     let at = cluster.volume("studio", "usb");
     let drive = match MortalDrive::mount(&cluster.place("sectors"), 256 << 20, at.clone()) {
         Ok(drive) => drive,
-        Err(why) => return println!("!!! SKIPPED: no drive could be made that dies: {why}"),
+        Err(why) => return skip(&["loop"], format!("no drive can be made that dies: {why}")),
     };
     cluster.found("studio", &["ssd", "usb"]);
     cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();
@@ -62,7 +63,7 @@ fn a_share_that_hangs_stops_neither_the_node_nor_its_start_nor_the_other_drives(
     std::fs::create_dir(&served).expect("a folder");
     let share = match Share::mount(&served, at.clone()) {
         Ok(share) => share,
-        Err(why) => return println!("!!! SKIPPED: no share could be made that hangs: {why}"),
+        Err(why) => return skip(&["fuse"], format!("no share can be made that hangs: {why}")),
     };
     cluster.found("studio", &["ssd", "hdd", "nas"]);
     cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();

@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::photos::wedding;
 use crate::support::{Cluster, assert_same};
 use crate::words;
@@ -66,12 +67,8 @@ impl Drop for SmallDisk {
 
 /// A small disk for the home of a node that is still to be made; or nothing, said loudly.
 pub fn small_disk(cluster: &Cluster, node: &str) -> Option<SmallDisk> {
-    let disk = SmallDisk::mount(cluster.home(node)).inspect_err(|why| {
-        // Past the test's own output, which nobody sees when it passes.
-        let told = writeln!(std::io::stderr(), "!!! SKIPPED: no small disk can be made here: {why}");
-        told.expect("standard error takes it");
-    });
-    disk.ok()
+    let disk = SmallDisk::mount(cluster.home(node));
+    disk.inspect_err(|why| skip(&["mount"], format!("no small disk can be made: {why}"))).ok()
 }
 
 #[track_caller]

@@ -1,6 +1,8 @@
 //! The promises of the program, kept by real processes: every test drives the real binary through its public
 //! commands and `--json`, and looks at what lies on the disks. One file for each promise.
 
+#[path = "../skip.rs"]
+mod skip;
 mod support;
 
 mod apart;

@@ -11,6 +11,7 @@ use serde_json::Value;
 use sha2::Sha256;
 use tokio::net::TcpSocket;
 
+use crate::skip::skip;
 use crate::support::drive::MortalDrive;
 use crate::support::mail::{self, MailServer};
 use crate::support::photos::handful;
@@ -227,7 +228,7 @@ fn a_drive_that_died_is_told_and_the_photos_are_said_to_be_there() {
     let at = cluster.volume("studio", "hdd");
     let drive = match MortalDrive::mount(&cluster.place("sectors"), 256 << 20, at.clone()) {
         Ok(drive) => drive,
-        Err(why) => return println!("!!! SKIPPED: no drive could be made that dies: {why}"),
+        Err(why) => return skip(&["loop"], format!("no drive can be made that dies: {why}")),
     };
     cluster.found("studio", &["ssd", "hdd"]);
     cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();

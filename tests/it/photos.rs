@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::photos::{bytes, wedding, write};
 use crate::support::{Cluster, Tree, assert_same, camera, column, eventually, tree};
 use crate::words;
@@ -19,7 +20,7 @@ fn collection() -> Option<PathBuf> {
     if folder.join("card").is_dir() {
         return Some(folder);
     }
-    eprintln!("SKIPPED: no photographs in {}; name a folder with SAFELIGHT_PHOTOS", folder.display());
+    skip(&["photos"], "no real photos; SAFELIGHT_PHOTOS names a folder");
     None
 }
 

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::skip::skip;
 use crate::support::cluster::DEADLINE;
 use crate::support::photos::{self, handful, noise, write};
 use crate::support::process::{Job, NodeProcess, command};
@@ -244,8 +245,7 @@ fn drives_that_cannot_be_told_apart_count_as_one_until_they_have_names() {
     let hidden = ["unshare", "--mount", "sh", "-c", script.as_str(), "sh"];
     if !Command::new(hidden[0]).args(&hidden[1..]).arg("true").output().is_ok_and(|out| out.status.success())
     {
-        eprintln!("SKIPPED: this needs root, loop devices and mkfs.ext4");
-        return;
+        return skip(&["loop"], "no ext4 image can be mounted");
     }
     cluster.init("studio", &["hdd"]).done();
     let _node = run_comparing(&cluster, &hidden);

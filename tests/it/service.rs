@@ -8,6 +8,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use crate::skip::skip;
 use crate::support::process::{Job, PATIENCE, command};
 use crate::support::{Cluster, Reply};
 use crate::words;
@@ -189,7 +190,7 @@ fn verify(unit: &Path, manager: &str) {
             let ours: Vec<_> = said.lines().filter(|line| line.contains("safelight")).collect();
             assert!(ours.is_empty(), "{said}");
         }
-        Err(error) => eprintln!("!!! SKIPPED: systemd-analyze verify: {error}"),
+        Err(error) => skip(&[], format!("systemd-analyze: {error}")),
     }
 }
 

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::cluster::failures;
 use crate::support::photos::{handful, noise, one, write};
 use crate::support::{Cluster, assert_same, tree};
@@ -39,8 +40,7 @@ fn a_file_is_read_to_its_end_whatever_its_told_size() {
 fn a_file_that_ends_before_its_told_size_is_not_taken_for_whole() {
     let told_long = Path::new("/sys/kernel/uevent_seqnum");
     let (Ok(meta), Ok(content)) = (fs::metadata(told_long), fs::read(told_long)) else {
-        eprintln!("skipped: this machine shows no {}", told_long.display());
-        return;
+        return skip(&["sysfs"], format!("there is no {}", told_long.display()));
     };
     assert!(meta.len() > content.len() as u64, "the kernel tells a page");
     let cluster = Cluster::easily_safe();

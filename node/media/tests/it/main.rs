@@ -5,5 +5,7 @@ mod mutation;
 mod photos;
 mod process;
 mod samples;
+#[path = "../../../../tests/skip.rs"]
+mod skip;
 mod support;
 mod thumbnails;

@@ -1,13 +1,13 @@
 //! Real files against what ExifTool says of them. They are not part of the repository.
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
+use std::{env, fs};
 
 use chrono::{DateTime, FixedOffset};
 use safelight_media::{Examined, Taken};
 use serde_json::Value;
 
+use crate::skip::skip;
 use crate::support::{assert_child_survives, decode, examine, examiner};
 
 const RAW_TYPES: [&str; 10] = ["ARW", "CR2", "CR3", "CRW", "DNG", "NEF", "ORF", "PEF", "RAF", "RW2"];
@@ -49,9 +49,7 @@ fn entries(set: &str) -> Option<Vec<(PathBuf, Value)>> {
     let named = env::var_os("SAFELIGHT_PHOTOS").map(PathBuf::from);
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/photos");
     let Some(root) = named.or(beside.exists().then_some(beside)) else {
-        // The test harness would swallow `eprintln!`.
-        let warning = format!("\nSKIPPED: the photos in `{set}` were NOT tested. Set SAFELIGHT_PHOTOS.\n");
-        io::stderr().write_all(warning.as_bytes()).unwrap();
+        skip(&["photos"], "no real photos; SAFELIGHT_PHOTOS names a folder");
         return None;
     };
     let folder = root.join(set);

@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{Port, status, until, web};
+use crate::skip::skip;
 use crate::support::drive::system;
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, eventually};
@@ -161,7 +162,7 @@ fn no_camera_card_is_offered_as_a_drive() {
     // In a namespace of their own, so that no other test finds these cards.
     let mounting = ["--mount", "sh", "-ec", MOUNT];
     if let Err(why) = system("unshare", &[&mounting[..], &[trial.to_str().unwrap(), "true"]].concat()) {
-        return println!("!!! SKIPPED: no card could be mounted: {why}");
+        return skip(&["loop"], format!("no card can be mounted: {why}"));
     }
     let (inner, mut run) = (container(&cluster), Command::new("unshare"));
     run.args(mounting).arg(&media).arg(inner.get_program()).args(inner.get_args());
