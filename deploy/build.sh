@@ -5,14 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 image=${1:-safelight:local}
 
-# Without "simd" the coder runs on every processor of the architecture; an image does not know where it will run. It has
-# a folder of its own, so that the usual program stays where people and scripts find it.
-program=${SAFELIGHT_PROGRAM:-}
-if [[ -z $program ]]; then
-  folder=${CARGO_TARGET_DIR:-target}/portable
-  cargo build --release --locked --package safelight --no-default-features --target-dir "$folder"
-  program=$folder/release/safelight
-fi
+program=${SAFELIGHT_PROGRAM:-$(deploy/program.sh)}
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT

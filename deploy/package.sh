@@ -5,13 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 folder=${1:-target/package}
 
-# As in the image: without "simd" it runs on every processor of the architecture.
-program=${SAFELIGHT_PROGRAM:-}
-if [[ -z $program ]]; then
-  build=${CARGO_TARGET_DIR:-target}/portable
-  cargo build --release --locked --package safelight --no-default-features --target-dir "$build"
-  program=$build/release/safelight
-fi
+program=${SAFELIGHT_PROGRAM:-$(deploy/program.sh)}
 version=${SAFELIGHT_VERSION:-$("$program" --version | cut -d ' ' -f 2)}
 architecture=$(dpkg --print-architecture)
 
@@ -22,7 +16,7 @@ share=$root/usr/share
 docs=$share/doc/safelight
 install -d "$root"/{DEBIAN,usr/bin} "$share"/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d} "$docs"
 install -D -m 0644 deploy/safelight.desktop "$share/applications/safelight.desktop"
-install -D -m 0644 node/src/web/assets/icon.svg "$share/icons/hicolor/scalable/apps/safelight.svg"
+install -D -m 0644 "$(find node -path '*/assets/icon.svg')" "$share/icons/hicolor/scalable/apps/safelight.svg"
 install -D -m 0644 deploy/safelight.service "$root/usr/lib/systemd/system/safelight.service"
 strip --strip-debug -o "$root/usr/bin/safelight" "$program"
 chmod 0755 "$root/usr/bin/safelight"
@@ -31,7 +25,7 @@ chmod 0755 "$root/usr/bin/safelight"
 "$program" completions zsh >"$share/zsh/vendor-completions/_safelight"
 "$program" completions fish >"$share/fish/vendor_completions.d/safelight.fish"
 # The pages keep their places, so that the links between them lead somewhere.
-cp --parents README.md LICENSE-* node/docs/*.md deploy/*.md deploy/cloud-init.yaml deploy/nas/compose.yaml "$docs"
+cp --parents README.md LICENSE-* node/docs/*.{md,png} deploy/*.md deploy/cloud-init.yaml deploy/nas/compose.yaml "$docs"
 
 # What the program is made of wants its licences to travel with it. Each text is written once.
 licences() {
@@ -51,7 +45,7 @@ licences() {
         cat "$file"
       fi
     done
-  done < <(cargo tree --locked --package safelight --edges normal --prefix none --format $'{p}\t{l}' | grep -v ' (\*)$' | grep -v '(/' | sort -u)
+  done < <(cargo tree --locked --package safelight --no-default-features --edges normal --prefix none --format $'{p}\t{l}' | grep -v ' (\*)$' | grep -v '(/' | sort -u)
 }
 {
   printf 'Safelight is licensed under MIT or Apache-2.0, as you like.\n\n'

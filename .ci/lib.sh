@@ -1,0 +1,259 @@
+# shellcheck shell=bash
+# Shared by .ci/run and .ci/full: steps, skips, tools and the cache. Source it in the root of the repository.
+
+# Everything is built once, so incremental state would only cost time and room. Panics name their line without debug info.
+export CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=0 CARGO_PROFILE_RELEASE_DEBUG=0
+export CARGO_TERM_COLOR=never CARGO_NET_RETRY=5
+# Most tests of the real program wait for nodes to notice something.
+RUST_TEST_THREADS=$((3 * $(nproc)))
+export RUST_TEST_THREADS
+# The scripts look for programs in ./target.
+unset CARGO_TARGET_DIR SAFELIGHT_PROGRAM SAFELIGHT_TEST_PROGRAM
+export PATH=$PWD/target/tools/bin:$PWD/target/promtool/usr/bin:$PATH:/usr/sbin:/sbin
+
+# Data that is not in the repository.
+photos=${SAFELIGHT_PHOTOS:-../shared/photos}
+releases=${SAFELIGHT_RELEASED:-../shared/released}
+advisories=${SAFELIGHT_ADVISORIES:-../shared/advisories}
+
+# --- Steps ---
+
+logs=$PWD/target/ci
+declare -A running=()
+
+# begin NAME: starts a run, whose logs go to target/ci/NAME.
+begin() {
+  logs=$logs/$1
+  rm -rf "$logs"
+  mkdir -p "$logs"
+  touch "$logs"/{times,origin,skips}
+  trap 'kill -- "${running[@]/#/-}" 2>/dev/null || true' EXIT
+  trap 'exit 130' INT TERM HUP
+}
+
+# start NAME COMMAND...: begins a step in the background, in a process group of its own.
+start() {
+  local name=$1
+  # shellcheck disable=SC2034 # The trap reads it.
+  local begun=$SECONDS
+  shift
+  : >"$logs/$name.log"
+  set -m
+  (
+    set +m
+    trap '{ echo "$((SECONDS - begun))"; times; } >"$logs/$name.time"' EXIT
+    "$@"
+  ) </dev/null >>"$logs/$name.log" 2>&1 &
+  set +m
+  running[$name]=$!
+}
+
+# finish NAME: shows a step's output until it ends. A failure, or a skip that this machine has no excuse for, ends the run.
+finish() {
+  local name=$1 status=0
+  printf '\n==> %s\n' "$name"
+  tail --lines +1 --follow --sleep-interval 0.1 --pid "${running[$name]}" "$logs/$name.log" &
+  wait $!
+  wait "${running[$name]}" || status=$?
+  unset 'running[$name]'
+  # `times` prints user and system time as in 1m2.5s, for the shell and for its children.
+  awk -F '[ms ]+' -v name="$name" 'NR == 1 { wall = $1 } NR > 1 { cpu += 60 * ($1 + $3) + $2 + $4 }
+    END { printf "%6d %6.0f  %s\n", wall, cpu, name }' "$logs/$name.time" >>"$logs/times" || true
+  ((status == 0)) || fail "$name" "exit code $status" "$status"
+  judge_skips "$name"
+}
+
+# step NAME COMMAND...
+step() {
+  start "$@"
+  finish "$1"
+}
+
+# fail NAME WHY [STATUS]
+fail() {
+  summary "$logs"
+  printf 'CI FAILED in "%s" after %d s: %s\n' "$1" "$SECONDS" "$2"
+  exit "${3:-1}"
+}
+
+# summary FOLDER...: times and skips of these runs.
+summary() {
+  printf '\n%6s %6s  %s\n' 'wall s' 'CPU s' step
+  cat "${@/%//times}"
+  sed 's/^/build of /' "${@/%//origin}"
+  cat "${@/%//skips}"
+  printf 'skipped: %d\n' "$(cat "${@/%//skips}" | wc -l)"
+}
+
+# The files of the repository, with or without Git.
+files() {
+  find . \( -name .git -o -name target -o -name __pycache__ \) -prune -o -type f -printf '%P\n' | LC_ALL=C sort
+}
+
+# checksum: of the files that standard input names.
+checksum() { xargs --delimiter '\n' sha256sum | sha256sum | cut -c 1-16; }
+
+# --- Skips ---
+#
+# Tests (tests/skip.rs) and scripts report a skip with one line:
+#
+#   !!! SKIPPED: WHAT: WHY [needs NEED...]
+#
+# It is excused only if this machine lacks one of the needs. A missing tool is no excuse: add it to `install_tools`.
+
+# skip WHAT WHY NEED
+skip() { printf '!!! SKIPPED: %s: %s [needs %s]\n' "$@"; }
+
+# isolated SCRIPT: runs it in an empty folder and in namespaces that take its mounts and processes along.
+isolated() {
+  local folder status=0
+  folder=$(mktemp -d)
+  (cd "$folder" && mkdir a b && timeout 60 unshare --mount --pid --fork --kill-child sh -ec "$1") || status=$?
+  rm -rf "$folder"
+  return "$status"
+}
+
+# machine_has NEED: tries it out. An unknown need counts as present, so that a misspelt one excuses nothing.
+machine_has() {
+  case $1 in
+    root) ((EUID == 0)) ;;
+    non-root) ((EUID != 0)) ;;
+    namespaces) unshare --mount --net --pid --fork --mount-proc true ;;
+    mount) isolated 'mount -t tmpfs none a' ;;
+    loop) isolated 'truncate -s 16M image; mkfs.ext4 -q image; mount -o loop image a' ;;
+    btrfs) isolated 'truncate -s 128M image; mkfs.btrfs -q image; mount -o loop image a' ;;
+    fuse) isolated 'bindfs a b' ;;
+    overlay) isolated 'mount -t tmpfs none a; mkdir a/u a/w; mount -t overlay none -o lowerdir=/,upperdir=a/u,workdir=a/w b' ;;
+    bridge) unshare --net sh -ec 'ip link add lan type bridge; ip link add type veth; nft add table bridge probe' ;;
+    ptrace) strace -f -o /dev/null -e inject=fsync:delay_enter=1 true ;;
+    sysfs) cat /sys/kernel/uevent_seqnum ;;
+    shm) [[ -d /dev/shm && -e /proc/mounts ]] ;;
+    docker) docker version ;;
+    photos) [[ -d $photos/card ]] ;;
+    releases) [[ -d $releases ]] ;;
+    advisories) [[ -d $advisories/crates ]] ;;
+  esac </dev/null >/dev/null 2>&1
+}
+
+judge_skips() {
+  local line needs need is_excused unexcused=0
+  while IFS= read -r line; do
+    needs=() is_excused=0
+    if [[ $line =~ \[needs\ ([a-z -]+)\]$ ]]; then read -ra needs <<<"${BASH_REMATCH[1]}"; fi
+    for need in "${needs[@]}"; do machine_has "$need" || is_excused=1; done
+    if ((!is_excused)); then
+      line+=" <- NOT EXCUSED"
+      unexcused=$((unexcused + 1))
+    fi
+    printf '%s\n' "$line" >>"$logs/skips"
+  done < <(grep --text --only-matching '!!! SKIPPED: .*' "$logs/$1.log" | sort -u)
+  ((unexcused == 0)) || fail "$1" "$unexcused skipped, although this machine could run them"
+}
+
+# --- Tools ---
+
+# debian COMMAND:PACKAGE...: installs the packages whose command or file is missing.
+debian() {
+  local tool missing=()
+  for tool; do
+    command -v "${tool%:*}" >/dev/null || [[ $tool == /* && -e ${tool%:*} ]] || missing+=("${tool#*:}")
+  done
+  ((${#missing[@]})) || return 0
+  echo "installing ${missing[*]}"
+  apt-get update -qq || true
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+}
+
+compilers() {
+  debian cc:gcc /usr/include/stdio.h:libc6-dev
+  cargo --version
+  rustc --version
+  cargo fmt --version
+  cargo clippy --version
+}
+
+# The tools of .ci/run. Those that only .ci/full needs are listed there.
+install_tools() {
+  debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip shellcheck:shellcheck \
+    ip:iproute2 nft:nftables losetup:mount mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools mkfs.btrfs:btrfs-progs bindfs:bindfs \
+    strace:strace perl:perl systemd-analyze:systemd rclone:rclone pebble:pebble \
+    chromium:chromium chromedriver:chromium-driver /usr/share/fonts/opentype/inter:fonts-inter
+  if ! cmp --silent .ci/tools.txt target/tools/tools.txt; then
+    rm -rf target/tools
+    pip3 install --quiet --target target/tools --no-deps --only-binary :all: --require-hashes --requirement .ci/tools.txt
+    cp .ci/tools.txt target/tools/
+  fi
+  # Debian's package would start a Prometheus server, so promtool is only unpacked from it. Debian 13 has it separately.
+  if ! command -v promtool >/dev/null; then
+    local package=prometheus
+    apt-get update -qq || true
+    if apt-cache show promtool 2>/dev/null | grep '^Package:' >/dev/null; then package=promtool; fi
+    mkdir -p target/promtool
+    (cd target/promtool && apt-get download -qq "$package" && dpkg-deb --extract "$package"_*.deb .)
+  fi
+}
+
+# offline COMMAND...: in a network with nothing but loopback, so that nodes call neither router nor neighbours.
+offline() { unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
+
+# --- Cache of built dependencies ---
+#
+# One folder for each profile, holding what Cargo built for crates from the registry. Cargo judges local crates by file times,
+# which say nothing across clones, so those are removed both before saving and after restoring.
+
+cache=${SAFELIGHT_CACHE-${XDG_CACHE_HOME:-$HOME/.cache}/safelight-ci}
+# Dependencies that are no longer used pile up. A folder that has grown beyond this is not restored, and so begins anew.
+cache_mib_max=8000
+
+# Cargo notices a new rustc, but not a new C compiler or another processor.
+toolchain() { { rustc -vV && cc --version && grep -Em 1 '^(flags|Features)' /proc/cpuinfo; } | sha256sum | cut -c 1-16; }
+
+# remove_local_crates TARGET_DIR FOLDER
+remove_local_crates() {
+  local names name packages=()
+  # Only crates from a registry have a source in the lock file.
+  names=$(awk -F '"' '/^name = / { name = $2 } /^source = / { name = "" } /^$/ && name { print name; name = "" }
+    END { if (name) print name }' Cargo.lock)
+  for name in $names; do packages+=(--package "$name"); done
+  cargo clean --quiet --target-dir "$1" --profile "${2/debug/dev}" "${packages[@]}"
+}
+
+# restore_cache FOLDER...: fills target/FOLDER (debug, release or dist), unless something was built there already.
+restore_cache() {
+  local folder incoming=target/incoming
+  for folder; do
+    if [[ -e target/$folder ]]; then
+      echo "$folder: built before in this clone"
+    elif [[ -n $cache && $(cat "$cache/$folder/toolchain" 2>/dev/null) == "$(toolchain)" ]] &&
+      (($(du -sm "$cache/$folder" | cut -f 1) <= cache_mib_max)) &&
+      rm -rf "$incoming" && mkdir "$incoming" &&
+      flock --shared "$cache/lock" cp --archive --reflink=auto "$cache/$folder/." "$incoming" &&
+      remove_local_crates "$incoming" "$folder" && mv "$incoming/$folder" target/; then
+      echo "$folder: dependencies from $cache"
+    else
+      echo "$folder: from nothing"
+    fi
+  done | tee "$logs/origin"
+  rm -rf "$incoming"
+}
+
+# save_cache FOLDER...: does nothing if the manifests are as they were. A cache that cannot be written fails nothing.
+save_cache() {
+  [[ -n $cache ]] || return 0
+  local folder inputs new
+  inputs=$(toolchain)-$(files | grep -E '(^|/)Cargo\.(toml|lock)$|^\.ci/' | checksum)
+  for folder; do
+    if [[ $(cat "$cache/$folder/inputs" 2>/dev/null) == "$inputs" ]] && ! grep -qx "$folder: from nothing" "$logs/origin"; then
+      continue
+    fi
+    new=$cache/new.$$
+    if mkdir -p "$new/$folder" && cp --archive --reflink=auto "target/$folder"/{.fingerprint,build,deps} "$new/$folder" &&
+      remove_local_crates "$new" "$folder" && toolchain >"$new/toolchain" && echo "$inputs" >"$new/inputs" &&
+      (flock 9 && rm -rf "${cache:?}/$folder" && mv "$new" "$cache/$folder") 9>"$cache/lock"; then
+      echo "$folder: saved to $cache"
+    else
+      echo "$folder: cannot be saved to $cache"
+      rm -rf "$new"
+    fi
+  done
+}
