@@ -8,12 +8,17 @@ use super::photos::{noise, write};
 pub fn jpeg(camera: &str, time: &str) -> Vec<u8> {
     let colours = noise(0, blake3::hash(format!("{camera}{time}").as_bytes()).as_bytes()[0].into(), 3 * 48);
     let pixels: Vec<u8> = colours.chunks(3).flat_map(|colour| colour.repeat(6400)).collect();
+    encode(camera, time, &pixels)
+}
+
+/// The same of given pixels: red, green and blue, row by row.
+pub fn encode(camera: &str, time: &str, pixels: &[u8]) -> Vec<u8> {
     let mut encoder = mozjpeg::Compress::new(mozjpeg::ColorSpace::JCS_RGB);
     encoder.set_fastest_defaults();
     encoder.set_size(640, 480);
     let mut encoder = encoder.start_compress(Vec::new()).expect("begins");
     encoder.write_marker(mozjpeg::Marker::APP(1), &[b"Exif\0\0", &tiff(camera, time, &[])[..]].concat());
-    encoder.write_scanlines(&pixels).expect("written");
+    encoder.write_scanlines(pixels).expect("written");
     encoder.finish().expect("ends")
 }
 

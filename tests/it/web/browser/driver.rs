@@ -62,7 +62,7 @@ impl Browser {
         eventually(|| self.call("/goog/cdp/execute", json!({"cmd": command, "params": parameters})))
     }
 
-    fn screen(&self, width: u32, height: u64, scheme: &str) {
+    pub fn screen(&self, width: u32, height: u64, scheme: &str) {
         self.devtools(
             "Emulation.setDeviceMetricsOverride",
             json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false}),
@@ -151,6 +151,13 @@ impl Browser {
         self
     }
 
+    /// Saves the screen as `NAME.png`.
+    pub fn screenshot(&self, name: &str) {
+        let picture = self.devtools("Page.captureScreenshot", json!({}));
+        let picture = BASE64.decode(picture["data"].as_str().unwrap().as_bytes()).unwrap();
+        fs::write(format!("{}/{name}.png", setting("SAFELIGHT_SCREENSHOTS")), picture).unwrap();
+    }
+
     /// Keeps screenshots, and checks the page as a dark phone and a light desktop show it: axe-core finds nothing, its pictures
     /// load, and nothing sticks out at the side, even with text of twice the size.
     #[track_caller]
@@ -158,7 +165,6 @@ impl Browser {
         if !self.has_script {
             return self;
         }
-        let setting = |name| env::var(name).expect("tests/web/run sets it");
         self.run(&format!(
             "if (!window.axe) {{ {} }}",
             fs::read_to_string(setting("SAFELIGHT_AXE")).unwrap()
@@ -171,9 +177,7 @@ impl Browser {
                 scheme,
             );
             let findings = self.run(include_str!("audit.js"));
-            let picture = self.devtools("Page.captureScreenshot", json!({}));
-            let picture = BASE64.decode(picture["data"].as_str().unwrap().as_bytes()).unwrap();
-            fs::write(format!("{}/{name}-{width}.png", setting("SAFELIGHT_SCREENSHOTS")), picture).unwrap();
+            self.screenshot(&format!("{name}-{width}"));
             assert_eq!(findings, json!([]), "{name} at {width} pixels");
         }
         let log = self.call("/se/log", json!({"type": "browser"})).unwrap().to_string();
@@ -181,6 +185,10 @@ impl Browser {
         self.screen(self.width, 844, "light");
         self
     }
+}
+
+fn setting(name: &str) -> String {
+    env::var(name).expect("tests/web/run sets it")
 }
 
 impl Drop for Browser {

@@ -2,6 +2,7 @@
 
 mod driver;
 mod jobs;
+mod readme;
 mod tour;
 
 use std::path::PathBuf;
