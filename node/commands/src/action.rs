@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 
 use crate::app::App;
 
-/// What a running node can be asked, and what it does then.
+/// A request to a running node, with its handler.
 pub trait Action: Serialize + DeserializeOwned + JsonSchema + Send {
     /// What it answers with.
     type Document: Serialize + JsonSchema;

@@ -20,7 +20,7 @@ pub struct KitDoc {
     pub out: Option<String>,
 }
 
-/// What must be left for the photos to come back. Kits, help and pages all say it in these words; the lines fit on paper.
+/// Explains which computers a recovery needs. Kits, help and pages all say it in these words; the lines fit on paper.
 pub const WHAT_MUST_SURVIVE: &str = "\
 One computer's address is the way in. The photos are rebuilt from pieces on all
 computers that survive, so turn them all on. Under the usual rule, 3-2-1, any one
@@ -40,7 +40,7 @@ pub enum Block {
     Command(&'static str),
 }
 
-/// How to recover, by the pages and by commands.
+/// Recovery instructions, for the pages and for the command line.
 pub const INSTRUCTIONS: [Block; 12] = [
     Block::Heading("If the studio is gone and other computers still run"),
     Block::Text(WHAT_MUST_SURVIVE),

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use safelight_proto::id::Hash;
 
-/// What a file has to be to count as restored.
+/// The content and attributes that a restored file must have.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted {
     /// Bytes.

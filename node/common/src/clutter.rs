@@ -78,7 +78,7 @@ const LITTER: [&str; 9] = [
 /// Our own: where copies for the working folder lie until they are checked.
 pub const INCOMING: &str = ".safelight-incoming";
 
-/// What an ingest leaves out, by its usual spelling.
+/// Returns the usual spelling of a name that ingests skip.
 pub fn litter(name: &OsStr) -> Option<&'static str> {
     LITTER.into_iter().find(|known| name.eq_ignore_ascii_case(known))
 }

@@ -12,7 +12,7 @@ pub const NAME: &str = "SAFELIGHT_NAME";
 
 pub const PLACE: &str = "SAFELIGHT_PLACE";
 
-/// Where a container without a code serves its first pages. The image sets it.
+/// Variable with the address of the set-up pages, for a container without a code. The image sets it.
 pub const SETUP: &str = "SAFELIGHT_SETUP";
 
 /// More drives have more behind it: `SAFELIGHT_DRIVE_2`.

@@ -9,7 +9,7 @@ use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
 
-/// What is in a file, as catalogs tell it.
+/// Identifies a file by its content, as catalogs do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Content {
     pub bytes: u64,

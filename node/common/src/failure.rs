@@ -34,7 +34,7 @@ pub struct Failure {
     pub source: Option<Arc<dyn Error + Send + Sync>>,
 }
 
-/// What can go wrong in one area.
+/// An error with a stable code, an exit code and a next step.
 pub trait Explain: Error + Serialize + Send + Sync + 'static {
     /// The command or step to try next.
     fn next(&self) -> Option<Advice>;
@@ -116,12 +116,12 @@ impl PartialEq for Failure {
 
 impl Eq for Failure {}
 
-/// For serde: an error of the system by its text.
+/// Serializes a value, such as an I/O error, as its text.
 pub fn as_text<T: Display, S: Serializer>(error: &T, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(error)
 }
 
-/// For serde: a path as people see it, which need not be valid text.
+/// Serializes a path as it is displayed; it need not be valid UTF-8.
 pub fn as_display_path<S: Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(&path.display())
 }

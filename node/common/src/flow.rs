@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep_until};
 
-/// Who looks at passing bytes.
+/// Observer of the bytes that pass through a [`Flow`].
 pub trait Note {
     /// So many bytes have passed; the next wait until the moment that this returns.
     fn passed(&mut self, bytes: u64) -> Option<Instant>;

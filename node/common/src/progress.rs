@@ -30,7 +30,7 @@ fn eta(progress: &Progress, moved: u64, time: Duration) -> Option<Duration> {
         .then(|| Duration::from_secs_f64(left as f64 / pace))
 }
 
-/// How far it is, in words.
+/// Formats progress as one line.
 pub fn line(progress: &Progress, eta: Option<Duration>) -> String {
     let mut parts = vec![plain(&progress.phase)];
     match (progress.files_done, progress.files_total) {

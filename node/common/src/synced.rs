@@ -45,7 +45,7 @@ pub struct Synced {
     pub folder: PathBuf,
 }
 
-/// Who syncs `path`, or a folder above it.
+/// Detects a cloud service that syncs `path` or one of its ancestors.
 pub fn synced(path: &Path) -> Option<Synced> {
     // A link may lead into a synced folder, also to what is not there yet.
     let found = real(path).ancestors().find_map(|folder| Some((service_of(folder)?, folder.to_owned())));

@@ -53,7 +53,7 @@ impl io::Write for Memory {
     }
 }
 
-/// How much is said unless `RUST_LOG` decides.
+/// Default log level, unless `RUST_LOG` is set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Detail {
     /// Warnings: for a command that ends soon.

@@ -126,7 +126,7 @@ pub enum HomeState {
     HeldUp,
 }
 
-/// What the owner has to know and to do; nothing while there is room.
+/// Returns the warning for the owner; `None` while there is room.
 pub fn warning(home: &HomeDoc) -> Option<Advice> {
     let (path, free, total) = (&home.path, bytes(home.free_bytes), bytes(home.total_bytes));
     let needed = match home.needed_bytes {

@@ -10,7 +10,7 @@ use safelight_proto::record::Roll;
 use safelight_proto::shard::padded;
 use unicode_normalization::UnicodeNormalization;
 
-/// What the sealed texts are that hold shoots' names.
+/// Purpose label under which shoot names are sealed.
 pub const SHOOT_NAME: &str = "shoot name";
 
 /// Names of shoots and sizes of files, which records do not tell, opened once.
@@ -90,7 +90,7 @@ fn open_name(key: &ReadingKey, library: LibraryId, roll: &Roll) -> Option<String
     open_text(key, library, SHOOT_NAME, &roll.shoot_name).ok()
 }
 
-/// How names are compared: Unicode's composed form, outer spaces gone.
+/// Normalizes a name for comparison: NFC, trimmed.
 pub fn normal_name(name: &str) -> String {
     name.trim().nfc().collect()
 }

@@ -32,7 +32,7 @@ const SETS: usize = 2;
 /// Rounds that make each guess slow.
 const ROUNDS: NonZeroU32 = NonZeroU32::new(200_000).expect("not zero");
 
-/// Where the store keeps the hashes, the last check, and since when it is waited for.
+/// Store keys of the hashes, the time of the last check, and the time since which one is due.
 pub const QUIZ_KEY: &str = "phrase.quiz";
 
 pub const CHECKED_KEY: &str = "phrase.checked";
@@ -104,7 +104,7 @@ pub fn checked_here(store: &Store) -> u64 {
     store.setting(CHECKED_KEY).and_then(|at| at.parse().ok()).unwrap_or_default()
 }
 
-/// When the phrase was last checked, on any studio; nothing on a vault.
+/// Returns when the phrase was last checked on any studio; `None` on a vault.
 pub async fn state(engine: &Arc<Engine>) -> Result<Option<PhraseDoc>, Failure> {
     if engine.reading_key.is_none() {
         return Ok(None);

@@ -49,7 +49,7 @@ pub fn nodes_named(node: &safelight_core::node::Node, text: &str) -> Vec<NodeId>
     named_among(node, text, &node.manifest().members().iter().map(|(id, _)| *id).collect())
 }
 
-/// The same, of these nodes.
+/// Returns those of `nodes` that `text` names, by name or id prefix.
 pub fn named_among(node: &safelight_core::node::Node, text: &str, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
     let named = |id: &&NodeId| {
         let info = node.manifest().node(id);

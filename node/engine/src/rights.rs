@@ -17,7 +17,7 @@ pub fn studio_only(engine: &Engine, what: &str) -> Result<(), Failure> {
     }
 }
 
-/// What changes something is refused on a node that does not belong to the library, or no more: it would come to nothing,
+/// Refuses changes on a node that is not a member of the library, or no longer: they would come to nothing,
 /// and look as if it had.
 pub async fn members_only(engine: &Arc<Engine>) -> Result<(), Failure> {
     let (belongs, removed) = engine.core.ask(|node| (node.belongs(), node.is_removed())).await?;

@@ -43,7 +43,7 @@ pub type Drafts = BTreeMap<u8, Draft>;
 #[derive(Debug)]
 pub struct Ended;
 
-/// See the module's documentation. When it is dropped, so are the drafts.
+/// Handle of the thread that codes and writes a roll. Dropping it removes the drafts.
 pub struct Writer {
     batches: Option<SyncSender<SealedBatch>>,
     buffers: Receiver<Vec<u8>>,

@@ -62,7 +62,7 @@ pub struct CardDoc {
     pub looks_like: Option<String>,
 }
 
-/// Where cards are mounted, each with a mark that tells it from the next one there. Blocks.
+/// Lists the mounted cards, each with a mark that tells it from the next one there. Blocks.
 pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
     removable().into_iter().filter(|(folder, _)| !of_cameras(folder).is_empty()).collect()
 }
@@ -82,7 +82,7 @@ fn of_cameras(folder: &Path) -> Vec<PathBuf> {
     FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(|path| path.is_dir()).collect()
 }
 
-/// What is in `folder`, if a camera has written there.
+/// Describes the card at `folder`, if a camera has written there.
 pub async fn card_at(engine: &Arc<Engine>, folder: &Path, reporter: &Reporter) -> Option<CardDoc> {
     let (folder, reporter) = (folder.to_owned(), reporter.clone());
     let (card, newest) = blocking(move || {

@@ -7,7 +7,7 @@ use safelight_core::node::Node;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{Hash, NodeId, RollId};
 
-/// What each node waits for of `rolls`, in bytes, less what went to it already of shards that it has not receipted yet:
+/// Bytes of `rolls` that each node still needs, less the parts of unfinished shards that were sent to it:
 /// a shard can be gigabytes, and it counts as there only when all of it is.
 pub fn pending_bytes(
     node: &Node,

@@ -219,7 +219,7 @@ pub fn find_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure
     }
 }
 
-/// The same for commands that change nothing: a part of the name will do, in any spelling, if it fits one shoot alone.
+/// Like [`find_shoot`], for commands that change nothing: a part of the name will do, in any spelling, if it fits one shoot alone.
 pub fn guess_shoot(shoots: &[ShootView], text: &str) -> Result<ShootView, Failure> {
     find_shoot(shoots, text).or_else(|failure| match alike(shoots, text)[..] {
         [one] => Ok(one.clone()),
@@ -313,7 +313,7 @@ pub async fn shoot_of(engine: &Arc<Engine>, text: String) -> Result<ShootView, F
     find_shoot(&list_shoots(engine).await?, &text)
 }
 
-/// See [`all_shoots`].
+/// Asks the core for [`all_shoots`].
 pub async fn list_shoots(engine: &Arc<Engine>) -> Result<Vec<ShootView>, Failure> {
     let asked = Arc::clone(engine);
     Ok(engine.core.ask(move |node| all_shoots(node, &asked.names, asked.reading_key.as_ref())).await?)
@@ -337,7 +337,7 @@ pub fn report_guess(shoot: &ShootView, typed: &str, reporter: &Reporter) {
     }
 }
 
-/// What to call a shoot whose name does not open.
+/// A shoot's name, or its short id if the name cannot be decrypted.
 pub fn title(shoot: &ShootView) -> String {
     let id = || shoot.ids.first().map_or_else(String::new, |id| id.short());
     shoot.name.clone().unwrap_or_else(|| format!("shoot {}", id()))

@@ -26,7 +26,7 @@ pub struct FileTally {
     pub rules: BTreeMap<String, u64>,
 }
 
-/// What became of a file.
+/// The result for one file.
 #[derive(Debug, Clone, Copy)]
 pub enum Fate<'a> {
     Stored,

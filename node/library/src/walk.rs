@@ -28,7 +28,7 @@ pub struct Entry {
     pub kind: Kind,
 }
 
-/// What was found.
+/// The kind of entry that a walk found.
 #[derive(Debug)]
 pub enum Kind {
     /// A file to take in.

@@ -26,7 +26,7 @@ pub const MAX_WATCHED: usize = 64;
 /// Under which [`WatchSettings`] stands in the store.
 const KEY: &str = "watching";
 
-/// What the owner of this node wants watched.
+/// The folders and cards that this node watches.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct WatchSettings {
     pub folders: Vec<WatchedFolder>,
@@ -72,7 +72,7 @@ impl WatchSettings {
     }
 }
 
-/// What a course is kept of.
+/// Identifies one thing that is watched.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WatchTarget {
     Folder(PathBuf),
@@ -81,7 +81,7 @@ pub enum WatchTarget {
     Cards,
 }
 
-/// How something that is watched fares.
+/// State of one watched target.
 #[derive(Debug, Clone, Default)]
 pub struct WatchState {
     /// Files taken in, since this node started.
@@ -180,7 +180,7 @@ impl Watches {
     }
 }
 
-/// What people are asked when many files have gone from the working folder.
+/// The question for the owner after many files have gone from the working folder.
 pub fn missing_question(files: u64) -> Advice {
     advice!(
         "{} missing in the working folder; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",

@@ -7,7 +7,7 @@ use safelight_proto::id::LibraryId;
 use crate::address::Endpoint;
 use crate::listen::ListenError;
 
-/// How a node appears on the network.
+/// A node's identity and listen addresses.
 #[derive(Clone)]
 pub struct NetConfig {
     /// The seed of the node's ed25519 key.

@@ -17,7 +17,7 @@ pub struct Connection {
     pub agent: Option<String>,
 }
 
-/// How bytes go to a connected node.
+/// The kind of route to a connected node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Way {
     /// Within one home or office.

@@ -42,7 +42,7 @@ pub fn everywhere() -> Vec<SocketAddr> {
     vec![(Ipv4Addr::UNSPECIFIED, DEFAULT_PORT).into(), (Ipv6Addr::UNSPECIFIED, DEFAULT_PORT).into()]
 }
 
-/// Where to listen when a name stands for `addresses`: on those that this machine has. One with none of them stands behind a
+/// Returns the listen addresses for a name that resolves to `addresses`: those of this machine. One with none of them stands behind a
 /// router that has, and listens everywhere.
 pub fn behind_name(addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let port = addresses.first().map_or(DEFAULT_PORT, SocketAddr::port);

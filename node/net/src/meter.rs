@@ -27,7 +27,7 @@ pub struct Meter {
     gauges: Mutex<BTreeMap<NodeId, Gauges>>,
 }
 
-/// How fast bytes went between this node and another, bytes a second; nothing where too few have.
+/// Measured throughput to and from a peer, in bytes a second; `None` after too few bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Speed {
     pub up: Option<f64>,
@@ -81,7 +81,7 @@ impl Line {
     }
 }
 
-/// What went to one peer since the last pause.
+/// Bytes sent to one peer since the last pause.
 #[derive(Debug, Clone, Default)]
 pub struct Sent {
     pub bytes: u64,

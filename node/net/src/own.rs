@@ -20,7 +20,7 @@ const TRY_AGAIN: Duration = Duration::from_secs(20 * 60);
 /// Guessed addresses that are tried, the latest.
 const GUESSES: usize = 4;
 
-/// Where an address comes from. Of two the surer one is named.
+/// Origin of an own address. Of two origins the more reliable one is kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
     /// This machine has it.

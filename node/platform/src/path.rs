@@ -13,7 +13,7 @@ pub fn from_vec(bytes: Vec<u8>) -> OsString {
     OsString::from_vec(bytes)
 }
 
-/// What is at `path`, or the nearest folder above it that is there.
+/// Returns `path`, or its nearest ancestor that exists.
 pub fn existing(path: &Path) -> &Path {
     let above = path.ancestors().find(|above| above.exists());
     above.unwrap_or(Path::new("."))

@@ -40,7 +40,7 @@ impl From<(&Roll, CatalogBlobError)> for CatalogError {
     }
 }
 
-/// See the module's documentation. Blocks.
+/// The folder of sealed catalogs. Its methods block.
 #[derive(Debug, Clone)]
 pub struct Catalogs {
     folder: PathBuf,

@@ -28,9 +28,9 @@ const DATABASE: &str = "node.redb";
 const API: &str = "api.json";
 /// The token alone, for programs that read it from a file.
 const TOKEN: &str = "api.token";
-/// In which ways people are told of things, with the secrets that it takes.
+/// File with the alert channels and their secrets.
 pub const WAYS: &str = "notify.json";
-/// What they were told.
+/// File with the alerts that were sent.
 pub const NOTES: &str = "notified.json";
 /// Held by the running node; contains its process id.
 const LOCK: &str = "lock";

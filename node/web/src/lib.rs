@@ -38,7 +38,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::access::shield;
 
-/// All of it, for a listener that says who calls. Whoever has `token` is the owner.
+/// All routes, for a listener that identifies the caller. Whoever has `token` is the owner.
 pub fn routes(app: &Arc<App>, token: Token, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
     let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
     let private = dashboard::routes(app, stop, jobs).merge(for_phones);

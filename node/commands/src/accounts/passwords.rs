@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 /// A hash takes 19 MiB and a whole core, so one is made at a time. Whoever waits holds a connection, and those are bounded.
 static TURN: Semaphore = Semaphore::const_new(1);
 
-/// What is kept in place of a password.
+/// Hashes a password for storage.
 pub async fn hash(password: String) -> Result<String, Failure> {
     let made = in_turn(password, |typed| {
         Argon2::default().hash_password(normal(typed).as_bytes()).map(|hash| hash.to_string())

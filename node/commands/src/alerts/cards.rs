@@ -13,7 +13,7 @@ const NEWS: u64 = 86_400_000;
 /// Nobody waits longer for a card, milliseconds.
 const FORGOTTEN: u64 = 60 * NEWS;
 
-/// What one ingest took in.
+/// The files of one ingest, tracked until their card may be formatted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Card {
     /// By this it is told from others: random.

@@ -11,7 +11,7 @@ use super::event::Kind;
 /// Most events that a message names; the rest is a number.
 const MAX_NAMED: usize = 20;
 
-/// What a message says of one event.
+/// The part of a message that concerns one event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Line {
     pub event: Kind,

@@ -76,7 +76,7 @@ impl Pace {
     }
 }
 
-/// When people are told of things, and how often.
+/// Reads the delays and the repeat interval of alerts from the settings.
 pub fn pace(store: &Store) -> Pace {
     let set = |key: &str| {
         let default =

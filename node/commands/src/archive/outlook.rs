@@ -14,7 +14,7 @@ pub fn told(folder: &FolderDoc) -> String {
     format!("{} ({}, {})", folder.shoot, counted(folder.files, "file", "files"), bytes(folder.bytes))
 }
 
-/// What people want to know before it begins.
+/// Estimates an import before it begins.
 pub fn outlook(found: &ArchiveDoc) -> Vec<String> {
     let (before, new): (Vec<_>, Vec<_>) = found.shoots().partition(|folder| folder.taken_in);
     let (files, size) = (new.iter().map(|f| f.files).sum(), new.iter().map(|f| f.bytes).sum());

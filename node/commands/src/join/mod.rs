@@ -58,7 +58,7 @@ pub struct Joining {
     _keep_alive: AbortOnDropHandle<()>,
 }
 
-/// What people compare before a studio is let in.
+/// The code that people compare before a studio is admitted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Compare {
     /// What both screens show.

@@ -23,7 +23,7 @@ pub struct Speeds {
     pub hours: Option<Hours>,
 }
 
-/// What is on its way or to be done now, as `status` tells it.
+/// Pending transfers, as `status` shows them.
 pub fn work(node: &Node, speeds: &Speeds) -> Vec<LinkDoc> {
     let mut work = links(node, &[], speeds, &node.work());
     let due = |sparse: &Sparse| !matches!(sparse.packing, Packing::Quarantine(_));

@@ -51,7 +51,7 @@ pub fn inbox(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Vec<ShootV
     shoots_of(node, names, key, waits)
 }
 
-/// What is told of them: a line for each shoot and vault, the latest first.
+/// Describes parcels: a line for each shoot and vault, the latest first.
 pub fn lines(node: &Node, shoots: &[ShootView]) -> Vec<ParcelDoc> {
     let mut lines: Vec<ParcelDoc> = shoots.iter().flat_map(|shoot| lines_of(node, shoot)).collect();
     lines.sort_by(|one, other| other.taken_in.cmp(&one.taken_in));

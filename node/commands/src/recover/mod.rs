@@ -69,7 +69,7 @@ const RETURN: Duration = Duration::from_secs(30);
 /// Members that can be reached are reached within this time of the first.
 const GATHER: Duration = Duration::from_secs(5);
 
-/// What to recover, to where.
+/// Options of a recovery.
 pub struct Recovery {
     /// The folder that becomes the home.
     pub home: PathBuf,
@@ -175,7 +175,7 @@ async fn gather_and_restore(
     Ok((restored, complete, silent, as_of))
 }
 
-/// See [`deleted`].
+/// Counts the deleted files that can still be rebuilt, if they are a large part of the library.
 pub async fn much_deleted(engine: &Arc<Engine>) -> Result<Option<u64>, Failure> {
     let moved = moved(engine).await?;
     Ok(engine

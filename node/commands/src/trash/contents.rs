@@ -33,7 +33,7 @@ pub struct PartlyDeleted {
     pub like: DeletedDoc,
 }
 
-/// What is in the trash and still takes room anywhere, without the files that were only `moved`.
+/// Lists the trash that still takes room anywhere, without the files that were only `moved`.
 pub fn contents(
     node: &Node,
     names: &Names,

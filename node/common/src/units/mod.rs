@@ -106,7 +106,7 @@ pub fn short(id: &str) -> String {
     id.chars().take(8).collect()
 }
 
-/// How long ago something was, no finer than anybody could use.
+/// Formats the time since an event, coarsely.
 pub fn ago(seconds: u64) -> String {
     match seconds {
         0..=89 => "just now".into(),

@@ -13,7 +13,7 @@ const SLOW_RATE: u64 = 10_000;
 /// Fewer bytes than this hold only a few RAW files.
 const SMALL_SIZE: u64 = 100_000_000;
 
-/// How a value was understood.
+/// The meaning of a typed value, with a warning if it looks like a mistake.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Interpretation {
     /// "6 minutes"

@@ -62,7 +62,7 @@ impl From<DriveError> for Fault {
 
 type Batch = Result<(u64, Vec<u8>), Fault>;
 
-/// See the module's documentation. Dropped, it ends the reading behind it.
+/// A stream of one shard's units. Dropping it stops the read.
 pub struct Feed {
     /// The shard's index in its coding.
     pub index: u8,

@@ -10,7 +10,7 @@ use super::sources::Source;
 use crate::context::Engine;
 use crate::transfer::{CarryError, open_shard};
 
-/// How much what is read from other nodes may be in the way of everything else.
+/// Priority of a read from another node over other traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReadPriority {
     /// It does not wait for another node's hours.

@@ -73,7 +73,7 @@ pub struct RollSources {
     pub codings: Vec<CodingSources>,
 }
 
-/// What the core knows of `roll`; nothing when its record has not come yet.
+/// Lists the sources of a roll's shards; `None` until its record has arrived.
 pub fn roll_sources(node: &Node, roll: &RollId) -> Option<RollSources> {
     let manifest = node.manifest();
     let (record, _) = manifest.roll(roll)?;

@@ -34,7 +34,7 @@ struct Trouble {
     until: Option<Instant>,
 }
 
-/// What one restore learnt about sources.
+/// The sources that failed during one restore.
 pub struct SourceFailures {
     engine: Arc<Engine>,
     without: Vec<Site>,

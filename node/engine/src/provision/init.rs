@@ -73,7 +73,7 @@ async fn note(home: &Path, plan: &NodePlan, library: LibraryId) -> Result<(), Fa
     durable::replace(&home.join(NOTE), &text).map_err(failed)
 }
 
-/// What the authority says to make `node` a studio: the founding, its admission, and leave to admit vaults.
+/// Signs the records that make `node` a studio: the founding, its admission, and the right to admit vaults.
 pub fn studio_records(phrase: &RecoveryPhrase, node: NodeId, site: &Site) -> Vec<Record> {
     let authority = phrase.authority();
     let now = Hlc::at(wall_millis());

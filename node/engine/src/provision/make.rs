@@ -18,7 +18,7 @@ use zeroize::Zeroize;
 
 use super::error::NewNodeError;
 
-/// Who and where a node is to be.
+/// Name, site and volumes of a node that is to be created.
 #[derive(Debug, Clone)]
 pub struct NodePlan {
     pub name: String,
@@ -52,7 +52,7 @@ impl NodePlan {
     }
 }
 
-/// What a node is by its keys.
+/// The keys of a new node.
 pub struct Keys {
     /// Seed of its own key.
     pub secret: [u8; 32],

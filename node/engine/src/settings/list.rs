@@ -11,7 +11,7 @@ pub struct Setting {
     pub about: &'static str,
 }
 
-/// What a setting's value is.
+/// The type of a setting's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// Bytes a second, or [`NONE`].
@@ -42,12 +42,12 @@ pub enum Kind {
     Member,
 }
 
-/// What stands for "no limit".
+/// The value for "no limit".
 pub const NONE: &str = "none";
 /// The two ways of a switch.
 pub const ON: &str = "on";
 pub(super) const OFF: &str = "off";
-/// What releases a brake that holds.
+/// The value that releases the deletion brake.
 pub const RELEASE: &str = "release";
 /// The settings of how long silent nodes and sites are waited for.
 pub const GRACE_NODE: &str = "grace.node";
@@ -75,7 +75,7 @@ pub(super) const PHRASE_PERIOD_DEFAULT: &str = "182d";
 pub const WORKING_FOLDER: &str = "working.folder";
 pub const KEEP_LOCAL: &str = "keep.local";
 
-/// All of them, as `config` lists them.
+/// All settings, in the order in which `config` lists them.
 pub const SETTINGS: &[Setting] = &[
     Setting {
         key: ANNOUNCE,

@@ -90,7 +90,7 @@ pub fn working_folder(store: &Store) -> Option<PathBuf> {
     store.setting(WORKING_FOLDER).filter(|folder| folder != NONE).map(PathBuf::from)
 }
 
-/// How recent the shoots are that are fetched into the working folder; zero for none.
+/// Maximum age of the shoots that are fetched into the working folder; zero for none.
 pub fn keep_local(store: &Store) -> Duration {
     working_folder(store)
         .and(store.setting(KEEP_LOCAL))
@@ -98,7 +98,7 @@ pub fn keep_local(store: &Store) -> Duration {
         .unwrap_or_default()
 }
 
-/// How old a drive may become before it is to be replaced.
+/// Age at which a drive should be replaced.
 pub fn volume_age(store: &Store) -> Duration {
     let set = store.setting(VOLUME_AGE).and_then(|value| parse_span(&value).ok());
     set.or_else(|| parse_span(VOLUME_AGE_DEFAULT).ok()).unwrap_or(MAX_SPAN)
@@ -155,7 +155,7 @@ fn hours(value: &str) -> Result<Option<Hours>, String> {
     }
 }
 
-/// Where else this computer is found, as its owner says.
+/// Additional addresses of this computer, set by its owner.
 pub fn announced(store: &Store) -> Vec<Endpoint> {
     store.setting(ANNOUNCE).and_then(|value| endpoints(&value).ok()).unwrap_or_default()
 }

@@ -22,7 +22,7 @@ pub const GATEWAY_ADDRESS: &str = "gateway.address";
 /// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
 const SETUP_HOST: &str = "web.setup-host";
 
-/// All of them, as they are set. [`super::list`] says what each means.
+/// The current web settings. [`super::list`] says what each means.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WebSettings {
     pub listen: Option<SocketAddr>,

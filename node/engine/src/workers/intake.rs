@@ -106,7 +106,7 @@ fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {
     chosen.into_iter().map(|(_, shard)| shard).collect()
 }
 
-/// The same for somebody who waits for it, and is told how far it is. Who leaves does not end it.
+/// Adopts the shards found on a volume, and reports progress. It goes on if the caller leaves.
 pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Reporter) -> Result<(), Stopped> {
     let Some(intake) = engine.volumes.intake(&id) else { return Ok(()) };
     let _awaited = intake.awaited();

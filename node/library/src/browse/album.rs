@@ -25,12 +25,12 @@ use crate::shoots::{ShootView, shoot_called};
 const LIST_PATIENCE: Duration = Duration::from_secs(5);
 const LIST_PAUSE: Duration = Duration::from_millis(500);
 
-/// What the shoot with this whole id or exact name shows now.
+/// Opens the shoot with this full id or exact name.
 pub async fn open(library: &Arc<Library>, shoot: &str) -> Result<Arc<Album>, Failure> {
     find(library, shoot).await?.ok_or_else(|| NameError::NoShoot { shoot: shoot.to_owned() }.into())
 }
 
-/// The same; nothing where there is no such shoot.
+/// Like [`open`], but returns `None` if there is no such shoot.
 pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Album>>, Failure> {
     if library.reading_key.is_none() {
         return Err(RightsError::VaultCannotRead.into());

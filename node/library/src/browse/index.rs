@@ -29,7 +29,7 @@ const ROW_BYTES: usize = 36;
 /// The latitude of a file that tells none.
 const NOWHERE: i32 = i32::MIN;
 
-/// What holds for all files of a shoot.
+/// Summary of all files of a shoot.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Summary {
     files: usize,
@@ -148,7 +148,7 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
     [&(summary.len() as u32).to_le_bytes()[..], &summary, &rows, &names].concat()
 }
 
-/// What the index of a shoot is called in the cache. It changes with the files that the shoot shows.
+/// Cache key of a shoot's index. It changes with the files that the shoot shows.
 pub fn name(shoot: &ShootView) -> String {
     let mut hasher = blake3::Hasher::new();
     for roll in &shoot.rolls {

@@ -39,7 +39,7 @@ pub fn bytes(library: &Arc<Library>, file: &AlbumFile, range: Range<u64>) -> Byt
     joined(library, std::iter::once(slice(file, range)))
 }
 
-/// What [`joined`] needs to know of these bytes of a file.
+/// Describes a byte range of a file for [`joined`].
 pub fn slice(file: &AlbumFile, range: Range<u64>) -> Slice {
     let range = range.start..range.end.min(file.entry.bytes);
     let hash = (range == (0..file.entry.bytes)).then_some(file.entry.hash);

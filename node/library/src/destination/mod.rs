@@ -80,7 +80,7 @@ pub enum Restored {
     Kept(PathBuf),
 }
 
-/// Where a file belongs in the target.
+/// A file's position in the target folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
     /// It stands there already.

@@ -68,7 +68,7 @@ impl Default for Extent {
     }
 }
 
-/// What is to be rehearsed.
+/// Scope and limits of a drill.
 #[derive(Debug, Clone)]
 pub struct DrillOptions {
     /// The site that is to be done without.

@@ -19,7 +19,7 @@ use safelight_proto::vocabulary::Rule;
 use crate::catalogs::local_catalogs_by_id;
 use crate::lookup::twins::twins;
 
-/// How the files of a card stand.
+/// The verdict on the files of a card.
 pub struct CardVerdict {
     pub verdict: Verdict,
     /// Every file is in the library, and drives that answered lately keep it by its shoot's rule.

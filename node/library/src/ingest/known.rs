@@ -69,7 +69,7 @@ pub struct Known {
     pub listed: Listed,
 }
 
-/// Where a known file is listed.
+/// The catalog position of a known file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Listed {
     /// Under another name, or in another shoot.

@@ -182,7 +182,7 @@ pub async fn ingest(
     ingest_except(library, request, BTreeSet::new(), reporter).await
 }
 
-/// The same without some folders.
+/// Like [`ingest`], but skips the folders in `except`.
 pub async fn ingest_except(
     library: &Arc<Library>,
     request: Ingest,

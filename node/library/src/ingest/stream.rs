@@ -41,7 +41,7 @@ impl From<Fault> for Failure {
     }
 }
 
-/// See the module's documentation. Dropped, it leaves nothing behind.
+/// A roll that is being written. Dropping it leaves nothing behind.
 pub struct Stream {
     plan: CodingPlan,
     placement: Placement,

@@ -74,7 +74,7 @@ pub fn sources(paths: &[PathBuf]) -> impl Iterator<Item = (usize, Found)> {
     walk(paths).map(|entry| (entry.root, found(entry)))
 }
 
-/// The same without some folders.
+/// Like [`sources`], but skips some folders.
 pub fn sources_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = (usize, Found)> {
     walk_except(paths, except).map(|entry| (entry.root, found(entry)))
 }

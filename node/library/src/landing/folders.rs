@@ -98,7 +98,7 @@ impl Spot {
     }
 }
 
-/// What has to stand at a path for a change to be made there.
+/// Precondition on the existing entry, checked before a write.
 pub trait Condition: Fn(Option<Dropped>) -> Result<(), Failure> + Send + 'static {}
 impl<F: Fn(Option<Dropped>) -> Result<(), Failure> + Send + 'static> Condition for F {}
 

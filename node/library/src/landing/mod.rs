@@ -34,7 +34,7 @@ const MAX_RECEIVING: usize = 32;
 /// Trouble that is not tried again from here is told of for so long: phones send at night.
 const TOLD_FOR: Duration = Duration::from_secs(24 * 3600);
 
-/// See the module's documentation.
+/// Holds received files until they are ingested.
 pub struct Landing {
     pub(crate) dir: PathBuf,
     pub(crate) store: Arc<Store>,

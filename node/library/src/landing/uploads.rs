@@ -28,7 +28,7 @@ pub(super) struct Turn {
     wanted: watch::Sender<()>,
 }
 
-/// What a file is called in its shoot: the last part of what a browser calls it.
+/// Returns a file's name in its shoot: the last component of the name that a browser sent.
 pub fn file_name(given: &str) -> Result<String, Failure> {
     if given.is_empty() || given.len() > MAX_PATH_BYTES {
         return Err(ReceiveError::UnusableName.into());

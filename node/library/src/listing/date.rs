@@ -37,7 +37,7 @@ impl Date {
     }
 }
 
-/// What a clock shows so long after 1970.
+/// Converts a time since 1970 to a date and time.
 pub fn clock(ms: i64) -> NaiveDateTime {
     DateTime::from_timestamp_millis(ms).unwrap_or_default().naive_utc()
 }

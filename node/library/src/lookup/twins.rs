@@ -14,7 +14,7 @@ use safelight_store::db::files::KnownFile;
 /// Of many equal files (the same small sidecar beside each photo) so many are looked at.
 const LOOKED_AT: usize = 65_536;
 
-/// For each content the newest entry that a shoot shows, in a roll that `fits`. Parcels in the inbox do not count: they may still
+/// Finds for each content the newest entry that a shoot shows, in a roll that `fits`. Parcels in the inbox do not count: they may still
 /// be refused.
 pub async fn twins(
     engine: &Arc<Engine>,

@@ -59,7 +59,7 @@ fn composed(text: &str) -> Cow<'_, str> {
     if text.is_ascii() { text.into() } else { text.nfc().collect::<String>().into() }
 }
 
-/// What `--include` and `--exclude` say. Case does not matter in patterns, as cameras and people disagree about it.
+/// The patterns of `--include` and `--exclude`. Case does not matter in patterns, as cameras and people disagree about it.
 #[derive(Debug, Default)]
 pub struct Filter {
     include: Vec<Pattern>,

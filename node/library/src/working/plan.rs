@@ -15,7 +15,7 @@ use crate::listing::Listed;
 use crate::listing::kind::Kind;
 use crate::naming::{NamedGroup, Rules, Stems, caseless};
 
-/// What of a shoot is to be in the working folder.
+/// Selects and names the files of a working copy.
 pub struct WorkingCopyOptions {
     pub rules: Rules,
     /// Only files of these contents.
@@ -41,7 +41,7 @@ impl Placing<'_> {
     }
 }
 
-/// What is to be done for the `files` of a shoot, earlier versions among them. Blocks.
+/// Plans the working copy of a shoot's `files`, including earlier versions. Blocks.
 pub fn plan<'a>(
     store: &Store,
     folder: &Path,

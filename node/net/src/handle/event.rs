@@ -123,7 +123,7 @@ impl fmt::Debug for ReplyHandle {
     }
 }
 
-/// What a gossip message is worth.
+/// Result of validating a gossip message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     /// Valid: pass it on.

@@ -116,7 +116,7 @@ pub enum PublishError {
     Closed,
 }
 
-/// What the network task is asked to do. The queue is unbounded because only this process fills
+/// A request to the network task. The queue is unbounded because only this process fills
 /// it, and what answers a peer (replies, verdicts) is bounded by the events it answers.
 pub enum Command {
     Dial {

@@ -181,7 +181,7 @@ pub fn mounted() -> Vec<PathBuf> {
     mounts.of_people().into_iter().map(Path::to_owned).collect()
 }
 
-/// Where memory cards may be, each with a mark that changes when another is put into its reader.
+/// Lists the mount points that may be memory cards, each with a mark that changes when another is put into its reader.
 pub fn removable() -> Vec<(PathBuf, String)> {
     let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
     let mounts = Mounts::parse(&String::from_utf8_lossy(&table));

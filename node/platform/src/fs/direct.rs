@@ -157,7 +157,7 @@ pub fn read_start(path: &Path) -> io::Result<()> {
 /// Whether the drive that somebody waits for is still in use.
 pub type StillInUse = Arc<dyn Fn() -> bool + Send + Sync>;
 
-/// What comes of `work`, which is done by a thread of its own: a drive may keep a call for ever. When the drive is not in use
+/// Runs `work` on a thread of its own and returns its result: a drive may keep a call for ever. When the drive is not in use
 /// any more, nobody waits for it, and the thread stays behind until the system lets go of it.
 pub fn wait_for<T: Send + 'static>(
     goes_on: &StillInUse,

@@ -46,7 +46,7 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_as(path, bytes, 0o666)
 }
 
-/// The same for what nobody but its owner may read, at any moment.
+/// Like [`replace`], for a file that only its owner may ever read.
 pub fn replace_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_as(path, bytes, 0o600)
 }

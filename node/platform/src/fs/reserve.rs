@@ -30,7 +30,7 @@ pub fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-/// See the module's documentation. Blocks.
+/// Disk space that is set aside for when the disk is full. Its methods block.
 #[derive(Debug)]
 pub struct Reserve {
     path: PathBuf,

@@ -29,7 +29,7 @@ const TRACES: &str = "traces";
 /// The node that this one was before it got a new key, until that one's keys are removed.
 const FORMER: &str = "former node";
 
-/// Who this node is, as its home remembers it.
+/// This node's stored identity: keys, name and site.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Identity {
     /// Seed of its ed25519 key.

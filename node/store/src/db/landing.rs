@@ -39,7 +39,7 @@ impl Arrival {
     }
 }
 
-/// Where files come from and go to. Those of one route are taken in together.
+/// Origin and target shoot of received files. Files with one route are ingested together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {
     pub origin: Origin,
@@ -63,7 +63,7 @@ pub enum Stage {
     Clutter,
 }
 
-/// What a landing folder lists.
+/// An entry in the listing of a landing folder.
 #[derive(Debug, Clone, Copy)]
 pub struct Dropped {
     pub modified_ms: u64,

@@ -114,7 +114,7 @@ from_redb!(
 
 type Result<T> = std::result::Result<T, StoreError>;
 
-/// See the module's documentation. Blocks: callers in async code use a thread that may.
+/// The node's database. Its methods block, so async code calls them on a blocking thread.
 #[derive(Debug)]
 pub struct Store {
     db: Database,

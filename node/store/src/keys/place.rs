@@ -20,7 +20,7 @@ use super::{Keys, KeysError, put, read, remove};
 /// The folder of keys in a home.
 pub const FOLDER: &str = "keys";
 
-/// Where the keys of one home may lie.
+/// The folders that may hold the keys of one home.
 #[derive(Debug, Clone)]
 pub struct Places {
     home: PathBuf,

@@ -56,7 +56,7 @@ pub const HEARTBEAT: Duration = Duration::from_secs(5);
 /// Lines on their way to one client.
 const MAX_LINES: usize = 16;
 
-/// How long commands may take to end when the node stops.
+/// Time that commands get to end when the node stops.
 pub const STOP_GRACE: Duration = Duration::from_secs(5);
 
 /// Why the API cannot be served.
@@ -144,7 +144,7 @@ impl Server {
     }
 }
 
-/// What anybody may ask, on every listener.
+/// Routes that need no sign-in, on every listener.
 pub fn open_routes() -> Router {
     Router::new()
         .route("/health", get(|| async { "up\n" }))

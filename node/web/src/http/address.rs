@@ -38,7 +38,7 @@ impl Loopback {
     }
 }
 
-/// What a running node leaves in its home.
+/// The API address and token that a running node writes into its home.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiFile {
     /// Where it listens, as this machine reaches it.

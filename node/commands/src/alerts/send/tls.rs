@@ -13,7 +13,7 @@ pub fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
         .map_err(|error| error.to_string())
 }
 
-/// How to connect to web servers.
+/// Builds the TLS client configuration, with an optional extra root certificate.
 pub fn config(certificate: Option<&str>) -> Result<ClientConfig, String> {
     let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
     for certificate in certificate.map(certificates).transpose()?.unwrap_or_default() {

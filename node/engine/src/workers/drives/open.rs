@@ -40,7 +40,7 @@ pub enum Claim {
     Outranked,
 }
 
-/// Who has this very volume in use, when that is another node: two drives with one name are copies of each other.
+/// Names another node that uses this volume: two drives with one id are copies of each other.
 pub async fn user_elsewhere(engine: &Arc<Engine>, id: VolumeId, right: Claim) -> Option<String> {
     let started = engine.volumes.started.elapsed() < HEARING;
     let user = engine.core.ask(move |node| {

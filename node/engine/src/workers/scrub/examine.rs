@@ -8,7 +8,7 @@ use safelight_proto::id::VolumeId;
 use crate::context::Engine;
 use crate::transfer;
 
-/// What the reading of a shard came to.
+/// Result of verifying a shard.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Finding {
     /// Every byte is right.
