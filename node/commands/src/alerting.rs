@@ -4,9 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::workers::housekeeping;
 use safelight_library::StoredCard;

@@ -2,12 +2,8 @@
 
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_library::cards::plugged_in;
-use safelight_library::cards::{CardDoc, card_at};
+use safelight_common::{Failure, Outcome, Reporter, blocking};
+use safelight_library::cards::{CardDoc, card_at, plugged_in};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Outcome, Reporter};
 use safelight_engine::rights;
 use safelight_library::ingest::{self, preview};
 use safelight_library::{drill, restore};

@@ -4,12 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
 use safelight_common::units::understood::{self, Interpretation};
+use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, blocking};
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;

@@ -3,11 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
+use safelight_common::{Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_library::cards::plugged_in;
 use safelight_platform::device;
 use safelight_platform::path::real;

@@ -4,11 +4,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
 use safelight_common::units::rfc3339;
+use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::rights::RightsError;
 use safelight_library::catalogs::wait_for_catalogs;

@@ -3,10 +3,7 @@
 use std::sync::Arc;
 
 use memchr::memmem::Finder;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::rights::RightsError;
 use safelight_library::browse::index::{self, Index, Row};
 use safelight_library::listing::date::{Period, clock, format_clock};

@@ -3,12 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
 use safelight_common::units::short;
+use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::shown::last_word;

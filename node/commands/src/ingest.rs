@@ -2,10 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::settings;
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;

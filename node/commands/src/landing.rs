@@ -3,12 +3,7 @@
 use std::ffi::OsStr;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking};
 use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;

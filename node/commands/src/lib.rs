@@ -4,6 +4,8 @@
 //! get the [`App`]. [`overview`] describes the library for `status` and others, [`alerts`] sends messages to people, and
 //! [`accounts`] holds the dashboard's users.
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 pub mod accounts;
 mod action;
 mod alerting;

@@ -8,16 +8,10 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::random::random;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::PhraseText;
 use safelight_common::units::rfc3339;
+use safelight_common::{
+    Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, blocking, random, wall_millis,
+};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;

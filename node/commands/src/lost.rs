@@ -2,11 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Verdict};
 use safelight_core::event::Event;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
 use safelight_engine::rights::studio_only;

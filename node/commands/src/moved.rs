@@ -2,10 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step};
 use safelight_core::event::Event;
 use safelight_engine::resolve::node_named;
 use safelight_proto::record::{Body, Seeding};

@@ -2,14 +2,10 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
 use safelight_common::units::rfc3339;
+use safelight_common::{
+    Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking, wall_millis,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,12 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Advice, Exit, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice};
 use safelight_proto::limit::NAME_BYTES;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

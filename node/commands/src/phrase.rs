@@ -2,9 +2,7 @@
 
 use std::io;
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::typed::PhraseText;
+use safelight_common::{Advice, Explain, Failure, NodeError, PhraseText};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
 use safelight_engine::phrase_quiz::WORDS_ASKED;

@@ -5,14 +5,9 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::PhraseText;
+use safelight_common::{
+    Advice, Explain, Failure, NodeError, Outcome, PhraseText, Reporter, Step, advice, blocking, wall_millis,
+};
 use safelight_engine::Engine;
 use safelight_engine::phrase_quiz::{CHECKED_KEY, PhraseDoc, QUIZ_KEY, WORDS_ASKED, sets, state, store_quiz};
 use safelight_engine::rights::studio_only;

@@ -2,12 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::check::Wanted;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
+use safelight_common::{Failure, Outcome, RawPath, Reporter, Wanted, blocking};
 use safelight_library::browse::thumbnails::sheets;
 use safelight_library::destination::RestoreTarget;
 use safelight_library::listing::{Listed, shown};

@@ -6,11 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::SigningKey;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::random::random;
+use safelight_common::{Advice, Explain, Failure, Step, advice, random, wall_millis};
 use safelight_core::event::{self, Event};
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::RecoveryPhrase;

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{Restore, restore};
 

@@ -2,11 +2,8 @@
 
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
 use safelight_common::typed::as_text;
-use safelight_common::units;
+use safelight_common::{Failure, Outcome, Reporter, units};
 use safelight_core::event::Event;
 use safelight_core::place::{LossRates, Planner, VolumeView};
 use safelight_engine::Engine;

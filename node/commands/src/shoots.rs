@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 use safelight_library::browse::index::{Summary, summaries};
 use safelight_library::listing::date::{clock, format_clock};
 use safelight_library::shoots::{ShootDoc, list_shoots};

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_engine::startup::{End, Loaded, Running, StartError};
 use safelight_library::{Library, workers};

@@ -2,11 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Failure, Outcome, Reporter, Verdict};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;

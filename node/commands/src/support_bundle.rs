@@ -5,12 +5,8 @@
 
 use std::sync::Arc;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::telemetry;
 use safelight_common::units::rfc3339;
+use safelight_common::{Failure, NodeError, Outcome, Reporter, telemetry, wall_millis};
 use safelight_library::shoots::ShootDoc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

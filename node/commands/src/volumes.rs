@@ -4,10 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::typed::VolumeName;
+use safelight_common::{Failure, Outcome, Reporter, VolumeName};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_engine::resolve::NameError;

@@ -3,13 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
+use safelight_common::{Advice, Explain, Failure, Outcome, RawPath, Reporter, Step, advice, blocking};
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use safelight_common::advice::Advice;
+use safelight_common::Advice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,7 @@
 //! Next steps as data. A [`Step`] displays as its command line; the dashboard shows it as a button.
 
-use std::fmt::{self, Display};
+use std::fmt;
+use std::fmt::Display;
 use std::ops::Deref;
 
 use safelight_core::shown::{last_word, option, quoted};

@@ -4,7 +4,8 @@
 //! need for a sentence of their own, and it says the next step. A [`Failure`] is the same on its way to whoever asked.
 
 use std::error::Error;
-use std::fmt::{self, Display};
+use std::fmt;
+use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -2,9 +2,9 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Mutex, PoisonError};
 
 use chrono::{Local, Timelike};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// Minutes of a day.
@@ -99,7 +99,7 @@ impl Default for Gate {
 impl Gate {
     /// Sets the hours; nothing for all day. Says whether it is open now.
     pub fn set(&self, hours: Option<Hours>) -> bool {
-        *self.hours.lock().unwrap_or_else(PoisonError::into_inner) = hours;
+        *self.hours.lock() = hours;
         self.look();
         self.is_open()
     }
@@ -112,7 +112,7 @@ impl Gate {
 
     /// The hours that are set.
     pub fn hours(&self) -> Option<Hours> {
-        self.hours.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.hours.lock().clone()
     }
 
     /// Whether shards may go now.

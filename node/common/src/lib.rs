@@ -5,24 +5,41 @@
 //! - Files: [`content`], [`check`], [`places`], [`clutter`], [`synced`].
 //! - The runtime: [`runtime`], [`clock`], [`random`], [`flow`].
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 pub mod advice;
-pub mod check;
-pub mod clock;
+mod check;
+mod clock;
 pub mod clutter;
 pub mod container;
-pub mod content;
+mod content;
 pub mod failure;
-pub mod flow;
-pub mod hours;
-pub mod outcome;
-pub mod places;
+mod flow;
+mod hours;
+mod outcome;
+mod places;
 pub mod progress;
-pub mod random;
-pub mod reporter;
+mod random;
+mod reporter;
 pub mod runtime;
 pub mod screen;
 pub mod synced;
 pub mod telemetry;
 pub mod typed;
 pub mod units;
-pub mod verdict;
+mod verdict;
+
+pub use crate::advice::{Advice, Step};
+pub use crate::check::{Check, Wanted};
+pub use crate::clock::wall_millis;
+pub use crate::content::Content;
+pub use crate::failure::{Explain, Failure, NodeError, as_display_path};
+pub use crate::flow::{Flow, Note};
+pub use crate::hours::{Gate, Hours, NotHours};
+pub use crate::outcome::{Exit, Outcome};
+pub use crate::places::Places;
+pub use crate::random::{Token, random};
+pub use crate::reporter::{DEFAULT_TIMEOUT, Progress, Report, Reporter, Reports};
+pub use crate::runtime::blocking;
+pub use crate::typed::{PhraseText, RawPath, VolumeName};
+pub use crate::verdict::Verdict;

@@ -1,9 +1,10 @@
 //! What a command says before it ends, and what it knows of its caller.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -82,12 +83,12 @@ impl Reporter {
 
     /// Says how far the command is. Cheap: only the newest is kept until it is taken.
     pub fn progress(&self, progress: Progress) {
-        lock(&self.pending).progress = Some(progress);
+        self.pending.lock().progress = Some(progress);
     }
 
     /// Says one sentence that stays.
     pub fn notice(&self, text: impl Into<String>) {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         match pending.notices.len() < MAX_NOTICES {
             true => pending.notices.push_back(text.into()),
             false => pending.dropped += 1,
@@ -113,7 +114,7 @@ impl Reporter {
 impl Reports {
     /// Everything said since the last time: notices in order, then the newest progress.
     pub fn take(&self) -> Vec<Report> {
-        let mut pending = lock(&self.pending);
+        let mut pending = self.pending.lock();
         let mut reports: Vec<_> = pending.notices.drain(..).map(Report::Notice).collect();
         if std::mem::take(&mut pending.dropped) > 0 {
             reports.push(Report::Notice("further notices were left out".into()));
@@ -127,11 +128,6 @@ impl Drop for Reports {
     fn drop(&mut self) {
         self.cancel.cancel();
     }
-}
-
-/// A panic while a report was put down leaves at worst an old report.
-fn lock(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
-    pending.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Default time that commands wait for peers.

@@ -5,9 +5,9 @@
 
 use std::collections::VecDeque;
 use std::io::IsTerminal;
-use std::sync::{Mutex, PoisonError};
 use std::{fmt, io};
 
+use parking_lot::Mutex;
 use safelight_core::shown::plain;
 use tracing::Level;
 use tracing_subscriber::EnvFilter;
@@ -26,7 +26,7 @@ static RECENT: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
 
 /// The last lines of the log, the oldest first.
 pub fn recent() -> Vec<String> {
-    RECENT.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+    RECENT.lock().iter().cloned().collect()
 }
 
 /// Remembers what is written to it, line by line.
@@ -36,7 +36,7 @@ impl io::Write for Memory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         // The colours are for a terminal.
         let text = anstream::adapter::strip_str(&String::from_utf8_lossy(bytes)).to_string();
-        let mut recent = RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = RECENT.lock();
         for line in text.lines() {
             if recent.len() >= REMEMBERED {
                 recent.pop_front();

@@ -3,6 +3,8 @@
 //! [`FsVolume`] is one open volume, a folder on a drive; [`folder`] describes its layout. [`volumes`] tracks all volumes of a
 //! node and whether they answer. Shards travel as bao streams, which [`verify_stream`] checks group by group.
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 pub mod arg;
 mod bao;
 mod error;
@@ -20,3 +22,7 @@ pub use crate::folder::receive::Received;
 pub use crate::folder::uncounted::Uncounted;
 pub use crate::folder::volume::{FsVolume, VolumeSpec};
 pub use crate::groups::{GROUP, Groups};
+
+#[cfg(test)]
+#[path = "../../../tests/skip.rs"]
+mod skip;

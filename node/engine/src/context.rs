@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::hours::Gate;
+use safelight_common::Gate;
 use safelight_core::seal::ReadingKey;
 use safelight_drive::volumes::Volumes;
 use safelight_net::NetHandle;

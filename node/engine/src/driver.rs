@@ -14,8 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Failure, NodeError};
+use safelight_common::{Failure, NodeError, wall_millis};
 use safelight_core::event::{Effect, Event, Step, Token};
 use safelight_core::node::Node;
 use safelight_core::time::Now;

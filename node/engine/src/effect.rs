@@ -1,9 +1,10 @@
 //! Performs what the core asks for: every effect becomes a task of its own, or an answer to someone who waits.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use safelight_core::event::{Effect, Event, Judgement, Token};
 use safelight_drive::DriveError;
 use safelight_net::{Address, ReplyHandle, Verdict, VerdictHandle};
@@ -31,7 +32,7 @@ pub struct Tokens(Mutex<(u64, BTreeMap<Token, Waiting>)>);
 impl Tokens {
     /// A token for someone who waits. The core answers every token, so none is left behind.
     pub fn issue(&self, waiting: Waiting) -> Token {
-        let mut tokens = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tokens = self.0.lock();
         tokens.0 += 1;
         let token = Token(tokens.0);
         tokens.1.insert(token, waiting);
@@ -39,7 +40,7 @@ impl Tokens {
     }
 
     fn take(&self, token: Token) -> Option<Waiting> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.remove(&token)
+        self.0.lock().1.remove(&token)
     }
 }
 

@@ -1,7 +1,8 @@
 //! Where other nodes are found beyond what they say themselves: from the invite, or by a person's word.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use safelight_net::Address;
 use safelight_proto::id::NodeId;
 use safelight_proto::limit;
@@ -20,13 +21,13 @@ impl Hints {
     }
 
     pub fn of(&self, node: &NodeId) -> Vec<Address> {
-        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.read();
         known.iter().filter(|address| address.node() == *node).cloned().collect()
     }
 
     /// Remembers where a node is, for good, in place of what was remembered of it. Blocks for the disk.
     pub fn remember(&self, node: NodeId, addresses: &[Address]) -> Result<(), StoreError> {
-        let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.write();
         let others = known.iter().filter(|address| address.node() != node);
         let new: Vec<Address> = addresses.iter().chain(others).take(limit::ADDRESSES).cloned().collect();
         self.store.set_hints(&new.iter().map(ToString::to_string).collect::<Vec<_>>())?;

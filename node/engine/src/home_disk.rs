@@ -4,10 +4,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
 use safelight_common::units::bytes;
+use safelight_common::{Advice, Explain, Failure, Step, advice};
 use safelight_drive::DriveError;
 use safelight_platform::device::Space;
 use safelight_platform::fs::reserve::Reserve;

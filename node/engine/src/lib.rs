@@ -4,6 +4,8 @@
 //! become shard transfers and jobs for the [`workers`]. Upper layers hold an [`Engine`], write shards through [`writer`]
 //! and read them through [`fetch`].
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 mod context;
 pub mod driver;
 mod effect;

@@ -1,8 +1,8 @@
 //! Names of shoots and sizes of files, which records do not tell. Names are opened once and remembered, because opening one costs a key exchange.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use safelight_core::manifest::Manifest;
 use safelight_core::seal::{ReadingKey, open_text};
 use safelight_proto::id::{Hash, LibraryId, RollId};
@@ -40,25 +40,25 @@ impl Names {
     }
 
     fn size(&self, roll: &Roll) -> Option<u64> {
-        self.sizes.lock().unwrap_or_else(PoisonError::into_inner).get(&roll.catalog_hash).copied()
+        self.sizes.lock().get(&roll.catalog_hash).copied()
     }
 
     /// Notes how many bytes all files of a catalog have.
     pub fn measured(&self, catalog: Hash, bytes: u64) {
-        self.sizes.lock().unwrap_or_else(PoisonError::into_inner).insert(catalog, bytes);
+        self.sizes.lock().insert(catalog, bytes);
     }
 
     /// The name of the shoot that `roll` belongs to, where this node can read it.
     pub fn of(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>) -> Option<String> {
         let key = key?;
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut names = self.names.lock();
         names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll)).clone()
     }
 
     /// Whether `roll` belongs to the shoot of this [normal name](normal_name).
     pub fn is_named(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>, name: &str) -> bool {
         let Some(key) = key else { return false };
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut names = self.names.lock();
         let own = names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll));
         // Few names need to be made normal first.
         let is_normal = |own: &str| own.is_ascii() && own.trim().len() == own.len();
@@ -67,14 +67,14 @@ impl Names {
 
     /// Bytes of the files that `roll` does not show, as far as its catalog was read.
     pub fn hidden_bytes(&self, roll: &RollId, mark: Option<&Hash>) -> u64 {
-        let hidden = self.hidden.lock().unwrap_or_else(PoisonError::into_inner);
+        let hidden = self.hidden.lock();
         hidden.get(roll).filter(|(of, _)| Some(of) == mark).map_or(0, |(_, bytes)| *bytes)
     }
 
     /// The rolls that show some of their files and not all, and whose catalogs were not read for it.
     pub fn unread(&self, manifest: &Manifest) -> BTreeMap<RollId, Hash> {
         let mut partly = manifest.partly_hidden();
-        let mut hidden = self.hidden.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut hidden = self.hidden.lock();
         hidden.retain(|roll, (mark, _)| partly.get(roll) == Some(mark));
         partly.retain(|roll, _| !hidden.contains_key(roll));
         partly
@@ -82,7 +82,7 @@ impl Names {
 
     /// Notes how much `roll` does not show.
     pub fn read(&self, roll: RollId, mark: Hash, bytes: u64) {
-        self.hidden.lock().unwrap_or_else(PoisonError::into_inner).insert(roll, (mark, bytes));
+        self.hidden.lock().insert(roll, (mark, bytes));
     }
 }
 

@@ -7,12 +7,8 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use ring::pbkdf2;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::runtime::blocking;
 use safelight_common::units::rfc3339;
+use safelight_common::{Advice, Failure, NodeError, Step, advice, blocking, wall_millis};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_proto::vocabulary::Role;
 use safelight_store::Store;

@@ -3,10 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain, Failure, Step, advice};
 use safelight_core::shown::option;
 use safelight_proto::id::{NodeId, Prefix};
 use safelight_proto::vocabulary::Site;

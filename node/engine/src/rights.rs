@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
+use safelight_common::{Advice, Explain, Failure, Step, advice};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,11 +1,12 @@
 //! Scrub progress of each volume, and who else uses the drives meanwhile.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use safelight_common::clock::wall_millis;
+use parking_lot::Mutex;
+use safelight_common::wall_millis;
 use safelight_proto::id::VolumeId;
 use safelight_store::db::scrubs::Round;
 use tokio::sync::{MutexGuard, watch};
@@ -46,7 +47,7 @@ impl Scrubs {
     }
 
     pub fn turn(&self, volume: VolumeId) -> Arc<Turn> {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut turns = self.turns.lock();
         Arc::clone(turns.entry(volume).or_default())
     }
 }

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use safelight_common::hours::Gate;
-use safelight_common::runtime::blocking;
+use safelight_common::{Gate, blocking};
 use safelight_core::event::Event;
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::ReadingKey;

@@ -6,7 +6,7 @@
 use std::io;
 use std::sync::Arc;
 
-use safelight_common::flow::{Flow, Note};
+use safelight_common::{Flow, Note};
 use safelight_core::event::{Event, PullError, Want};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
 use safelight_net::pace::lines::Transfer;

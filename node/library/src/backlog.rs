@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use safelight_common::runtime::blocking;
-use safelight_common::verdict::Verdict;
+use parking_lot::Mutex;
+use safelight_common::{Verdict, blocking};
 use safelight_engine::names::normal_name;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
@@ -99,21 +99,21 @@ impl Backlog {
 
     /// Grows with every change.
     pub fn version(&self) -> u64 {
-        self.state().version
+        self.state.lock().version
     }
 
     pub fn gaps(&self, inlet: &Inlet) -> Gaps {
-        self.state().inlets.get(inlet).cloned().unwrap_or_default()
+        self.state.lock().inlets.get(inlet).cloned().unwrap_or_default()
     }
 
     /// The inlets that have gaps, sorted.
     pub fn inlets(&self) -> Vec<Inlet> {
-        self.state().inlets.keys().cloned().collect()
+        self.state.lock().inlets.keys().cloned().collect()
     }
 
     /// All of it, or what belongs to one shoot.
     pub fn document(&self, shoot: Option<&str>) -> BacklogDoc {
-        let (state, shoot) = (self.state(), shoot.map(normal_name));
+        let (state, shoot) = (self.state.lock(), shoot.map(normal_name));
         let gaps = state.inlets.values().flatten().filter(|(_, gap)| shoot.is_none() || gap.shoot == shoot);
         let (left_out, mut open): (Vec<_>, Vec<_>) = gaps.partition(|(_, gap)| gap.is_left_out);
         open.sort_by_key(|(_, gap)| gap.is_under_way);
@@ -133,7 +133,7 @@ impl Backlog {
     /// Replaces the gaps of these inlets. They count at once, also where a full disk keeps them from being written.
     pub async fn report(self: &Arc<Self>, news: Vec<(Inlet, Gaps)>) {
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps));
         }
         if let Err(error) = self.save().await {
@@ -151,7 +151,7 @@ impl Backlog {
     pub async fn leave_out(self: &Arc<Self>, chosen: impl Fn(&Path) -> bool) -> Result<u64, StoreError> {
         let mut files = 0;
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             for (inlet, mut gaps) in state.inlets.clone() {
                 for (_, gap) in
                     gaps.iter_mut().filter(|(path, gap)| !gap.is_left_out && chosen(Path::new(path)))
@@ -168,18 +168,14 @@ impl Backlog {
     async fn save(self: &Arc<Self>) -> Result<(), StoreError> {
         let backlog = Arc::clone(self);
         blocking(move || {
-            let _alone = backlog.saving.lock().unwrap_or_else(PoisonError::into_inner);
-            let rows = backlog.state().take_unsaved();
+            let _alone = backlog.saving.lock();
+            let rows = backlog.state.lock().take_unsaved();
             let Some(store) = backlog.store.as_ref().filter(|_| !rows.is_empty()) else { return Ok(()) };
             store.change_gaps(&rows).inspect_err(|_| {
-                backlog.state().unsaved.extend(rows.into_iter().map(|(inlet, path, _)| (inlet, path)));
+                backlog.state.lock().unsaved.extend(rows.into_iter().map(|(inlet, path, _)| (inlet, path)));
             })
         })
         .await
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

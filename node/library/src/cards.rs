@@ -6,10 +6,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use chrono::{Local, TimeZone};
-use safelight_common::content::Content;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
+use safelight_common::{Content, Progress, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_media::Want;
 use safelight_platform::device::removable;

@@ -4,10 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::reporter::Reporter;
+use safelight_common::{Advice, Explain, Failure, Reporter, Step, advice, blocking};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -36,9 +33,7 @@ pub async fn local_catalogs(engine: &Arc<Engine>, rolls: &[Roll]) -> Result<Vec<
             |roll: Roll| Some((worker.catalogs.catalog(worker.library_id, &roll, key?).ok()?, roll));
         rolls.into_iter().filter_map(catalog).map(|(catalog, roll)| (roll.roll, catalog)).collect()
     };
-    tokio::task::spawn_blocking(read)
-        .await
-        .map_err(|error| Failure::from(NodeError::broke_off("listing files", error)))
+    Ok(blocking(read).await)
 }
 
 /// Between two looks for a catalog that is on its way.
@@ -53,8 +48,7 @@ pub async fn wait_for_catalogs(
     let deadline = tokio::time::Instant::now() + reporter.patience();
     loop {
         let (worker, rolls) = (Arc::clone(engine), rolls.to_vec());
-        let read = tokio::task::spawn_blocking(move || read(&worker, rolls)).await;
-        match read.map_err(|error| Failure::from(NodeError::broke_off("listing files", error)))? {
+        match blocking(move || read(&worker, rolls)).await {
             Ok(catalogs) => return Ok(catalogs),
             // The list may still be on its way from the node that took the files in.
             Err(_) if tokio::time::Instant::now() < deadline && !reporter.is_cancelled() => {
@@ -107,9 +101,7 @@ pub async fn measure_deleted(engine: &Arc<Engine>) -> Result<(), Failure> {
             worker.names.read(roll.roll, mark, entries.map(|entry| entry.bytes).sum());
         }
     };
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| Failure::from(NodeError::broke_off("listing files", error)))
+    Ok(blocking(work).await)
 }
 
 /// Why the files of a shoot cannot be listed.

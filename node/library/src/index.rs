@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
@@ -21,7 +21,7 @@ pub async fn run(engine: Arc<Engine>) {
         return;
     }
     let store = Arc::clone(&engine.store);
-    let Ok(Ok(mut done)) = tokio::task::spawn_blocking(move || store.indexed_catalogs()).await else {
+    let Ok(mut done) = blocking(move || store.indexed_catalogs()).await else {
         return tracing::error!("the index of known files cannot be read; files are taken in again");
     };
     loop {
@@ -59,7 +59,7 @@ pub async fn run(engine: Arc<Engine>) {
             let worker = Arc::clone(&engine);
             let hash = roll.catalog_hash;
             // A catalog that is not here yet is met again in the next round.
-            if let Ok(true) = tokio::task::spawn_blocking(move || index(&worker, &roll)).await {
+            if blocking(move || index(&worker, &roll)).await {
                 done.insert(hash);
             }
         }

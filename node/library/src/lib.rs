@@ -7,6 +7,8 @@
 //!
 //! Functions take the engine if that is all they need, else the [`Library`].
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 pub mod backlog;
 pub mod browse;
 pub mod cache;
@@ -36,3 +38,7 @@ pub mod workers;
 pub mod working;
 
 pub use crate::context::{Library, StoredCard};
+
+#[cfg(test)]
+#[path = "../../../tests/skip.rs"]
+mod skip;

@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Reporter, Verdict};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Risks, RollView, library_verdict};

@@ -366,7 +366,7 @@ mod tests {
         let found: Vec<Entry> = walk(&[dir.path().to_owned()]).collect();
         fs::set_permissions(dir.path().join("a-closed"), fs::Permissions::from_mode(0o700)).unwrap();
         if rustix::process::geteuid().is_root() {
-            eprintln!("skipped: root may read every folder");
+            crate::skip::skip(&["non-root"], "root may read every folder");
             return;
         }
         assert!(matches!(found[0].kind, Kind::Failed(_)));

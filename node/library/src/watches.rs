@@ -2,14 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
+use parking_lot::{Mutex, MutexGuard};
 use safelight_common::units::counted;
+use safelight_common::{Advice, Failure, RawPath, Step, advice, blocking};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
@@ -136,7 +133,7 @@ pub struct Watches {
 
 impl Watches {
     pub(crate) fn courses(&self) -> MutexGuard<'_, BTreeMap<WatchTarget, WatchState>> {
-        self.courses.lock().unwrap_or_else(PoisonError::into_inner)
+        self.courses.lock()
     }
 
     pub(crate) fn course(&self, subject: &WatchTarget) -> WatchState {

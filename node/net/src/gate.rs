@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::convert::Infallible;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use either::Either;
@@ -19,6 +19,7 @@ use libp2p::swarm::{
     NotifyHandler, SubstreamProtocol, THandler, THandlerInEvent, THandlerOutEvent, ToSwarm, dummy,
 };
 use libp2p::{Multiaddr, PeerId};
+use parking_lot::RwLock;
 
 use crate::address::node_id;
 use crate::limits::STRANGER_CONNECTIONS;
@@ -29,11 +30,11 @@ pub(super) struct Members(Arc<RwLock<BTreeSet<PeerId>>>);
 
 impl Members {
     pub fn contains(&self, peer: &PeerId) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).contains(peer)
+        self.0.read().contains(peer)
     }
 
     pub fn replace(&self, members: BTreeSet<PeerId>) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = members;
+        *self.0.write() = members;
     }
 }
 

@@ -13,6 +13,8 @@
 //!                         reservations (places at members that pass connections on)
 //! ```
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 mod address;
 mod behaviour;
 mod codec;

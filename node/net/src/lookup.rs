@@ -4,13 +4,14 @@
 use std::io;
 use std::net::IpAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use libp2p::core::transport::{Boxed, DialOpts, ListenerId, Transport, TransportError, TransportEvent};
 use libp2p::multiaddr::{Multiaddr, Protocol};
+use parking_lot::Mutex;
 use tokio::net::lookup_host;
 
 /// Addresses of one name that are tried.
@@ -32,11 +33,11 @@ impl<O: Send + 'static> Transport for Lookup<O> {
     type Dial = BoxFuture<'static, io::Result<O>>;
 
     fn listen_on(&mut self, id: ListenerId, place: Multiaddr) -> Result<(), TransportError<io::Error>> {
-        locked(&self.0).listen_on(id, place)
+        self.0.lock().listen_on(id, place)
     }
 
     fn remove_listener(&mut self, id: ListenerId) -> bool {
-        locked(&self.0).remove_listener(id)
+        self.0.lock().remove_listener(id)
     }
 
     fn dial(&mut self, place: Multiaddr, options: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
@@ -44,14 +45,14 @@ impl<O: Send + 'static> Transport for Lookup<O> {
             Some(Protocol::Dns(_)) => |_| true,
             Some(Protocol::Dns4(_)) => IpAddr::is_ipv4,
             Some(Protocol::Dns6(_)) => IpAddr::is_ipv6,
-            _ => return Ok(locked(&self.0).dial(place, options)?.boxed()),
+            _ => return Ok(self.0.lock().dial(place, options)?.boxed()),
         };
         let transport = Arc::clone(&self.0);
         Ok(async move {
             let mut failure = None;
             for ip in look_up(&place).await?.into_iter().filter(fits).take(TRIED) {
                 let there = place.replace(0, |_| Some(ip.into())).unwrap_or_else(Multiaddr::empty);
-                let dial = locked(&transport).dial(there, options).map_err(io::Error::other);
+                let dial = transport.lock().dial(there, options).map_err(io::Error::other);
                 match futures::future::ready(dial).and_then(|dial| dial).await {
                     Ok(connected) => return Ok(connected),
                     Err(error) => failure = Some(error),
@@ -66,12 +67,8 @@ impl<O: Send + 'static> Transport for Lookup<O> {
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
-        Pin::new(&mut *locked(&self.0)).poll(cx)
+        Pin::new(&mut *self.0.lock()).poll(cx)
     }
-}
-
-fn locked<T>(transport: &Mutex<T>) -> MutexGuard<'_, T> {
-    transport.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The addresses of the name that a place begins with.

@@ -2,9 +2,9 @@
 //! and from each peer are remembered until the node stops.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use safelight_proto::id::{Hash, NodeId};
 
 /// A pause longer than this begins a new measurement.
@@ -94,13 +94,13 @@ pub struct Sent {
 impl Meter {
     /// The speed to and from each peer, as far as it was measured.
     pub fn speeds(&self) -> BTreeMap<NodeId, Speed> {
-        let gauges = self.gauges.lock().unwrap_or_else(PoisonError::into_inner);
+        let gauges = self.gauges.lock();
         let speed = |gauges: &Gauges| Speed { up: gauges.up.speed(), down: gauges.down.speed() };
         gauges.iter().map(|(peer, gauges)| (*peer, speed(gauges))).collect()
     }
 
     fn gauge(&self, peer: NodeId, note: impl FnOnce(&mut Gauges)) {
-        note(self.gauges.lock().unwrap_or_else(PoisonError::into_inner).entry(peer).or_default());
+        note(self.gauges.lock().entry(peer).or_default());
     }
 
     /// Notes bytes that came from `peer`.
@@ -113,7 +113,7 @@ impl Meter {
     pub fn sent(&self, peer: NodeId, shard: Hash, bytes: u64) {
         let now = Instant::now();
         self.gauge(peer, |gauges| gauges.up.note(bytes, now));
-        let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lines = self.lines.lock();
         let line = lines.entry(peer).or_insert_with(|| Line::new(now));
         if now - line.last > PAUSE {
             *line = Line::new(now);
@@ -132,7 +132,7 @@ impl Meter {
     /// What was sent to each peer since the last pause.
     pub fn read(&self) -> BTreeMap<NodeId, Sent> {
         let now = Instant::now();
-        let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        let lines = self.lines.lock();
         lines
             .iter()
             .filter(|(_, line)| now - line.last <= PAUSE)

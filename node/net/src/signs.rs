@@ -4,9 +4,10 @@
 //! not wait for that.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use safelight_proto::id::NodeId;
 use tokio::time::Instant;
 
@@ -44,7 +45,7 @@ impl HeardPeers {
 
     /// The sign of a node.
     pub fn of(&self, node: &NodeId) -> Arc<HeardPeer> {
-        let mut nodes = self.nodes();
+        let mut nodes = self.nodes.lock();
         if let Some(sign) = nodes.get(node).and_then(Weak::upgrade) {
             return sign;
         }
@@ -56,7 +57,7 @@ impl HeardPeers {
 
     /// Whether the node is connected and silent.
     pub fn is_silent(&self, node: &NodeId) -> bool {
-        self.nodes().get(node).and_then(Weak::upgrade).is_some_and(|sign| sign.is_silent())
+        self.nodes.lock().get(node).and_then(Weak::upgrade).is_some_and(|sign| sign.is_silent())
     }
 
     /// Returns when the node is connected and silent.
@@ -64,10 +65,6 @@ impl HeardPeers {
         while !self.is_silent(node) {
             tokio::time::sleep(GLANCE).await;
         }
-    }
-
-    fn nodes(&self) -> MutexGuard<'_, BTreeMap<NodeId, Weak<HeardPeer>>> {
-        self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -79,21 +76,17 @@ impl HeardPeer {
 
     /// Something came from the node.
     pub fn heard(&self) {
-        self.last().heard = Instant::now();
+        self.last.lock().heard = Instant::now();
     }
 
     /// The node answered a ping.
     pub fn answered(&self, round_trip: Duration) {
-        *self.last() = Last { heard: Instant::now(), round_trip };
+        *self.last.lock() = Last { heard: Instant::now(), round_trip };
     }
 
     pub fn is_silent(&self) -> bool {
-        let Last { heard, round_trip } = *self.last();
+        let Last { heard, round_trip } = *self.last.lock();
         heard.elapsed() > self.patience.ping + self.patience.answer + 2 * round_trip
-    }
-
-    fn last(&self) -> MutexGuard<'_, Last> {
-        self.last.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The desktop: notifications and the browser.
 
-use std::io::{self, ErrorKind};
+use std::io;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::process::Stdio;
 

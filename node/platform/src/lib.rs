@@ -4,6 +4,8 @@
 //! - The program: [`process`], [`memory`], [`secrets`], [`service`], [`host`].
 //! - The person at the computer: [`terminal`], [`desktop`], [`keyring`].
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 pub mod desktop;
 pub mod device;
 pub mod fs;
@@ -16,3 +18,7 @@ pub mod secrets;
 pub mod service;
 pub mod terminal;
 pub mod watch;
+
+#[cfg(test)]
+#[path = "../../../tests/skip.rs"]
+mod skip;

@@ -7,53 +7,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args, Parser, Subcommand, ValueHint};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
-use super::config::{self, ConfigArgs};
-use super::demo::{self, DemoArgs};
-use super::drill::DrillArgs;
-use super::eject::{self, EjectArgs};
-use super::files::{self, FilesArgs, VersionsArgs};
-use super::find::{self, FindArgs};
-use super::inbox::InboxArgs;
-use super::ingest::{self, IngestArgs};
-use super::init::{self, InitArgs};
-use super::invite::{self, InviteArgs};
-use super::invite_answer::{self, AnswerArgs};
-use super::join::{self, JoinArgs};
-use super::kit::{self, KitArgs};
-use super::landing::{self, LandingArgs};
-use super::links::{self, LinksArgs, SendArgs};
-use super::lost::{self, LostArgs};
-use super::manual::{self, CompletionsArgs};
-use super::naming::{self, NamingArgs};
-use super::nodes::{self, NodesArgs};
-use super::notify::{self, NotifyVerb};
-use super::open::{self, OpenArgs};
 use super::output::Shown;
-use super::people::{self, PeopleArgs};
-use super::phrase_check::{self, PhraseVerb};
-use super::plan::{self, PlanVerb};
-use super::previews::{self, PreviewsArgs};
-use super::recover::{self, RecoverArgs};
-use super::rekey::{self, RekeyArgs};
-use super::remove::{self, RemoveArgs};
-use super::restore::{self, RestoreArgs};
-use super::retire::{self, NodeArg};
-use super::rule::{self, RuleVerb};
-use super::run::{self, RunArgs};
-use super::salvage::{self, SalvageArgs};
-use super::service::{self, ServiceVerb};
-use super::setup::{self, SetupArgs};
-use super::shoot::{self, ShootVerb};
-use super::status::{self, StatusArgs};
-use super::support_bundle::{self, BundleArgs};
-use super::trash::{self, DeleteArgs};
-use super::verify::{self, VerifyArgs};
-use super::volume::{self, VolumeVerb};
-use super::watch::{self, WatchVerb};
-use super::working::{self, WorkingArgs};
-use super::{doctor, shoots, values, volumes};
+use super::{
+    config, demo, doctor, drill, eject, files, find, inbox, ingest, init, invite, invite_answer, join, kit,
+    landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan, previews, recover,
+    rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots, status,
+    support_bundle, trash, values, verify, volume, volumes, watch, working,
+};
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
 #[derive(Debug, Parser)]
@@ -103,118 +65,118 @@ pub struct GlobalArgs {
 #[derive(Debug, Subcommand)]
 pub enum Verb {
     /// Watch it work: three places on this computer, the studio destroyed, every photo back
-    Demo(DemoArgs),
+    Demo(demo::DemoArgs),
     /// Open the dashboard in your browser; on a new computer it sets Safelight up
-    Open(OpenArgs),
+    Open(open::OpenArgs),
     /// Set this computer up: asks what it needs, and has Safelight start by itself
-    Setup(SetupArgs),
+    Setup(setup::SetupArgs),
     /// Create a new library on this computer
-    Init(InitArgs),
+    Init(init::InitArgs),
     /// Run Safelight on this computer, until Ctrl-C
-    Run(RunArgs),
+    Run(run::RunArgs),
     /// Have Safelight start by itself on this computer
     #[command(subcommand)]
-    Service(ServiceVerb),
+    Service(service::ServiceVerb),
     /// Make a code that lets one more computer into the library
-    Invite(InviteArgs),
+    Invite(invite::InviteArgs),
     /// Let in a new studio that waits for your answer, or refuse it
-    InviteAnswer(AnswerArgs),
+    InviteAnswer(invite_answer::AnswerArgs),
     /// Add this computer to the library that a code is for
-    Join(JoinArgs),
+    Join(join::JoinArgs),
     /// Print the id that this computer will join with, for `invite --expect`
     JoiningId,
     /// Take photos in from cards, folders and files
-    Ingest(IngestArgs),
+    Ingest(ingest::IngestArgs),
     /// Unmount memory cards, so that you can pull them out
-    Eject(EjectArgs),
+    Eject(eject::EjectArgs),
     /// Is everything safe, and what is there to do?
-    Status(StatusArgs),
+    Status(status::StatusArgs),
     /// Have memory cards, or whatever appears in a folder, taken in without asking
     #[command(subcommand)]
-    Watch(WatchVerb),
+    Watch(watch::WatchVerb),
     /// List, make or remove the folders that phones fill by themselves
-    Landing(LandingArgs),
+    Landing(landing::LandingArgs),
     /// See how the working folder stands, or put shoots there
-    Working(WorkingArgs),
+    Working(working::WorkingArgs),
     /// Show or change how files are named in the working folder
-    Naming(NamingArgs),
+    Naming(naming::NamingArgs),
     /// List the shoots
     Shoots,
     /// Rename, merge or split shoots
     #[command(subcommand)]
-    Shoot(ShootVerb),
+    Shoot(shoot::ShootVerb),
     /// List the files of a shoot
-    Files(FilesArgs),
+    Files(files::FilesArgs),
     /// List the versions of an edited file
-    Versions(VersionsArgs),
+    Versions(files::VersionsArgs),
     /// Find photos by name, date, camera or where they were taken
-    Find(FindArgs),
+    Find(find::FindArgs),
     /// Write small JPEGs of a shoot, to look through it at once
-    Previews(PreviewsArgs),
+    Previews(previews::PreviewsArgs),
     /// Make a link with which a client sees and downloads photos
-    Send(SendArgs),
+    Send(links::SendArgs),
     /// List the links for clients, or end one
-    Links(LinksArgs),
+    Links(links::LinksArgs),
     /// List the computers of the library, and how they are connected
-    Nodes(NodesArgs),
+    Nodes(nodes::NodesArgs),
     /// Find out what keeps computers apart, and what to do about it
     Doctor,
     /// List the drives of the library
     #[command(visible_alias = "drives")]
     Volumes,
     /// Bring photos back into a folder
-    Restore(RestoreArgs),
+    Restore(restore::RestoreArgs),
     /// Get the library back on a new computer, from the recovery phrase and the computers that survive
-    Recover(RecoverArgs),
+    Recover(recover::RecoverArgs),
     /// Read everything on this computer's drives and check it; what is damaged is repaired
-    Verify(VerifyArgs),
+    Verify(verify::VerifyArgs),
     /// Rehearse the loss of a place: really rebuild photos without it
-    Drill(DrillArgs),
+    Drill(drill::DrillArgs),
     /// Delete a shoot or some of its files; you can take them back for a while
-    Delete(DeleteArgs),
+    Delete(trash::DeleteArgs),
     /// List what is deleted, and how long you can take it back
     Trash,
     /// See what vaults took in, and accept or refuse it
-    Inbox(InboxArgs),
+    Inbox(inbox::InboxArgs),
     /// Take deleted photos back
-    Undelete(DeleteArgs),
+    Undelete(trash::DeleteArgs),
     /// Say that a computer or a whole place is gone for good, so that repairs begin at once
-    Lost(LostArgs),
+    Lost(lost::LostArgs),
     /// Add a drive to this computer, unplug one, or let one go
     #[command(subcommand, visible_alias = "drive")]
-    Volume(VolumeVerb),
+    Volume(volume::VolumeVerb),
     /// Let a computer leave: its drives are emptied first
-    Retire(NodeArg),
+    Retire(retire::NodeArg),
     /// Shut out a stolen computer, for good
-    Remove(RemoveArgs),
+    Remove(remove::RemoveArgs),
     /// Give this studio a new key, if somebody else may have a copy of its data folder
-    Rekey(RekeyArgs),
+    Rekey(rekey::RekeyArgs),
     /// Say that a computer which was filled elsewhere has arrived at its place
-    Moved(NodeArg),
+    Moved(retire::NodeArg),
     /// What would happen if drives came, left or were lost? Changes nothing
     #[command(subcommand)]
-    Plan(PlanVerb),
+    Plan(plan::PlanVerb),
     /// Bring photos back from bare drives, without any running computer
-    Salvage(SalvageArgs),
+    Salvage(salvage::SalvageArgs),
     /// Show or change how well your photos are to be protected
     #[command(subcommand)]
-    Rule(RuleVerb),
+    Rule(rule::RuleVerb),
     /// Make the page for your drawer: the recovery phrase, and what to do with it
-    Kit(KitArgs),
+    Kit(kit::KitArgs),
     /// Show or change this computer's settings
-    Config(ConfigArgs),
+    Config(config::ConfigArgs),
     /// Choose who may sign in to the dashboard from other devices
-    People(PeopleArgs),
+    People(people::PeopleArgs),
     /// Check that you still have the sheet with your 24 words
     #[command(subcommand)]
-    Phrase(PhraseVerb),
+    Phrase(phrase_check::PhraseVerb),
     /// Choose how you are told when something needs you: by e-mail, on your phone, on this screen
     #[command(subcommand)]
-    Notify(NotifyVerb),
+    Notify(notify::NotifyVerb),
     /// Write a file for whoever helps you: how things stand, without names of shoots or photos
-    SupportBundle(BundleArgs),
+    SupportBundle(support_bundle::BundleArgs),
     /// Print a script that completes commands and shoot names in your shell
-    Completions(CompletionsArgs),
+    Completions(manual::CompletionsArgs),
     /// Print the manual page
     Man,
 }

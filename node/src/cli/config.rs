@@ -2,7 +2,7 @@
 
 use clap::Args;
 use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_engine::settings::{self, list};
 
 use super::args::GlobalArgs;

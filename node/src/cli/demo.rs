@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted};
 
 use super::args::GlobalArgs;

@@ -2,7 +2,7 @@
 
 use safelight_commands::doctor::Doctor;
 use safelight_commands::doctor::document::{DoctorDoc, Reached, Severity};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::plain;
 
 use super::args::GlobalArgs;

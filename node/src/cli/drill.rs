@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use clap::Args;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::volumes::VolumeState;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{ago, bytes, counted, number, plain};
 use safelight_core::shown::option;
 use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
@@ -177,7 +177,7 @@ fn listed(names: &[String]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use safelight_common::verdict::Verdict;
+    use safelight_common::Verdict;
     use safelight_library::restore::document::SourceDoc;
 
     fn document() -> DrillDoc {

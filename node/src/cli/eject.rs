@@ -4,9 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use safelight_commands::eject::{Ejected, unmount};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Outcome};
 use safelight_library::cards::plugged_in;
 use serde::{Deserialize, Serialize};
 

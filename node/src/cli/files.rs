@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use safelight_commands::files::{FileDoc, Files, FilesDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, moment, plain};
 
 use super::args::GlobalArgs;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use safelight_commands::find::{Circle, DEFAULT_LIMIT, Find, FindDoc, FoundDoc, MAX_LIMIT};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::listing::date::Period;
 use safelight_library::listing::kind::Kind;

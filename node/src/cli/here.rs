@@ -3,8 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, NodeError, Reporter};
 use tokio::runtime::Runtime;
 
 use super::progress::Display;

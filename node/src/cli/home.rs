@@ -4,9 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{env, io};
 
 use safelight_commands::{Action, Command};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::typed::{RawPath, VolumeName};
+use safelight_common::{Failure, Outcome, RawPath, VolumeName};
 use serde::de::DeserializeOwned;
 
 use super::args::GlobalArgs;

@@ -3,14 +3,14 @@
 use clap::{Args, Subcommand};
 use safelight_commands::inbox::{Decided, Decision, Inbox};
 use safelight_commands::overview::parcels::{InboxDoc, ParcelDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, moment, plain, short};
 use safelight_library::restore::Selection;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
-use super::table::Align::{Left, Right};
-use super::table::{Align, table};
+use super::table::Align::{self, Left, Right};
+use super::table::table;
 use super::{complete, trash, values};
 
 /// `inbox`

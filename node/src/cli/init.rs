@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::{new_phrase, parse_phrase};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Failure, Outcome, PhraseText};
 use safelight_engine::provision::MemberDoc;
 use safelight_engine::provision::init::{check_founding, found_library};
 

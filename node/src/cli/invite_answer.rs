@@ -4,8 +4,7 @@ use clap::Args;
 use safelight_commands::invite::document::NewcomersDoc;
 use safelight_commands::invite::{InviteAnswer, Newcomers};
 use safelight_commands::overview::newcomers::{NewcomerDoc, Welcome};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
+use safelight_common::{Exit, Failure, Outcome};
 
 use super::args::GlobalArgs;
 use super::client::{Client, read};

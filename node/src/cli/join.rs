@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use clap::Args;
 use safelight_commands::join::{Compare, Joining, JoiningDoc};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Outcome};
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::{MemberDoc, key};
 

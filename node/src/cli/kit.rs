@@ -10,10 +10,8 @@ use safelight_commands::kit::{self, Block, INSTRUCTIONS, KitDoc, ONLY_LOCAL, WAR
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::status::Status;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::typed::PhraseText;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Outcome, PhraseText};
 use safelight_store::Store;
 use safelight_store::home::Home;
 use zeroize::Zeroizing;

@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use safelight_commands::landing::{LandingAdd, LandingDoc, LandingList, LandingRemove, LandingsDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{counted, plain};
 use safelight_library::naming::template::Template;
 

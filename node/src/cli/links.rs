@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueHint};
 use safelight_commands::Reach;
 use safelight_commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::understood::{DAY, Interpretation};
 use safelight_common::units::{bytes, counted, moment, number, plain};

@@ -2,9 +2,8 @@
 
 use clap::Args;
 use safelight_commands::lost::{DeclareLost, LostDoc};
-use safelight_common::failure::Failure;
 use safelight_common::units::plain;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 use safelight_engine::resolve::LostSubject;
 use safelight_proto::vocabulary::Site;
 

@@ -2,7 +2,7 @@
 
 use clap::{Args, CommandFactory};
 use clap_complete::env::Shells;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
 use super::args::Cli;
 

@@ -73,10 +73,9 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use safelight_common::container::is_container;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Exit;
 use safelight_common::screen::tell;
 use safelight_common::telemetry::{self, Detail};
+use safelight_common::{Exit, Failure};
 use safelight_core::code::check_cpu;
 
 use self::args::{Cli, Verb};

@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use safelight_commands::naming::{NamingSet, NamingShow};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::naming::Rules;
 use safelight_library::naming::template::Template;
 

@@ -1,7 +1,7 @@
 //! Who and where a new node is: for `init`, `join` and `recover`. What is left out is asked for where there is somebody to ask.
 
 use clap::{Args, ValueHint};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;

@@ -5,7 +5,7 @@ use safelight_commands::nodes::address::{NodeAddress, NodeAddressDoc};
 use safelight_commands::nodes::call::{NodeCall, NodeCallDoc};
 use safelight_commands::nodes::{Nodes, NodesDoc};
 use safelight_commands::overview::nodes::{NodeDoc, NodeState, WayDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{plain, short};
 
 use super::args::GlobalArgs;

@@ -8,7 +8,7 @@ use safelight_commands::alerts::ways::{Encryption, How, Secret};
 use safelight_commands::notify::{
     NotifyAdd, NotifyDoc, NotifyList, NotifyRemove, NotifyTest, NotifyTestDoc, TestDoc, WayDoc,
 };
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::understood::{DAY, Interpretation};
 use safelight_common::units::{moment, plain, quoted};

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use safelight_commands::open::{Open, OpenDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
 use safelight_platform::desktop::open_browser;

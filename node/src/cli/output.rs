@@ -5,9 +5,8 @@ use std::io::Write;
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::{json_line, tell};
+use safelight_common::{Exit, Failure, Outcome};
 use safelight_core::shown::lines;
 use safelight_web::http::line::ErrorBody;
 use serde::de::DeserializeOwned;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueHint};
 use safelight_commands::accounts::Role;
 use safelight_commands::people::{PeopleAdd, PeopleDoc, PeopleList, PeopleRemove};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
 use super::args::GlobalArgs;
 use super::output::Shown;

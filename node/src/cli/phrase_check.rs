@@ -4,8 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Subcommand, ValueHint};
 use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion, QuestionDoc};
-use safelight_common::failure::Failure;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Failure, PhraseText};
 use safelight_engine::phrase_quiz::PhraseDoc;
 use zeroize::Zeroizing;
 

@@ -6,9 +6,8 @@ use clap::{Args, Subcommand};
 use safelight_commands::overview::links::LinkDoc;
 use safelight_commands::plan::document::{LowestDoc, PlanDoc, PlanShootDoc, UnhealableDoc};
 use safelight_commands::plan::{Plan, Supposed, Target};
-use safelight_common::failure::Failure;
 use safelight_common::units::{about, bytes, counted, plain};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;

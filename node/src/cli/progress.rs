@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use safelight_common::progress::{Estimate, line};
-use safelight_common::reporter::{Progress, Report};
 use safelight_common::screen::tell;
+use safelight_common::{Progress, Report};
 use safelight_core::shown::plain;
 
 /// Pause between two lines where nobody watches.

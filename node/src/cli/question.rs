@@ -3,7 +3,7 @@
 use std::io;
 use std::io::{BufRead, IsTerminal, Read, Write};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::shown::lines;
 use safelight_platform::terminal::discard_input;
 

@@ -6,9 +6,8 @@ use clap::{Args, ValueHint};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
 use safelight_commands::phrase::parse_phrase;
 use safelight_commands::recover::{RecoverDoc, Recovery, recover as bring_back};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::units::moment;
+use safelight_common::{Failure, Outcome};
 use safelight_core::shown::last_word;
 use safelight_library::naming::template::Template;
 

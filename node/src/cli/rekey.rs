@@ -5,9 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::parse_phrase;
 use safelight_commands::rekey::{RekeyDoc, rekey as renew};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::units::{plain, short};
+use safelight_common::{Failure, Outcome};
 use safelight_store::home::Home;
 
 use super::args::GlobalArgs;

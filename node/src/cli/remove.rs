@@ -7,9 +7,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use safelight_commands::remove::Remove;
 use safelight_commands::remove::document::{RemovalDoc, SetRuleDoc};
-use safelight_common::failure::Failure;
 use safelight_common::units::{counted, plain, short};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 
 use super::args::GlobalArgs;
 use super::client::read;

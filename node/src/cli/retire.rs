@@ -3,7 +3,7 @@
 use clap::Args;
 use safelight_commands::moved::Moved;
 use safelight_commands::retire::Retire;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
 use super::args::GlobalArgs;
 use super::output::Shown;

@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand, ValueEnum};
 use safelight_commands::rule::{RuleDoc, RuleSet, RuleShow};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{odds, plain};
 use safelight_proto::vocabulary::Rule;
 

@@ -3,8 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use clap::Args;
-use safelight_common::container;
-use safelight_common::failure::Failure;
+use safelight_common::{Failure, container};
 use safelight_store::home::Home;
 use safelight_web::api::server::DEFAULT_PORT;
 use safelight_web::http::address::Loopback;

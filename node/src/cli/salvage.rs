@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::parse_phrase;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::naming::template::Template;
 use safelight_library::salvage::salvage as read_drives;
 

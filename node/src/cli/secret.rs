@@ -6,9 +6,8 @@ use std::io::{IsTerminal, Read};
 use std::path::Path;
 
 use safelight_commands::alerts::ways::Secret;
-use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Failure, PhraseText};
 use safelight_core::shown::is_unseen;
 use safelight_platform::secrets::decode_text;
 use safelight_platform::terminal::{HiddenInput, INTERRUPT, unbuffered_stdin};

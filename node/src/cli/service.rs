@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Outcome};
 use safelight_platform::process::is_root;
 
 use super::args::GlobalArgs;

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum, ValueHint};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::screen::tell;
 use safelight_common::units::bytes;
+use safelight_common::{Failure, Outcome};
 use safelight_platform::process::is_root;
 use safelight_store::home::Home;
 use safelight_web::setup::choices::{DriveChoice, drives};

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use safelight_commands::shoot::{Move, Part, ShootMove, ShootMoveDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::listing::date::Period;
 

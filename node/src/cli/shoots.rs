@@ -2,9 +2,8 @@
 
 use safelight_commands::Command;
 use safelight_commands::shoots::{DatedShootDoc, Shoots, ShootsDoc};
-use safelight_common::failure::Failure;
 use safelight_common::units::{bytes, counted, plain, short};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 use serde_json::Value;
 
 use super::args::GlobalArgs;

@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::support_bundle::{BundleDoc, SupportBundle};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
 use safelight_common::screen::json_line;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Outcome};
 use safelight_platform::fs::file;
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-use safelight_common::outcome::Outcome;
+use safelight_common::Outcome;
 use safelight_common::screen::json_line;
 use safelight_core::shown::{is_unseen, lines};
 use serde::de::DeserializeOwned;

@@ -7,15 +7,15 @@ use safelight_commands::trash::ListTrash;
 use safelight_commands::trash::delete::Delete;
 use safelight_commands::trash::document::{DeletedDoc, DeletionDoc, TrashDoc, UndeletionDoc};
 use safelight_commands::trash::undelete::Undelete;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{about, bytes, counted, moment, number, plain};
 use safelight_core::shown::last_word;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::shoots::name_or_sealed;
-use super::table::Align::{Left, Right};
-use super::table::{Align, table};
+use super::table::Align::{self, Left, Right};
+use super::table::table;
 use super::{complete, values};
 
 /// What to do about a brake that holds.

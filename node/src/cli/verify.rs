@@ -5,9 +5,8 @@ use std::time::Duration;
 use clap::Args;
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
-use safelight_common::failure::Failure;
 use safelight_common::units::{self, about, bytes, counted, number, plain};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 
 use super::args::GlobalArgs;
 use super::home::volume_name;

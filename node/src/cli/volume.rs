@@ -5,9 +5,8 @@ use safelight_commands::overview::volumes::VolumeDoc;
 use safelight_commands::verify::Verify;
 use safelight_commands::volume::add::VolumeAdd;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc, VolumeLost, VolumeRetire};
-use safelight_common::failure::Failure;
 use safelight_common::units::{plain, short};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 
 use super::args::GlobalArgs;
 use super::home::{absolute_volume, volume_name};

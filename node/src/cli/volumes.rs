@@ -2,7 +2,7 @@
 
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
 use safelight_commands::volumes::{Volumes, VolumesDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{age, bytes, plain, short};
 
 use super::args::GlobalArgs;

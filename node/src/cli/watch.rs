@@ -7,7 +7,7 @@ use clap::{Subcommand, ValueHint};
 use safelight_commands::watch::{
     LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
 };
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{counted, number, plain};
 use safelight_library::naming::template::Template;
 use safelight_library::watches::{CardWatch, WatchedFolder};

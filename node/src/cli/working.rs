@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::watches::missing_question;
 use safelight_library::working::fill::CopiedDoc;

@@ -11,9 +11,8 @@ mod stage;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::tell;
+use safelight_common::{Exit, Failure, Outcome};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

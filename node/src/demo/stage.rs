@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;

@@ -8,12 +8,9 @@ use std::time::Duration;
 use std::{env, io};
 
 use safelight_commands::join::Joining;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::container::{CODE, DRIVE, NAME, PLACE, SETUP, is_drive, non_empty_variables};
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::reporter::Reporter;
 use safelight_common::screen::tell;
+use safelight_common::{Advice, Explain, Failure, NodeError, Reporter, Step, advice};
 use safelight_engine::provision::make::NodePlan;
 use safelight_platform::process::StopSignals;
 use safelight_proto::vocabulary::Site;

@@ -9,11 +9,8 @@ use std::sync::Arc;
 
 use axum::Extension;
 use safelight_commands::RunningApp;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::tell;
+use safelight_common::{Advice, Exit, Explain, Failure, NodeError, Outcome, Step, advice};
 use safelight_engine::startup::{End, StartError};
 use safelight_net::{Endpoint, NetError, behind_name, everywhere};
 use safelight_platform::process::StopSignals;

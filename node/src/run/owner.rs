@@ -4,11 +4,9 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use safelight_common::advice::Advice;
 use safelight_common::clutter::is_clutter;
 use safelight_common::container::{self, is_container};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain, Failure};
 use safelight_platform::fs::access::{Account, give};
 use safelight_platform::process::{is_root, restart_as};
 use safelight_store::home::Home;

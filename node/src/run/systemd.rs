@@ -9,8 +9,7 @@ use std::{env, process};
 
 use safelight_commands::App;
 use safelight_commands::status::{no_shoots, snapshot};
-use safelight_common::runtime::blocking;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Verdict, blocking};
 use safelight_platform::service::notify;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 

@@ -6,10 +6,7 @@ mod unit;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain, Failure, Step, advice};
 use safelight_platform::fs::access::{Account, account_named, give};
 use safelight_platform::fs::durable;
 use safelight_platform::fs::rights::set_mode;

@@ -9,14 +9,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::clutter::is_clutter;
-use safelight_common::failure::{Explain, as_display_path, as_text};
+use safelight_common::failure::as_text;
 use safelight_common::units::quoted;
-use safelight_platform::fs::access;
+use safelight_common::{Advice, Explain, Step, advice, as_display_path};
 use safelight_platform::fs::reserve::Reserve;
-use safelight_platform::fs::{dir, file, rights};
+use safelight_platform::fs::{access, dir, file, rights};
 use schemars::JsonSchema;
 use serde::Serialize;
 

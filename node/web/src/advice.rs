@@ -1,7 +1,7 @@
 //! Advice on pages: a step is a button, or a command set apart where no page can do it or the visitor may not.
 
 use maud::{Markup, html};
-use safelight_common::advice::{Advice, Step};
+use safelight_common::{Advice, Step};
 
 use crate::text::sentence;
 

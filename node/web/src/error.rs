@@ -1,9 +1,7 @@
 //! Why the dashboard refuses a request.
 
 use axum::http::StatusCode;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
+use safelight_common::{Advice, Explain, Step, advice};
 use schemars::JsonSchema;
 use serde::Serialize;
 

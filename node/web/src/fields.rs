@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
-use safelight_common::typed::{PhraseText, RawPath};
+use safelight_common::{PhraseText, RawPath};
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 

@@ -16,7 +16,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use safelight_commands::App;
 use safelight_commands::previews::MAX_EMBEDDED_BYTES;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::shown::is_unseen;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, AlbumFile};

@@ -4,8 +4,7 @@ use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Exit;
+use safelight_common::{Exit, Failure};
 
 use crate::advice::advised;
 use crate::text::sentence;

@@ -5,10 +5,8 @@ use std::time::Duration;
 
 use axum::response::sse::{Event, KeepAlive};
 use axum::response::{IntoResponse, Response, Sse};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::progress::Estimate;
-use safelight_common::reporter::{Progress, Report, Reporter, Reports};
+use safelight_common::{Exit, Failure, Outcome, Progress, Report, Reporter, Reports};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::watch;

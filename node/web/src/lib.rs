@@ -6,6 +6,8 @@
 //!                                └─▶ setup                               before there is a home
 //! ```
 
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
+
 mod access;
 mod advice;
 pub mod api;
@@ -32,7 +34,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::middleware::from_fn;
 use safelight_commands::App;
-use safelight_common::random::Token;
+use safelight_common::Token;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 

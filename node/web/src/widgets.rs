@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use maud::{Markup, Render, html};
-use safelight_common::progress;
-use safelight_common::typed::PhraseText;
 use safelight_common::units::{bytes, counted, number};
-use safelight_common::verdict::Verdict;
+use safelight_common::{PhraseText, Verdict, progress};
 
 use crate::job::JobDoc;
 use crate::text::sentence;

@@ -3,12 +3,10 @@
 pub mod passwords;
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::random::Token;
-use safelight_common::runtime::blocking;
+use parking_lot::Mutex;
+use safelight_common::{Failure, NodeError, Token, blocking, wall_millis};
 use safelight_proto::id::Hash;
 use safelight_store::Store;
 use schemars::JsonSchema;
@@ -124,7 +122,7 @@ impl People {
 
     /// A code that signs one browser on this computer in, as the owner.
     pub fn new_code(&self) -> Result<Token, Failure> {
-        let (code, mut codes) = (new_secret()?, self.codes.lock().unwrap_or_else(PoisonError::into_inner));
+        let (code, mut codes) = (new_secret()?, self.codes.lock());
         codes.push_front((code.clone(), wall_millis() + CODE_MILLIS));
         codes.truncate(MAX_CODES);
         Ok(code)
@@ -132,7 +130,7 @@ impl People {
 
     /// Uses a code up; whether it held.
     pub fn use_code(&self, given: &str) -> bool {
-        let mut codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut codes = self.codes.lock();
         let found = codes.iter().position(|(code, _)| code.accepts(given));
         found.and_then(|at| codes.remove(at)).is_some_and(|(_, until_ms)| wall_millis() < until_ms)
     }

@@ -3,8 +3,7 @@
 use argon2::Argon2;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, NodeError, blocking};
 use safelight_platform::secrets::BYTE_ORDER_MARK;
 use tokio::sync::Semaphore;
 use unicode_normalization::UnicodeNormalization;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use safelight_common::places::Places;
+use safelight_common::Places;
 use safelight_proto::id::ShootId;
 use serde::{Deserialize, Serialize};
 

@@ -5,9 +5,8 @@
 mod tests;
 
 use chrono::DateTime;
-use safelight_common::advice::Step;
 use safelight_common::units::{age, counted, moment, rfc3339, short};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Step, Verdict};
 use safelight_core::shown::plain;
 use safelight_engine::names::normal_name;
 use safelight_library::shoots::ShootDoc;

@@ -1,6 +1,6 @@
 //! One message: all that is due at a time, in plain words.
 
-use safelight_common::advice::Step;
+use safelight_common::Step;
 use safelight_common::units::rfc3339;
 use safelight_core::shown::plain;
 use serde::Serialize;

@@ -3,13 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
+use parking_lot::Mutex;
 use safelight_common::units::{moment, rfc3339};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Step, Verdict, advice};
 use safelight_engine::home_disk::HomeState;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_proto::id::NodeId;
@@ -93,22 +91,18 @@ impl Notifier {
         }
     }
 
-    fn papers(&self) -> MutexGuard<'_, Papers> {
-        self.papers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Whether anybody is to be told of anything.
     pub fn has_ways(&self) -> bool {
-        !self.papers().ways.is_empty()
+        !self.papers.lock().ways.is_empty()
     }
 
     pub fn ways(&self) -> Vec<Way> {
-        self.papers().ways.clone()
+        self.papers.lock().ways.clone()
     }
 
     /// How each way is.
     pub fn states(&self, now: u64, pace: &Pace) -> Vec<WayState> {
-        let papers = self.papers();
+        let papers = self.papers.lock();
         let state = |way: &Way| WayState {
             way: way.clone(),
             delivery: papers.notes.deliveries.get(&way.name).cloned().unwrap_or_default(),
@@ -122,7 +116,7 @@ impl Notifier {
 
     /// Ways in which nothing arrives, for `status`.
     pub fn warnings(&self) -> Vec<Advice> {
-        let papers = self.papers();
+        let papers = self.papers.lock();
         let sentence = |way: &Way| {
             let delivery = papers.notes.deliveries.get(&way.name)?;
             let (since, reason) = (delivery.failing_since?, delivery.reason.as_deref()?);
@@ -140,7 +134,7 @@ impl Notifier {
 
     /// Adds a way, durably. Blocks.
     pub fn add(&self, wished: Option<&str>, how: How, target: u32) -> Result<Way, AddError> {
-        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.turn.lock();
         let mut ways = self.ways();
         if ways.len() >= MAX_WAYS {
             return Err(AddError::TooMany);
@@ -149,20 +143,20 @@ impl Notifier {
         let way = Way { name, target, how };
         ways.push(way.clone());
         self.keep_ways(&ways).map_err(AddError::Disk)?;
-        self.papers().ways = ways;
+        self.papers.lock().ways = ways;
         self.bell.notify_one();
         Ok(way)
     }
 
     /// Forgets a way, and what was told in it. Blocks. Says whether there was one.
     pub fn remove(&self, name: &str) -> io::Result<Option<Way>> {
-        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.turn.lock();
         let mut ways = self.ways();
         let Some(at) = ways.iter().position(|way| way.name == name) else { return Ok(None) };
         let way = ways.remove(at);
         self.keep_ways(&ways)?;
         let targets: Vec<u32> = ways.iter().map(|way| way.target).collect();
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         papers.notes.book.keep_only(&targets);
         papers.notes.deliveries.remove(name);
         papers.ways = ways;
@@ -177,20 +171,20 @@ impl Notifier {
 
     /// Writes down what was told, if that is news. Blocks.
     pub fn keep_notes(&self) -> io::Result<()> {
-        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
-        let notes = self.papers().notes.clone();
+        let _turn = self.turn.lock();
+        let notes = self.papers.lock().notes.clone();
         let text = serde_json::to_vec(&notes)?;
-        if text == self.papers().kept {
+        if text == self.papers.lock().kept {
             return Ok(());
         }
         replace_secret(&self.home.join(NOTES), &text)?;
-        self.papers().kept = text;
+        self.papers.lock().kept = text;
         Ok(())
     }
 
     /// Takes note of a card that was taken in, where somebody is to be told of it.
     pub fn expect(&self, card: Card) {
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         if papers.ways.iter().any(|way| way.how.carries_messages()) {
             papers.notes.cards.add(card);
         }
@@ -198,19 +192,19 @@ impl Notifier {
 
     /// Cards that may not be formatted yet.
     pub fn waiting_cards(&self) -> Vec<Card> {
-        self.papers().notes.cards.waiting().cloned().collect()
+        self.papers.lock().notes.cards.waiting().cloned().collect()
     }
 
     /// Takes note of cards that may be formatted now; gives all that are news.
     pub fn settle_cards(&self, safe: &[u64], now: u64) -> Vec<Card> {
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         papers.notes.cards.settle(safe, now);
         papers.notes.cards.safe().cloned().collect()
     }
 
     /// Takes note that this computer runs.
     pub fn stay_awake(&self, now: u64, pace: &Pace) {
-        self.papers().notes.book.stay_awake(now, pace);
+        self.papers.lock().notes.book.stay_awake(now, pace);
     }
 
     /// What is to be sent now. Whoever gets a parcel reports back by [`Self::note`].
@@ -222,7 +216,7 @@ impl Notifier {
         peers: &[Peer],
         pace: &Pace,
     ) -> Vec<Parcel> {
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         let Papers { ways, notes, busy, .. } = &mut *papers;
         let now = picture.now;
         notes.book.observe(now, picture.standing(pace), pace);
@@ -263,7 +257,7 @@ impl Notifier {
 
     /// Takes note of how an attempt ended.
     pub fn note(&self, parcel: &Parcel, result: Result<(), String>, now: u64, pace: &Pace) {
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         papers.busy.remove(&parcel.way.name);
         // It may have been removed meanwhile.
         if !papers.ways.contains(&parcel.way) {
@@ -277,7 +271,7 @@ impl Notifier {
 
     /// Takes note that a test arrived: what failed before may be tried again at once.
     pub fn note_test(&self, way: &Way, now: u64) {
-        let mut papers = self.papers();
+        let mut papers = self.papers.lock();
         if papers.ways.contains(way) {
             let arrived = Delivery { arrived: Some(now), ..Delivery::default() };
             papers.notes.deliveries.insert(way.name.clone(), arrived);
@@ -288,7 +282,7 @@ impl Notifier {
 
     /// What other computers are to know: whom this one reaches, and what it told them.
     pub fn said(&self) -> Vec<record::Way> {
-        let papers = self.papers();
+        let papers = self.papers.lock();
         let targets: BTreeSet<u32> =
             papers.ways.iter().filter(|way| way.how.is_shared()).map(|way| way.target).collect();
         let way = |target| record::Way { target, told: papers.notes.book.told(target) };

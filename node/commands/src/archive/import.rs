@@ -3,16 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_common::advice::Step;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
 use safelight_common::units::counted;
+use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, Step, blocking};
 use safelight_library::Library;
-use safelight_library::backlog::file_gap;
-use safelight_library::backlog::{Gaps, gaps_of};
+use safelight_library::backlog::{Gaps, file_gap, gaps_of};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::gaps::close_earlier;
 use safelight_library::ingest::options::Options;

@@ -8,11 +8,7 @@ mod survey;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::hours::Hours;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::typed::RawPath;
+use safelight_common::{Failure, Hours, Outcome, RawPath, Reporter};
 use safelight_core::node::Node;
 use safelight_core::place::{LossRates, room_for};
 use safelight_engine::Engine;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use safelight_common::advice::Step;
+use safelight_common::Step;
 use safelight_common::units::{about, bytes, counted};
 
 use super::{ArchiveDoc, FolderDoc, NeedDoc};

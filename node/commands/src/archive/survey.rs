@@ -3,11 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::runtime::blocking;
-use safelight_common::typed::RawPath;
 use safelight_common::units::{counted, rfc3339};
+use safelight_common::{Failure, Progress, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::ingest::listed::{DELETED, Listed};

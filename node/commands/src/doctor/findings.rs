@@ -1,8 +1,7 @@
 //! What is wrong with this computer's connections, the worst first, each with what to do about it. Pure: it judges facts.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::units::plain;
+use safelight_common::{Advice, Step, advice};
 
 use super::document::{Finding, OwnAddress, Reached, Severity, Source};
 use crate::overview::nodes::{NodeDoc, NodeState};

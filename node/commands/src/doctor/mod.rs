@@ -5,10 +5,7 @@ mod findings;
 
 use std::sync::Arc;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter, wall_millis};
 use safelight_drive::volumes::State;
 use safelight_engine::Engine;
 use safelight_engine::settings::announced;

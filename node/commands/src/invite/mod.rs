@@ -8,11 +8,8 @@ pub mod error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::typed::{PhraseText, as_text};
+use safelight_common::typed::as_text;
+use safelight_common::{Failure, NodeError, Outcome, PhraseText, Progress, Reporter, wall_millis};
 use safelight_core::event::{Ending, Event, InviteState, Newcomer};
 use safelight_engine::Engine;
 use safelight_proto::id::{Hash, NodeId};

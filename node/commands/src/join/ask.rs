@@ -3,9 +3,7 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use safelight_common::advice::Step;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Failure, Progress, Reporter, Step};
 use safelight_core::manifest::{Change, Manifest};
 use safelight_net::{Address, Channel, Endpoint, Net, NetConfig, NetError, NetEvent, NetHandle, everywhere};
 use safelight_proto::id::{LibraryId, NodeId};

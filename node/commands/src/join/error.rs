@@ -1,10 +1,7 @@
 //! Why a computer does not come into the library.
 
 use chrono::Local;
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::{Explain, Failure};
+use safelight_common::{Advice, Explain, Failure, Step, advice, wall_millis};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -9,11 +9,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
-use safelight_common::advice::Step;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
 use safelight_common::units::plain;
+use safelight_common::{Failure, Reporter, Step, wall_millis};
 use safelight_engine::provision::folders::{Reusable, check};
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::{MemberDoc, key, node_id};

@@ -3,8 +3,7 @@
 use std::time::Instant;
 
 use futures::future::select_ok;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Failure, Progress, Reporter};
 use safelight_net::{Address, Endpoint, NetHandle};
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::invite::{Door, Invite, InviteError, ShortInvite};

@@ -3,12 +3,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking};
 use safelight_engine::Engine;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
 use safelight_net::{Address, Endpoint};

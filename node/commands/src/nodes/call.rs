@@ -3,11 +3,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice};
 use safelight_net::Endpoint;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

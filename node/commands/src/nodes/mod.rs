@@ -5,9 +5,7 @@ pub mod call;
 
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,6 @@
 //! What looks like several drives or sites and counts as one, in sentences.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
+use safelight_common::{Advice, Step, advice};
 use safelight_core::place::{Collision, Topology};
 use safelight_proto::id::VolumeId;
 

@@ -1,8 +1,7 @@
 //! What goes only when an owner agrees: this computer's, and those of the others.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::units::bytes;
+use safelight_common::{Advice, Step, advice};
 use safelight_core::node::Node;
 
 /// What people have to know and to decide.

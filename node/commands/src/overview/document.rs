@@ -1,7 +1,6 @@
 //! What `status` answers with.
 
-use safelight_common::advice::Advice;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_library::backlog::BacklogDoc;

@@ -1,6 +1,6 @@
 //! The disk that a node's home is on.
 
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 use safelight_engine::home_disk::{HomeDoc, HomeState, warning};
 
 use super::document::StatusDoc;

@@ -1,10 +1,6 @@
 //! The library as it stands.
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::units;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Failure, Step, Verdict, units, wall_millis};
 use safelight_core::node::{Finding, Node};
 use safelight_core::place::{RollView, Topology};
 use safelight_core::seal::ReadingKey;

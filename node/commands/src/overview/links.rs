@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use safelight_common::hours::Hours;
-use safelight_common::units;
+use safelight_common::{Hours, units};
 use safelight_core::node::{Load, Node, Packing, Route, Sparse, Why};
 use safelight_core::place::VolumeView;
 use safelight_net::meter::Speed;

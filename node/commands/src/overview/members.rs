@@ -1,8 +1,7 @@
 //! What people are told of nodes that do not belong to the library any more, and of those whose key two computers have.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::units::rfc3339;
+use safelight_common::{Advice, Step, advice};
 use safelight_core::node::Node;
 use safelight_proto::vocabulary::Role;
 

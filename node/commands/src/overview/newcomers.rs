@@ -1,8 +1,6 @@
 //! Studios that come by invite, as their owner sees them.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
+use safelight_common::{Advice, Step, advice, wall_millis};
 use safelight_core::event::{InviteState, Newcomer};
 use safelight_core::node::Node;
 use safelight_proto::id::Hash;

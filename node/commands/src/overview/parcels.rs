@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::units::{self, format_time};
+use safelight_common::{Advice, Step, advice};
 use safelight_core::node::{Backlog, Node};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use safelight_common::clock::wall_millis;
 use safelight_common::units::rfc3339;
+use safelight_common::wall_millis;
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_proto::id::VolumeId;

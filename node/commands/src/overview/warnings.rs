@@ -5,10 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::clock::wall_millis;
-use safelight_common::units;
+use safelight_common::{Advice, Step, advice, units, wall_millis};
 use safelight_core::node::{Node, TurnedAway};
 use safelight_core::place::Topology;
 use safelight_drive::FsVolume;

@@ -1,6 +1,6 @@
 //! What would happen: `plan`. And what is being done: the same ways in `status`.
 
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 use safelight_library::risk::PlanRiskDoc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

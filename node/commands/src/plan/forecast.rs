@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::advice::Step;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Step, Verdict};
 use safelight_core::node::{Forecast, Node, WhatIf};
 use safelight_core::place::{
     self, LossRates, Risks, RollView, Topology, VolumeView, can_meet, evaluate, judge_at_rest, remedy,

@@ -7,13 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure, NodeError};
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::typed::VolumeName;
 use safelight_common::units::quoted;
+use safelight_common::{
+    Advice, Exit, Explain, Failure, Outcome, Reporter, Step, VolumeName, advice, blocking,
+};
 use safelight_core::node::{Node, WhatIf};
 use safelight_core::place::VolumeView;
 use safelight_drive::arg::VolumeArg;
@@ -92,8 +89,7 @@ pub async fn plan(engine: &Arc<Engine>, mut event: Supposed) -> Result<Outcome<P
     let wanted = match &event {
         Supposed::Add { volumes, .. } => {
             let volumes = volumes.clone();
-            let measured = tokio::task::spawn_blocking(move || volumes.iter().map(|v| newcomer(v)).collect());
-            measured.await.map_err(|error| NodeError::broke_off("looking at drives", error))?
+            blocking(move || volumes.iter().map(|v| newcomer(v)).collect()).await
         }
         _ => Ok(Vec::new()),
     };

@@ -8,11 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use safelight_common::advice::Step;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::random::random;
-use safelight_common::reporter::{Progress, Reporter};
 use safelight_common::units::counted;
+use safelight_common::{Failure, NodeError, Progress, Reporter, Step, random};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;

@@ -1,9 +1,6 @@
 //! A computer of the library that survived: where it is, and that it lets this one in.
 
-use safelight_common::advice::Step;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Failure, Progress, Reporter, Step, wall_millis};
 use safelight_core::members::Members;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::provision::make::NodePlan;

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use safelight_common::failure::Failure;
-use safelight_common::units;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict, units};
 use safelight_core::event::Confirmed;
 use safelight_core::node::Node;
 use safelight_engine::resolve::NameError;

@@ -1,6 +1,6 @@
 //! What a removal comes to.
 
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -6,12 +6,7 @@ pub mod error;
 
 use std::sync::Arc;
 
-use safelight_common::advice::Step;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
-use safelight_common::typed::PhraseText;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Outcome, PhraseText, Reporter, Step, Verdict};
 use safelight_core::event::{Confirmed, Event};
 use safelight_core::node::Node;
 use safelight_engine::Engine;

@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::places::Places;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Places, Reporter};
 use safelight_engine::Engine;
 use safelight_library::catalogs::wait_for_catalogs;
 use safelight_library::ingest::Shoot;

@@ -10,11 +10,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::places::Places;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, Outcome, Places, Reporter, blocking};
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::restore::names::split;
 use safelight_engine::Engine;
 use safelight_library::listing::kind::Kind;

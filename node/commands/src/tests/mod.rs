@@ -2,7 +2,7 @@
 
 mod requests;
 
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 use safelight_engine::home_disk::{HomeDoc, HomeState};
 use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_engine::provision::MemberDoc;

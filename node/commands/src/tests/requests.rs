@@ -1,11 +1,8 @@
-use crate::inbox::Decision;
-use crate::plan::Supposed;
-use crate::plan::Target;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 
-use safelight_common::typed::{PhraseText, VolumeName};
+use safelight_common::{PhraseText, VolumeName};
 use safelight_engine::resolve::LostSubject;
 use safelight_library::drill::{Drill, Extent};
 use safelight_library::ingest::{Ingest, Wait};
@@ -13,10 +10,10 @@ use safelight_library::restore::{Restore, Selection};
 
 use crate::command::{Command, Request};
 use crate::config::ConfigSet;
-use crate::inbox::Inbox;
+use crate::inbox::{Decision, Inbox};
 use crate::invite::{InviteAnswer, InviteWait, Newcomers};
 use crate::lost::DeclareLost;
-use crate::plan::Plan;
+use crate::plan::{Plan, Supposed, Target};
 use crate::remove::Remove;
 use crate::rule::RuleSet;
 use crate::shoots::Shoots;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::listing::Listing;
 use safelight_library::restore::filter::Pattern;
 use safelight_library::shoots::ShootView;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::advice::Step;
+use safelight_common::Step;
 use safelight_common::units::format_time;
 use safelight_core::node::{Node, Sparse};
 use safelight_core::seal::ReadingKey;

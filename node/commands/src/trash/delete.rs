@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 use safelight_core::event::Event;
 use safelight_engine::{Engine, rights};
 use safelight_library::catalogs::{self, wait_for_catalogs};

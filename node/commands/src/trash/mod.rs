@@ -12,9 +12,7 @@ pub mod undelete;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 use safelight_engine::Engine;
 use safelight_library::catalogs::local_catalogs;
 use safelight_library::listing::Listing;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_engine::Engine;
 use safelight_library::catalogs::local_catalogs;
 use safelight_proto::id::RollId;

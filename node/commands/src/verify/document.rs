@@ -1,6 +1,6 @@
 //! What `verify` found.
 
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

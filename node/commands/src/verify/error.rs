@@ -1,8 +1,6 @@
 //! Why drives are not read through.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
+use safelight_common::{Advice, Explain, Step, advice};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -10,11 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::typed::VolumeName;
+use safelight_common::{Failure, Outcome, Progress, Reporter, VolumeName, wall_millis};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;

@@ -1,9 +1,6 @@
 //! Why a drive is not added, unplugged or given up.
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain, Step, advice};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -7,11 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::typed::VolumeName;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, VolumeName};
 use safelight_core::event::Event;
 use safelight_engine::rights;
 use safelight_engine::workers::drives;

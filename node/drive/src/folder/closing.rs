@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 
 use super::volume::{FsVolume, Inner};
 

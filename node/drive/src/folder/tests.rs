@@ -1,15 +1,5 @@
 //! Volumes against damage: what a kill, a power cut, a bad disk and a wrong mount leave behind.
 
-use crate::FsVolume;
-use crate::GROUP;
-use crate::Groups;
-use crate::LedgerRow;
-use crate::Received;
-use crate::ShardDraft;
-use crate::Unavailable;
-use crate::VolumeSpec;
-use crate::bao::MAX_SHARD;
-use crate::check_proof;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -21,8 +11,10 @@ use tempfile::TempDir;
 
 use super::condition::Reconciled;
 use super::durable::Durable;
+use crate::bao::MAX_SHARD;
 use crate::bao::stream::stream_len;
 use crate::error::{DriveError, Result};
+use crate::{FsVolume, GROUP, Groups, LedgerRow, Received, ShardDraft, Unavailable, VolumeSpec, check_proof};
 
 const LIBRARY: LibraryId = LibraryId([7; 32]);
 const BIG: usize = 3_000_000;
@@ -602,7 +594,7 @@ async fn a_full_disk_is_said_and_nothing_half_stored_counts() {
         .output()
         .is_ok_and(|out| out.status.success());
     if !mounted {
-        eprintln!("SKIPPED: a full disk needs the right to mount a small tmpfs");
+        crate::skip::skip(&["mount"], "no tmpfs can be mounted");
         return;
     }
     let _mounted = Mounted(dir.path().to_owned());

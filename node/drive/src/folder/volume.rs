@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
-use safelight_common::clock::wall_millis;
-use safelight_common::runtime::blocking;
+use parking_lot::{Mutex, MutexGuard};
+use safelight_common::{blocking, wall_millis};
 use safelight_platform::device::{Device, Space};
 use safelight_platform::fs::direct::{StillInUse, wait_for};
 use safelight_platform::fs::durable::sync_dir;
@@ -276,7 +276,7 @@ impl FsVolume {
             return Err(DriveError::Refused("a shard has at least one byte, and at most 64 GiB"));
         }
         // One at a time, so that two shards are never promised the same room.
-        let _one = self.0.reserving.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one = self.0.reserving.lock();
         let room = self.usage()?.room;
         if room < len {
             return Err(DriveError::Full { path: self.0.dir.clone(), needed: len, room });
@@ -288,7 +288,7 @@ impl FsVolume {
 impl Inner {
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
         // The state is a set of facts, each true by itself: a panic elsewhere does not make it wrong.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// The length of a held shard.

@@ -8,7 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_proto::id::Hash;
 
 use super::volume::{FsVolume, Inner};

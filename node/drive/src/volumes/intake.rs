@@ -1,7 +1,8 @@
 //! Progress and schedule of scans for shards that a volume has and the ledger lacks.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// The first look for more comes so long after the volume was opened.
 const FIRST_GAP: Duration = Duration::from_secs(4);
@@ -38,7 +39,7 @@ struct Plan {
 impl Intake {
     /// Makes the next scan due now: the volume was just opened, or a shard on it is missing.
     pub fn look_soon(&self) {
-        self.plan().next = None;
+        self.plan.lock().next = None;
     }
 
     /// Whether a scan is due. The interval doubles, so a pool's late disk is found within twice its delay.
@@ -46,7 +47,7 @@ impl Intake {
         if self.turn.try_lock().is_err() {
             return false;
         }
-        let (mut plan, now) = (self.plan(), Instant::now());
+        let (mut plan, now) = (self.plan.lock(), Instant::now());
         let gap = match plan.next {
             Some((at, _)) if at > now => return false,
             Some((_, gap)) => (gap * 2).min(LONGEST_GAP),
@@ -58,39 +59,35 @@ impl Intake {
 
     /// Starts counting progress towards these totals.
     pub fn begin(&self, shards: u64, bytes: u64) {
-        self.plan().course = IntakeProgress { shards, bytes, ..IntakeProgress::default() };
+        self.plan.lock().course = IntakeProgress { shards, bytes, ..IntakeProgress::default() };
     }
 
     /// Counts one shard as read.
     pub fn pass(&self, bytes: u64) {
-        let mut plan = self.plan();
+        let mut plan = self.plan.lock();
         plan.course.shards_done += 1;
         plan.course.bytes_done += bytes;
     }
 
     /// Clears the progress.
     pub fn end(&self) {
-        self.plan().course = IntakeProgress::default();
+        self.plan.lock().course = IntakeProgress::default();
     }
 
     /// Returns the progress, if shards are being read.
     pub fn course(&self) -> Option<IntakeProgress> {
-        Some(self.plan().course).filter(|course| course.shards > 0)
+        Some(self.plan.lock().course).filter(|course| course.shards > 0)
     }
 
     /// Registers a waiting user until the guard is dropped.
     pub fn awaited(&self) -> Awaited<'_> {
-        self.plan().awaited += 1;
+        self.plan.lock().awaited += 1;
         Awaited(self)
     }
 
     /// Whether a user waits for the scan.
     pub fn is_awaited(&self) -> bool {
-        self.plan().awaited > 0
-    }
-
-    fn plan(&self) -> MutexGuard<'_, Plan> {
-        self.plan.lock().unwrap_or_else(PoisonError::into_inner)
+        self.plan.lock().awaited > 0
     }
 }
 
@@ -100,7 +97,7 @@ pub struct Awaited<'a>(&'a Intake);
 
 impl Drop for Awaited<'_> {
     fn drop(&mut self) {
-        self.0.plan().awaited -= 1;
+        self.0.plan.lock().awaited -= 1;
     }
 }
 
@@ -112,12 +109,12 @@ mod tests {
     fn looks_become_rare_and_start_over() {
         let intake = Intake::default();
         assert!(intake.is_due() && !intake.is_due());
-        let gap = |intake: &Intake| intake.plan().next.map(|(_, gap)| gap);
+        let gap = |intake: &Intake| intake.plan.lock().next.map(|(_, gap)| gap);
         assert_eq!(gap(&intake), Some(FIRST_GAP));
         for _ in 0..20 {
             let now = Instant::now();
             let again = gap(&intake).map(|gap| (now, gap));
-            intake.plan().next = again;
+            intake.plan.lock().next = again;
             assert!(intake.is_due());
         }
         assert_eq!(gap(&intake), Some(LONGEST_GAP));

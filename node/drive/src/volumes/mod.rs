@@ -6,11 +6,12 @@ pub mod timeout;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 use std::time::Instant;
 
 use futures::future::join_all;
-use safelight_common::typed::VolumeName;
+use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use safelight_common::VolumeName;
 use safelight_proto::id::VolumeId;
 use tokio::sync::OwnedMutexGuard;
 
@@ -252,27 +253,27 @@ impl Volumes {
 
     /// Registers a user's job, such as "a restore". No volume is ejected until the guard is dropped.
     pub fn begin(&self, what: &'static str) -> Job<'_> {
-        *self.jobs.lock().unwrap_or_else(PoisonError::into_inner).entry(what).or_default() += 1;
+        *self.jobs.lock().entry(what).or_default() += 1;
         Job(self, what)
     }
 
     /// Returns the name of a running job, if any.
     pub fn job(&self) -> Option<&'static str> {
-        self.jobs.lock().unwrap_or_else(PoisonError::into_inner).keys().next().copied()
+        self.jobs.lock().keys().next().copied()
     }
 
     fn read(&self) -> RwLockReadGuard<'_, BTreeMap<VolumeId, Known>> {
-        self.known.read().unwrap_or_else(PoisonError::into_inner)
+        self.known.read()
     }
 
     fn write(&self) -> RwLockWriteGuard<'_, BTreeMap<VolumeId, Known>> {
-        self.known.write().unwrap_or_else(PoisonError::into_inner)
+        self.known.write()
     }
 }
 
 impl Drop for Job<'_> {
     fn drop(&mut self) {
-        let mut jobs = self.0.jobs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut jobs = self.0.jobs.lock();
         if let Some(count) = jobs.get_mut(self.1) {
             *count -= 1;
             if *count == 0 {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::flow::Flow;
+use safelight_common::Flow;
 use tokio::runtime::Handle;
 
 use super::feed::{Fault, Feed, Spans};

@@ -1,8 +1,6 @@
 //! Why this computer does not become a node.
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::Explain;
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain};
 use schemars::JsonSchema;
 use serde::Serialize;
 

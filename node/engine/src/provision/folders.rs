@@ -5,11 +5,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use safelight_common::advice;
-use safelight_common::advice::Step;
 use safelight_common::clutter::is_clutter;
-use safelight_common::failure::Failure;
 use safelight_common::units::{bytes, quoted};
+use safelight_common::{Failure, Step, advice};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;

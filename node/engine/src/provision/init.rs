@@ -2,9 +2,7 @@
 
 use std::path::Path;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::random::random;
+use safelight_common::{Failure, random, wall_millis};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_drive::FsVolume;
 use safelight_platform::fs::durable;

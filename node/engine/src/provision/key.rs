@@ -4,8 +4,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use safelight_common::failure::Failure;
-use safelight_common::random::random;
+use safelight_common::{Failure, random};
 use safelight_platform::path::real;
 use safelight_proto::id::{Hash, NodeId};
 use safelight_store::home::Home;

@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::{DriveError, FsVolume, Unavailable, VolumeSpec};

@@ -8,8 +8,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use safelight_common::failure::Failure;
-use safelight_common::hours::{Hours, NotHours};
+use safelight_common::{Failure, Hours, NotHours};
 use safelight_core::event::Event;
 use safelight_core::settings::Settings as Care;
 use safelight_drive::arg::parse_size;

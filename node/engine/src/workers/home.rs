@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 
 use crate::context::Engine;
 use crate::home_disk::{self, HomeState, LOW, LOW_PART};

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Progress, Reporter};
 use safelight_core::event::{Event, Shard};
 use safelight_core::node::Node;
 use safelight_core::place::evaluate_roll;

@@ -5,12 +5,11 @@
 //! the hashes that the coding's record promises), and only then made durable. Those that are meant for other nodes are
 //! staged here; their volumes pull them.
 
-use crate::fetch::open;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::join_all;
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_core::code::{FinishedShard, unit_for};
 use safelight_core::event::{Event, Made, Remake};
 use safelight_core::ingest::CodingPlan;
@@ -22,7 +21,7 @@ use safelight_proto::record::{Body, Coding, Layout, Roll};
 use safelight_proto::shard::Geometry;
 
 use crate::context::Engine;
-use crate::fetch::{Fault, Feed, ReadPriority, Source, Spans, roll_sources};
+use crate::fetch::{Fault, Feed, ReadPriority, Source, Spans, open, roll_sources};
 use crate::transfer::set_aside;
 use crate::writer::{Draft, Drafts, make_durable, remove_shards};
 

@@ -5,8 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_engine::Engine;
 use safelight_engine::resolve::NameError;
 use safelight_engine::rights::RightsError;

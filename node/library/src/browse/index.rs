@@ -10,8 +10,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Position;
 use serde::{Deserialize, Serialize};

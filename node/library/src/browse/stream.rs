@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
-use safelight_common::failure::{Failure, NodeError};
+use safelight_common::{Failure, NodeError};
 use safelight_proto::id::Hash;
 use tokio::sync::Mutex;
 use tokio_util::task::AbortOnDropHandle;

@@ -7,9 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, Reporter, blocking};
 use safelight_proto::id::RollId;
 use tokio::sync::Mutex;
 

@@ -14,13 +14,14 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::TryStreamExt;
 use iroh_blobs::protocol::ChunkRanges;
 use iroh_blobs::store::fs::FsStore;
 use iroh_blobs::store::fs::options::{InlineOptions, Options};
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
@@ -59,7 +60,7 @@ impl BlobStore {
 
     /// Stores `bytes` under `name`, creating the store if necessary. A replaced blob goes with the next `retain`.
     pub(super) fn put(&self, name: &str, bytes: Vec<u8>) -> bool {
-        let _writing = lock(&self.writing);
+        let _writing = self.writing.lock();
         self.run(true, async |store| Ok(store.add_bytes(bytes).with_named_tag(name).await?)).is_some()
     }
 
@@ -73,7 +74,7 @@ impl BlobStore {
 
     /// Deletes every blob whose name is not `wanted`, and every stray file. Returns the remaining names.
     pub(super) fn retain(&self, wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
-        let (_writing, paths) = (lock(&self.writing), &self.options.path);
+        let (_writing, paths) = (self.writing.lock(), &self.options.path);
         let names = self.run(false, async |store| {
             let (mut names, mut files) = (BTreeSet::new(), BTreeSet::from([self.database.clone()]));
             for tag in store.tags().list().await?.try_collect::<Vec<_>>().await? {
@@ -96,7 +97,7 @@ impl BlobStore {
         let store = self.open(create)?;
         let failed = |error: &_| {
             tracing::debug!(%error, "the cache failed and starts anew");
-            let mut open = lock(&self.open);
+            let mut open = self.open.lock();
             // Another thread may have replaced it already.
             if open.as_ref().is_some_and(|open| Arc::ptr_eq(open, &store)) {
                 self.discard(&mut open);
@@ -112,7 +113,7 @@ impl BlobStore {
             let loaded = Handle::current().block_on(load).map(Arc::new);
             loaded.inspect_err(|error| tracing::debug!(%error, "the cache does not open")).ok()
         };
-        let (mut open, exists) = (lock(&self.open), self.database.exists());
+        let (mut open, exists) = (self.open.lock(), self.database.exists());
         if exists && open.is_none() {
             *open = load();
         }
@@ -145,10 +146,6 @@ impl BlobStore {
     /// Commits and closes the database, as if the process had ended.
     #[cfg(test)]
     pub(super) fn close(&self) {
-        Handle::current().block_on(lock(&self.open).take().unwrap().shutdown()).unwrap();
+        Handle::current().block_on(self.open.lock().take().unwrap().shutdown()).unwrap();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,10 +4,11 @@
 //! So a client that stands still costs the others nothing.
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// Bytes of all windows.
@@ -59,14 +60,14 @@ impl Windows {
 
     /// Bytes that can be kept without taking them from a stream that moves.
     pub fn room(&self) -> u64 {
-        let shelf = lock(&self.shelf);
+        let shelf = self.shelf.lock();
         let moving = shelf.kept.values().filter(|kept| kept.used.elapsed() < IDLE);
         KEPT_BYTES.saturating_sub(moving.map(|kept| kept.bytes).sum())
     }
 
     pub fn keep(&self, chunks: VecDeque<Bytes>) -> Window {
         let bytes: u64 = chunks.iter().map(|chunk| chunk.len() as u64).sum();
-        let mut shelf = lock(&self.shelf);
+        let mut shelf = self.shelf.lock();
         let Shelf { kept, last_number } = &mut *shelf;
         while kept.values().map(|kept| kept.bytes).sum::<u64>() + bytes > KEPT_BYTES
             && let Some((&idlest, _)) = kept.iter().min_by_key(|(_, kept)| kept.used)
@@ -82,7 +83,7 @@ impl Windows {
 impl Window {
     /// Its next chunk; nothing at its end, or when the rest had to make room.
     pub fn take(&mut self) -> Option<Bytes> {
-        let mut shelf = lock(&self.shelf);
+        let mut shelf = self.shelf.lock();
         let kept = shelf.kept.get_mut(&self.number)?;
         let chunk = kept.chunks.pop_front()?;
         self.left -= chunk.len() as u64;
@@ -93,10 +94,6 @@ impl Window {
 
 impl Drop for Window {
     fn drop(&mut self) {
-        lock(&self.shelf).kept.remove(&self.number);
+        self.shelf.lock().kept.remove(&self.number);
     }
-}
-
-fn lock(shelf: &Mutex<Shelf>) -> MutexGuard<'_, Shelf> {
-    shelf.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,7 +4,7 @@ pub mod pending;
 
 use std::collections::BTreeSet;
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;

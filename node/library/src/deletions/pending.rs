@@ -3,11 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::places::Places;
-use safelight_common::runtime::blocking;
+use safelight_common::{Advice, Explain, Failure, Places, Step, advice, blocking};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_engine::Engine;

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use safelight_platform::fs::file::FileId;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
@@ -25,7 +25,7 @@ impl Contents {
     /// The hash of a file, which is read at most once.
     pub fn hash(&self, file: &mut File) -> io::Result<Hash> {
         let before = identity(file)?;
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&before).copied();
+        let known = self.0.lock().get(&before).copied();
         if let Some(hash) = known {
             return Ok(hash);
         }
@@ -44,7 +44,7 @@ impl Contents {
     }
 
     fn enter(&self, identity: Identity, hash: Hash) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(identity, hash);
+        self.0.lock().insert(identity, hash);
     }
 }
 

@@ -5,9 +5,10 @@
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use safelight_platform::fs::dir::{self, Dir, is_bad_name};
 
 use super::names::{beside, tame_name};
@@ -82,7 +83,7 @@ impl Folders {
     /// With `others`, folders are made on the way, and others have these rights to them.
     fn open(&self, names: &[OsString], others: Option<u32>) -> Result<Folder, RestoreError> {
         let asked: PathBuf = names.iter().collect();
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         let before = known.open.get(&asked);
         let will_do = |folder: &&Folder| match others {
             Some(others) => folder.ready.is_some_and(|ready| ready & others == others),

@@ -17,7 +17,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::check::{Check, Wanted};
+use safelight_common::{Check, Wanted};
 use safelight_core::restore::names::{is_photo, split};
 use safelight_platform::device::Device;
 use safelight_platform::fs::dir::{Dir, is_bad_name};

@@ -4,9 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Reporter, Verdict};
 use safelight_core::drill::order;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;

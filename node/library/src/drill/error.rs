@@ -1,7 +1,6 @@
 //! Why a drill is not held.
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
+use safelight_common::{Advice, Explain, Step};
 use schemars::JsonSchema;
 use serde::Serialize;
 

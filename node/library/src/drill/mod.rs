@@ -21,8 +21,7 @@ use std::time::Instant;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, NodeError, Reporter};
 use safelight_core::drill::{Candidate, shares};
 use safelight_core::event::Event;
 use safelight_core::manifest::Standing;

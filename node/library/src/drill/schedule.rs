@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter};
 use safelight_engine::Engine;
 use safelight_proto::vocabulary::Site;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use safelight_common::reporter::Reporter;
+use safelight_common::Reporter;
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_proto::id::NodeId;

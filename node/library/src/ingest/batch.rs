@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use safelight_common::content::Content;
+use safelight_common::Content;
 use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Repeat};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::{EXTENTS_MAX, REFERENCES};

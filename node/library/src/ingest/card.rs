@@ -6,10 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
-use safelight_common::places::Places;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Content, Failure, Places, Verdict};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::id::{RollId, ShootId};

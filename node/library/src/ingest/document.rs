@@ -1,7 +1,6 @@
 //! What `ingest` answers with.
 
-use safelight_common::content::Content;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Content, Verdict};
 use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,6 @@
 //! Why photos are not taken in.
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
-use safelight_common::outcome::Exit;
+use safelight_common::{Advice, Exit, Explain, Step};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
 
 use super::batch::Tally;
 use super::survey::{Found, sources};
-use crate::backlog::file_gap;
-use crate::backlog::{Gaps, gaps_of};
+use crate::backlog::{Gaps, file_gap, gaps_of};
 use crate::context::Library;
 use crate::listing::kind::Kind;
 

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::failure::Failure;
-use safelight_common::places::Places;
+use safelight_common::{Failure, Places};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;

@@ -3,8 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
+use safelight_common::{Content, Failure};
 use safelight_engine::Engine;
 use safelight_platform::fs::times::Times;
 

@@ -56,11 +56,7 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::outcome::Outcome;
-use safelight_common::random;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
-use safelight_common::typed::RawPath;
+use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, RawPath, Reporter, random};
 use safelight_core::seal::{ReadingPublic, seal_text};
 use safelight_engine::Engine;
 use safelight_engine::names::{SHOOT_NAME, normal_name};
@@ -343,7 +339,7 @@ async fn ids_of(engine: &Arc<Engine>, shoot: &Shoot) -> Result<BTreeSet<ShootId>
 
 /// A random number generator for ids and keys.
 pub fn new_rng() -> Result<ChaCha20Rng, Failure> {
-    Ok(ChaCha20Rng::from_seed(random::random()?))
+    Ok(ChaCha20Rng::from_seed(random()?))
 }
 
 pub fn random_array<const N: usize>(random: &mut ChaCha20Rng) -> [u8; N] {

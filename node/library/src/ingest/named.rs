@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::counted;
 use safelight_proto::id::Hash;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use safelight_common::reporter::Reporter;
+use safelight_common::Reporter;
 use safelight_common::units::understood::span_in_words;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! What the files of an ingest would be called in the working folder. Reads the beginning of each, and stores nothing.
 
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Progress, Reporter};
 use safelight_media::Want;
 use safelight_proto::catalog::{Catalog, Entry, Sums};
 use safelight_proto::id::{Hash, RollId, ShootId};

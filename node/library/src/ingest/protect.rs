@@ -4,13 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::advice::Step;
-use safelight_common::failure::Failure;
-use safelight_common::places::Places;
-use safelight_common::reporter::{Progress, Reporter};
-use safelight_common::runtime::blocking;
 use safelight_common::units::{bytes, counted};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Places, Progress, Reporter, Step, Verdict, blocking};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};

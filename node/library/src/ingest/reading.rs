@@ -12,9 +12,8 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use safelight_platform::fs::access::explain_unreadable;
-use safelight_platform::fs::durable;
 use safelight_platform::fs::file::{PositionedIo, open_without_waiting};
-use safelight_platform::fs::rights;
+use safelight_platform::fs::{durable, rights};
 use safelight_proto::catalog::{Details, Entry, Sums};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;

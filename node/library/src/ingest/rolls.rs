@@ -1,7 +1,7 @@
 //! Where rolls begin and end: room found, batches recorded, and given up when a volume fails.
 
 use rand_chacha::rand_core::Rng;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_engine::writer::VolumeFault;
 use safelight_proto::catalog::{Catalog, Extent};
 use safelight_proto::id::VolumeId;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
-use safelight_common::failure::{Failure, NodeError};
+use safelight_common::{Failure, NodeError};
 use safelight_core::code::{FinishedShard, RollEnd};
 use safelight_core::event::{Event, Shard};
 use safelight_core::ingest::{CodingPlan, FinishError, NewRoll, RollCoder, RollSealer, SealedRoll};

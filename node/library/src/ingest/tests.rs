@@ -11,11 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Exit;
-use safelight_common::reporter::{Reporter, Reports};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Exit, Failure, Reporter, Reports, Verdict, wall_millis};
 use safelight_core::event::{Event, Token};
 use safelight_core::restore::RollReader;
 use safelight_core::seal::{Opener, RecoveryPhrase, WrappedKey};

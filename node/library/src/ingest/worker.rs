@@ -5,9 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{Progress, Reporter};
+use safelight_common::{Failure, Progress, Reporter, wall_millis};
 use safelight_proto::id::VolumeId;
 use tokio::runtime::Handle;
 

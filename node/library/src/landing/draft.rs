@@ -7,10 +7,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::random;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking, random, wall_millis};
 use safelight_platform::fs::dir;
 use safelight_platform::fs::durable::sync_dir;
 use safelight_platform::fs::file::PositionedIo;
@@ -60,7 +57,7 @@ pub struct Draft {
 impl Draft {
     /// An empty one, if there is room for its `length`.
     pub async fn new(landing: &Arc<Landing>, length: Option<u64>) -> Result<Self, Failure> {
-        let id = u128::from_le_bytes(random::random()?);
+        let id = u128::from_le_bytes(random()?);
         Self::open(landing, id, length, move |landing| {
             let claim = landing.room.admit(length.unwrap_or(0))?;
             let made = dir::private().recursive(true).create(&landing.dir);

@@ -2,9 +2,7 @@
 
 use std::io;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::{Explain, Failure};
+use safelight_common::{Advice, Explain, Failure, Step, advice};
 use safelight_platform::fs::reserve::is_full;
 use schemars::JsonSchema;
 use serde::Serialize;

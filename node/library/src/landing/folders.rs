@@ -6,10 +6,8 @@
 use std::ffi::OsStr;
 use std::sync::Arc;
 
-use safelight_common::clock::wall_millis;
 use safelight_common::clutter::{is_unfinished, litter};
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking, wall_millis};
 use safelight_store::db::landing::{Arrival, Change, Dropped, DroppedFile, Origin, Route, Stage};
 use serde::{Deserialize, Serialize};
 

@@ -15,13 +15,12 @@ pub mod uploads;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use parking_lot::{Mutex, MutexGuard};
 use safelight_common::units::counted;
+use safelight_common::{Advice, Failure, blocking};
 use safelight_proto::id::RollId;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use safelight_store::{Store, StoreError};
@@ -135,7 +134,7 @@ impl Landing {
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     pub(crate) fn arrival(&self, id: u128) -> Option<Arrival> {

@@ -1,10 +1,10 @@
 //! How much may wait on the disk of the home.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::failure::Failure;
-use safelight_common::units;
+use parking_lot::Mutex;
+use safelight_common::{Failure, units};
 use safelight_platform::fs::reserve::Reserve;
 
 use super::TOLD_FOR;
@@ -42,13 +42,9 @@ impl Room {
         Self { disk, claimed: Mutex::default() }
     }
 
-    fn claimed(&self) -> MutexGuard<'_, Claimed> {
-        self.claimed.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Counts a file that was admitted before.
     pub fn occupy(self: &Arc<Self>, bytes: u64) -> Claim {
-        let mut claimed = self.claimed();
+        let mut claimed = self.claimed.lock();
         claimed.files += 1;
         claimed.bytes += bytes;
         Claim { room: Arc::clone(self), bytes }
@@ -57,7 +53,7 @@ impl Room {
     /// Room for a new file. Blocks.
     pub fn admit(self: &Arc<Self>, bytes: u64) -> Result<Claim, Failure> {
         let mut claim = self.occupy(0);
-        if self.claimed().files > MAX_FILES {
+        if self.claimed.lock().files > MAX_FILES {
             return Err(ReceiveError::TooManyArrivals.into());
         }
         claim.grow_to(bytes)?;
@@ -72,11 +68,11 @@ impl Room {
 
     /// Others fill the disk, too, whatever was claimed. Blocks.
     pub fn check(&self, bytes: u64) -> Result<(), Failure> {
-        if bytes > self.spare()? { Err(self.claimed().refuse(bytes)) } else { Ok(()) }
+        if bytes > self.spare()? { Err(self.claimed.lock().refuse(bytes)) } else { Ok(()) }
     }
 
     pub fn trouble(&self) -> Option<String> {
-        self.claimed().refused.filter(|(at, _)| at.elapsed() < TOLD_FOR)?;
+        self.claimed.lock().refused.filter(|(at, _)| at.elapsed() < TOLD_FOR)?;
         Some(String::from(
             "a file from a phone or browser was refused, and is not in the library: free some room on \
              the disk with Safelight's data folder, and send it again",
@@ -101,7 +97,7 @@ impl Claim {
         if more == 0 {
             return Ok(());
         }
-        let (spare, mut claimed) = (self.room.spare()?, self.room.claimed());
+        let (spare, mut claimed) = (self.room.spare()?, self.room.claimed.lock());
         if claimed.bytes + more >= spare / 2 {
             return Err(claimed.refuse(bytes));
         }
@@ -114,7 +110,7 @@ impl Claim {
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        let mut claimed = self.room.claimed();
+        let mut claimed = self.room.claimed.lock();
         claimed.files -= 1;
         claimed.bytes -= self.bytes;
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::Stream;
-use safelight_common::failure::{Failure, NodeError};
+use safelight_common::{Failure, NodeError};
 use safelight_store::db::landing::{Arrival, Change, Origin, Route, Stage};
 use tokio::sync::{Mutex, watch};
 

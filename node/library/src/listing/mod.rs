@@ -8,8 +8,7 @@ pub mod kind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
 use safelight_core::restore::names::{FileList, NamedFile, name_files, split};

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Content, Failure, blocking};
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;
 use safelight_store::db::files::KnownFile;

@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Content, Failure, blocking};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::id::{Hash, RollId};

@@ -1,10 +1,10 @@
 //! The file lists of a shoot's rolls: from the blobs kept here, or from the ends of the rolls themselves.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use parking_lot::Mutex;
+use safelight_common::{Failure, blocking};
 use safelight_engine::fetch::{Obstacle, RETRIES};
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -101,7 +101,7 @@ impl Work<'_> {
             let into = Arc::clone(&plain);
             let attempt = self.read(roll.roll, |reader| {
                 let sink: Sink = Box::new(move |_, bytes| {
-                    into.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(bytes);
+                    into.lock().extend_from_slice(bytes);
                     true
                 });
                 (vec![reader.plan_catalog()], sink)
@@ -109,7 +109,7 @@ impl Work<'_> {
             if let Attempt::Not(obstacle) = attempt.await? {
                 return Ok(Err(obstacle));
             }
-            let plain = std::mem::take(&mut *plain.lock().unwrap_or_else(PoisonError::into_inner));
+            let plain = std::mem::take(&mut *plain.lock());
             if let Ok(catalog) = Catalog::from_plain(&plain, shape) {
                 return Ok(Ok(catalog));
             }

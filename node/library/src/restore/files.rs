@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::time::{Duration, SystemTime};
 
-use safelight_common::check::Wanted;
+use safelight_common::Wanted;
 use safelight_engine::names::normal_name;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::RollId;

@@ -33,11 +33,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime;
-use safelight_common::typed::RawPath;
+use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, runtime};
 use safelight_engine::Engine;
 use safelight_engine::resolve::{self, unknown_place};
 use safelight_engine::rights::RightsError;

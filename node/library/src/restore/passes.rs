@@ -155,7 +155,7 @@ mod tests {
     use safelight_proto::id::Hash;
 
     use super::*;
-    use safelight_common::check::Wanted;
+    use safelight_common::Wanted;
 
     const A: RollId = RollId([1; 32]);
     const B: RollId = RollId([2; 32]);

@@ -3,8 +3,7 @@
 use std::ops::Range;
 
 use futures::future::join_all;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, NodeError, blocking};
 use safelight_core::restore::{ReadPlan, RollReader};
 use safelight_core::seal::{Opener, WrappedKey};
 use safelight_engine::fetch::{

@@ -4,13 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_engine::fetch::{Fault, Order, Source, open, roll_sources};
-use safelight_engine::workers::scrub::Finding;
-use safelight_engine::workers::scrub::examine;
+use safelight_engine::workers::scrub::{Finding, examine};
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
 
 use super::read::{ReadFailure, Reading};

@@ -6,8 +6,7 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use bytes::Bytes;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Reporter};
 use safelight_engine::Engine;
 use safelight_engine::fetch::{Obstacle, SourceFailures};
 use safelight_proto::id::{Hash, RollId};

@@ -1,9 +1,9 @@
 //! How far a restore is, told to the caller as it goes.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
-use safelight_common::reporter::{Progress, Reporter};
+use parking_lot::Mutex;
+use safelight_common::{Progress, Reporter};
 
 #[derive(Debug)]
 pub struct Tally {
@@ -72,7 +72,7 @@ impl Tally {
     }
 
     fn change(&self, change: impl FnOnce(&mut Progress)) {
-        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut progress = self.progress.lock();
         change(&mut progress);
         self.reporter.progress(progress.clone());
     }

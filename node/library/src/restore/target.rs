@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use safelight_common::check::{Check, Wanted};
+use safelight_common::{Check, Wanted};
 
 use super::together::NamedFile;
 use crate::destination::{Place, RestoreError, RestoreFile, RestoreTarget, Restored};

@@ -8,9 +8,7 @@ use std::time::Duration;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Exit;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Exit, Failure, Reporter};
 use safelight_core::event::{Event, Shard};
 use safelight_core::ingest::{CodingPlan, NewRoll, RollEncoder};
 use safelight_core::seal::{FreshKey, RecoveryPhrase, seal_text};

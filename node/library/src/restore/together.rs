@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use safelight_common::check::Wanted;
+use safelight_common::Wanted;
 use safelight_core::restore::names::{is_photo, split};
 
 use super::files::WantedFile;

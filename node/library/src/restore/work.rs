@@ -1,13 +1,12 @@
 //! Reads rolls, pass by pass, until every file is back or cannot come back.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use safelight_common::failure::{Failure, NodeError};
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use parking_lot::Mutex;
+use safelight_common::{Failure, NodeError, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::fetch::{Obstacle, RollSources, Source, SourceFailures, roll_sources};
 use safelight_proto::id::{CodingId, RollId};
@@ -197,7 +196,7 @@ impl<'a> Work<'a> {
                 let spread = spread.insert(Arc::new(Mutex::new(Spread::new(pieces))));
                 let spread = Arc::clone(spread);
                 let sink: Sink = Box::new(move |offset, bytes| {
-                    let mut spread = spread.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut spread = spread.lock();
                     spread.give(offset, bytes, |job, cut| hand.bytes(job, Bytes::copy_from_slice(cut)))
                 });
                 (runs, sink)
@@ -205,7 +204,7 @@ impl<'a> Work<'a> {
             .await?;
         let mut beyond = BTreeSet::new();
         if let Some(spread) = spread {
-            let spread = spread.lock().unwrap_or_else(PoisonError::into_inner);
+            let spread = spread.lock();
             for (piece, given) in spread.pieces.iter().zip(&spread.given) {
                 jobs[piece.job].advance(*given);
                 if matches!(attempt, Attempt::Read) && *given < piece.plain.end - piece.plain.start {

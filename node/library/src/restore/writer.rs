@@ -4,12 +4,13 @@
 //! photo. Several wait at once: the file system makes them durable together.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use safelight_common::check::Wanted;
+use parking_lot::Mutex;
+use safelight_common::Wanted;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -107,7 +108,7 @@ impl Writer {
             return None;
         }
         marked.await.ok()?;
-        Some(std::mem::take(&mut *self.results.lock().unwrap_or_else(PoisonError::into_inner)))
+        Some(std::mem::take(&mut *self.results.lock()))
     }
 }
 
@@ -196,6 +197,6 @@ impl WriterThread {
 
     fn tell(&self, number: usize, result: FileResult) {
         self.full.fetch_or(matches!(result, Err(RestoreError::Full(_))), Ordering::Relaxed);
-        self.results.lock().unwrap_or_else(PoisonError::into_inner).insert(number, result);
+        self.results.lock().insert(number, result);
     }
 }

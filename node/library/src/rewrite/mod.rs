@@ -5,8 +5,7 @@ pub(crate) mod relink;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_core::seal::ReadingPublic;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;

@@ -5,8 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
+use safelight_common::{Content, Failure};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_engine::Engine;

@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use safelight_core::restore::salvage::{ShardBytes, Unreadable};
 use safelight_platform::fs::file::PositionedIo;
 
@@ -50,12 +51,8 @@ impl Reads {
         Self(Mutex::new(State { open: VecDeque::new(), bytes }))
     }
 
-    fn state(&self) -> std::sync::MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn file(&self, path: &Path) -> Option<Arc<File>> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let known = state.open.iter().position(|(open, _)| open == path);
         let entry = match known.and_then(|at| state.open.remove(at)) {
             Some(entry) => entry,
@@ -70,18 +67,18 @@ impl Reads {
     }
 
     fn count(&self, dir: usize, bytes: u64) {
-        if let Some((_, sum)) = self.state().bytes.get_mut(dir) {
+        if let Some((_, sum)) = self.0.lock().bytes.get_mut(dir) {
             *sum += bytes;
         }
     }
 
     pub fn forget(&self) {
-        self.state().bytes.iter_mut().for_each(|(_, sum)| *sum = 0);
+        self.0.lock().bytes.iter_mut().for_each(|(_, sum)| *sum = 0);
     }
 
     pub fn take(&self) -> Vec<SourceDoc> {
         let source = |(dir, bytes): (String, u64)| SourceDoc { site: dir, bytes };
-        std::mem::take(&mut self.state().bytes)
+        std::mem::take(&mut self.0.lock().bytes)
             .into_iter()
             .filter(|(_, bytes)| *bytes > 0)
             .map(source)

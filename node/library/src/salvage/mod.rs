@@ -10,10 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::advice::Advice;
-use safelight_common::failure::{Explain, Failure};
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter};
 use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::names::normal_name;
@@ -362,7 +359,7 @@ mod tests {
     use crate::restore::tests::Studio;
     use crate::restore::tests::photo;
     use crate::restore::tests::phrase;
-    use safelight_common::outcome::Exit;
+    use safelight_common::Exit;
 
     fn run(dirs: &[PathBuf], phrase: &RecoveryPhrase, to: &Path) -> Result<(Exit, RestoreDoc), Failure> {
         let (reporter, _reports) = Reporter::new(Duration::ZERO);

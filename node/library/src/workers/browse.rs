@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, Reporter, blocking};
 use safelight_platform::memory;
 use safelight_proto::id::RollId;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;

@@ -6,11 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::Reporter;
-use safelight_common::runtime::blocking;
 use safelight_common::units::bytes;
+use safelight_common::{Content, Failure, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::Space;

@@ -14,8 +14,7 @@ pub mod staging;
 
 use std::path::Path;
 
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
+use safelight_common::{Advice, Explain, Step};
 use safelight_platform::path::from_bytes;
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -8,7 +8,7 @@ use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_core::restore::names::split;
 use safelight_engine::Engine;
 use safelight_proto::id::Hash;

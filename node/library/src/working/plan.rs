@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use safelight_common::content::Content;
+use safelight_common::Content;
 use safelight_core::restore::names::split;
 use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};

@@ -3,11 +3,12 @@
 use std::fs::File;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use safelight_common::clutter::INCOMING;
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;
@@ -50,7 +51,7 @@ impl Staging {
         // Between being made and being locked it looks abandoned.
         static MAKING: Mutex<()> = Mutex::new(());
         let others: Vec<_> = fs::read_dir(folder.join(INCOMING))?.flatten().collect();
-        let _making = MAKING.lock().unwrap_or_else(PoisonError::into_inner);
+        let _making = MAKING.lock();
         let is_abandoned =
             |dir: &PathBuf| dir.is_dir() && File::open(dir).is_ok_and(|dir| dir.try_lock().is_ok());
         others.iter().map(|other| other.path()).filter(is_abandoned).for_each(|dir| remove(&dir));

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use safelight_proto::id::NodeId;
 use tokio::time::Instant;
 
@@ -75,10 +76,10 @@ impl Lines {
         if !self.yields.load(Ordering::Relaxed) || !is_far() {
             return None;
         }
-        let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lines = self.lines.lock();
         let line = Arc::clone(lines.entry(node).or_insert_with(|| Arc::new(Line::new())));
         line.transfers.fetch_add(1, Ordering::Relaxed);
-        let is_watched = std::mem::replace(&mut line.state().is_watched, true);
+        let is_watched = std::mem::replace(&mut line.state.lock().is_watched, true);
         if !is_watched {
             tokio::spawn(watch(net.clone(), node, Arc::clone(&line)));
         }
@@ -89,7 +90,7 @@ impl Lines {
 impl Transfer {
     /// Takes note of bytes that pass, and says until when to wait before the next.
     pub fn pass(&self, bytes: u64) -> Option<Instant> {
-        let (mut state, now) = (self.0.state(), Instant::now());
+        let (mut state, now) = (self.0.state.lock(), Instant::now());
         state.bytes += bytes;
         if state.has_no_echo {
             return None;
@@ -101,7 +102,7 @@ impl Transfer {
 
     /// Bytes that may pass in one go.
     pub fn piece(&self) -> usize {
-        let state = self.0.state();
+        let state = self.0.state.lock();
         let bytes = state.rate.bytes_a_second() * PIECE.as_secs_f64();
         if state.has_no_echo {
             usize::MAX
@@ -129,10 +130,6 @@ impl Line {
         Self { transfers: AtomicUsize::new(0), state: Mutex::new(state) }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Signals and listens until nothing is sent any more, or the connection ends.
     async fn listen(&self, mut echo: Echo) -> io::Result<()> {
         let (begun, every) = (Instant::now(), Duration::from_secs_f64(SIGNAL_EVERY));
@@ -146,16 +143,16 @@ impl Line {
             if next <= Instant::now() {
                 next = Instant::now() + every;
                 if signals.len() < SIGNALS {
-                    signals.push_back((Instant::now(), self.state().bytes));
+                    signals.push_back((Instant::now(), self.state.lock().bytes));
                     echo.signal().await?;
                 }
                 if let Some((sent, _)) = signals.front() {
-                    self.state().rate.waits(since(begun), since(*sent));
+                    self.state.lock().rate.waits(since(begun), since(*sent));
                 }
             }
             let back = echo.back(next.saturating_duration_since(Instant::now())).await?;
             for (sent, bytes) in signals.drain(..back.min(signals.len())) {
-                self.state().rate.echoed(since(begun), since(sent), bytes);
+                self.state.lock().rate.echoed(since(begun), since(sent), bytes);
             }
         }
         Ok(())
@@ -168,7 +165,7 @@ async fn watch(net: NetHandle, node: NodeId, line: Arc<Line>) {
         match net.open_echo(node).await {
             Ok(echo) => {
                 {
-                    let mut state = line.state();
+                    let mut state = line.state.lock();
                     (state.rate, state.has_no_echo) = (state.rate.again(), false);
                 }
                 if let Err(error) = line.listen(echo).await {
@@ -176,11 +173,11 @@ async fn watch(net: NetHandle, node: NodeId, line: Arc<Line>) {
                 }
             }
             Err(error) => {
-                line.state().has_no_echo = matches!(error, OpenError::NotAccepted);
+                line.state.lock().has_no_echo = matches!(error, OpenError::NotAccepted);
                 tokio::time::sleep(AGAIN).await;
             }
         }
-        let mut state = line.state();
+        let mut state = line.state.lock();
         if line.transfers.load(Ordering::Relaxed) == 0 {
             state.is_watched = false;
             return;

@@ -3,9 +3,9 @@
 pub mod lines;
 mod rate;
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use self::lines::Lines;
@@ -38,13 +38,13 @@ struct State {
 impl Bucket {
     /// Sets the rate; nothing for no limit.
     pub fn set(&self, bytes_a_second: Option<u64>) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         *state = State { bytes_a_second, paid: None };
     }
 
     /// Takes note of bytes that pass, and says until when to wait before the next.
     pub fn pass(&self, bytes: u64) -> Option<Instant> {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         let rate = state.bytes_a_second?;
         let now = Instant::now();
         let from = state.paid.map_or(now, |paid| paid.max(now.checked_sub(BURST).unwrap_or(now)));
@@ -59,7 +59,7 @@ mod tests {
     use tokio::io::AsyncReadExt;
 
     use super::*;
-    use safelight_common::flow::Flow;
+    use safelight_common::Flow;
 
     #[tokio::test]
     async fn bytes_take_their_time() {

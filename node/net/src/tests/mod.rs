@@ -2,7 +2,6 @@
 
 mod silence;
 
-use crate::listen::ListenError;
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::net::SocketAddr;
@@ -21,6 +20,7 @@ use super::*;
 use crate::address::{node_id, peer_id};
 use crate::handle::stream::OpenError;
 use crate::handle::{DialError, PublishError, RequestError};
+use crate::listen::ListenError;
 
 /// No test may take longer for one step; none is expected to take a tenth of it.
 const DEADLINE: Duration = Duration::from_secs(30);

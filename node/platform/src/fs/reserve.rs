@@ -8,8 +8,8 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rustix::fs::{FallocateFlags, fallocate};
 
 use crate::device::Space;
@@ -55,7 +55,7 @@ impl Reserve {
 
     /// Takes what it lacks, where that leaves `spare` bytes to others.
     pub fn fill(&self, spare: u64) -> io::Result<()> {
-        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.turn.lock();
         let (space, kept) = (self.space()?, self.kept());
         let whole = WHOLE.min(space.total / PART);
         if kept >= whole || space.free < spare.saturating_add(whole - kept) {
@@ -81,7 +81,7 @@ impl Reserve {
 
     /// Gives up a piece, unless no more than `keep` bytes would be left. Whether it did.
     pub fn give(&self, keep: u64) -> bool {
-        let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.turn.lock();
         let left = self.kept().saturating_sub(PIECE);
         let given = left >= keep
             && self.kept() > 0

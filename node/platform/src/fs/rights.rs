@@ -1,9 +1,9 @@
 //! Who may read and write a file: taken when it comes in, given back when it comes out.
 
-use std::fs::{self, File, Metadata, Permissions};
-use std::io;
+use std::fs::{File, Metadata, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use std::{fs, io};
 
 use safelight_proto::catalog::RIGHTS;
 

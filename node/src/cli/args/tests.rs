@@ -1,5 +1,5 @@
 use clap::CommandFactory;
-use safelight_common::advice::Step;
+use safelight_common::Step;
 use safelight_proto::vocabulary::Rule;
 
 use super::*;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use safelight_commands::archive::import::{ArchiveImport, ArchiveTakenDoc};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, number};
 use safelight_library::ingest::Wait;
 use safelight_library::ingest::options::Options;

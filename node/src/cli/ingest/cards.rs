@@ -4,10 +4,9 @@ use std::path::PathBuf;
 
 use safelight_commands::cards::{Cards, CardsDoc};
 use safelight_commands::shoots::{Shoots, ShootsDoc};
-use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
-use safelight_common::typed::RawPath;
 use safelight_common::units::{bytes, counted};
+use safelight_common::{Failure, RawPath};
 use safelight_core::shown::plain as quoted;
 use safelight_engine::names::normal_name;
 use safelight_library::cards::CardDoc;

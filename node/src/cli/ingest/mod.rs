@@ -9,10 +9,9 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use safelight_commands::eject::{Ejected, unmount};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
+use safelight_common::{Exit, Failure, Outcome};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::options::Options;
 use safelight_library::ingest::preview::IngestPreview;

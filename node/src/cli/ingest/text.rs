@@ -1,7 +1,7 @@
 //! What people read after an ingest.
 
+use safelight_common::Verdict;
 use safelight_common::units::{bytes, counted, number, plain};
-use safelight_common::verdict::Verdict;
 use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
 use safelight_library::ingest::preview::IngestPreviewDoc;
 

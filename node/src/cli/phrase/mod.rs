@@ -9,9 +9,8 @@ use std::path::Path;
 use std::{fs, io};
 
 use safelight_commands::phrase::places_to_ask;
-use safelight_common::failure::Failure;
 use safelight_common::screen::tell;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Failure, PhraseText};
 use safelight_core::seal::phrase::{WORDS, phrase_words};
 use safelight_platform::fs::file;
 use safelight_platform::terminal::{HiddenInput, INTERRUPT, unbuffered_stdin};

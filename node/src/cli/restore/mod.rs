@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::{FailedFileDoc, RestoreDoc};

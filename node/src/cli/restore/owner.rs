@@ -5,8 +5,7 @@ use std::path::Path;
 use std::{env, fs};
 
 use safelight_common::units::quoted;
-use safelight_platform::fs::access::account;
-use safelight_platform::fs::access::owner_of;
+use safelight_platform::fs::access::{account, owner_of};
 use safelight_platform::process::user_id;
 use serde_json::Value;
 

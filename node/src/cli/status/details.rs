@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use safelight_commands::overview::document::{StatusDoc, TransferDoc};
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
+use safelight_common::Verdict;
 use safelight_common::units::{about, bytes, counted, moment, plain};
-use safelight_common::verdict::Verdict;
 use safelight_library::shoots;
 
 use super::risk;

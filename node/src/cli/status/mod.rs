@@ -8,9 +8,8 @@ mod silence;
 use clap::Args;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::status::Status;
-use safelight_common::failure::Failure;
 use safelight_common::units::{bytes, counted, plain};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict};
 use safelight_library::shoots::ShootDoc;
 
 use super::args::GlobalArgs;

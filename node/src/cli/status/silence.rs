@@ -1,8 +1,8 @@
 //! Who and what does not answer.
 
 use safelight_commands::overview::document::{LastAnswerDoc, SilentDoc, SilentKind, StatusDoc};
+use safelight_common::Verdict;
 use safelight_common::units::{moment, plain};
-use safelight_common::verdict::Verdict;
 
 /// Silent computers and drives that are told one by one.
 const MAX_TOLD: usize = 5;

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
 use super::play;
 use crate::demo::stage::{Interrupt, Stage};

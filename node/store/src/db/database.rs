@@ -7,9 +7,10 @@ use std::fs::File;
 use std::io;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
+use parking_lot::{RwLock, RwLockReadGuard};
 use redb::backends::FileBackend;
 use redb::{BackendError, ReadTransaction, ReadableDatabase, StorageBackend, WriteTransaction};
 use safelight_platform::fs::durable::{self, drop_cache};
@@ -73,7 +74,7 @@ impl Database {
     /// Overwrites `secrets` wherever they stand in the file: what was removed is there until its room is needed. No row has
     /// them any more, nor had one before the last commit, which is what the database may go back to.
     pub(super) fn wipe(&self, secrets: &[[u8; 32]]) -> Result<()> {
-        let mut opened = self.opened.write().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.opened.write();
         // Whoever comes next opens it again.
         opened.database = None;
         durable::wipe(&self.path, secrets).map_err(|error| StoreError::Io { path: self.path.clone(), error })
@@ -81,7 +82,7 @@ impl Database {
 
     /// Gives room back that is free within the file, if it is much.
     pub(super) fn shrink(&self) -> Result<()> {
-        let mut opened = self.opened.write().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.opened.write();
         let Some(database) = &mut opened.database else { return Ok(()) };
         let io = |error| StoreError::Io { path: self.path.clone(), error };
         let length = std::fs::metadata(&self.path).map_err(io)?.len();
@@ -121,7 +122,7 @@ impl Database {
         let (done, times) = (work(database), opened.times);
         drop(opened);
         if done.as_ref().is_err_and(|error| failed_before(error) || error.io().is_some()) {
-            let mut opened = self.opened.write().unwrap_or_else(PoisonError::into_inner);
+            let mut opened = self.opened.write();
             if opened.times == times {
                 opened.database = None;
             }
@@ -131,18 +132,18 @@ impl Database {
 
     /// The database, opened again if it failed.
     fn opened(&self) -> Result<RwLockReadGuard<'_, Opened>> {
-        let opened = self.opened.read().unwrap_or_else(PoisonError::into_inner);
+        let opened = self.opened.read();
         if opened.database.is_some() {
             return Ok(opened);
         }
         drop(opened);
-        let mut opened = self.opened.write().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.opened.write();
         if opened.database.is_none() {
             opened.database = Some(self.open_file()?);
             opened.times += 1;
         }
         drop(opened);
-        Ok(self.opened.read().unwrap_or_else(PoisonError::into_inner))
+        Ok(self.opened.read())
     }
 
     fn open_file(&self) -> Result<redb::Database> {

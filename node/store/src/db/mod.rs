@@ -17,10 +17,11 @@ pub mod working;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
-use safelight_common::failure::{Failure, NodeError};
+use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_platform::fs::reserve::{self, Reserve};
 use safelight_proto::id::{Hash, IdError, RecordId, VolumeId};
@@ -282,7 +283,7 @@ impl Store {
 
     /// One of the node's settings, as it was set. Never blocks.
     pub fn setting(&self, key: &str) -> Option<String> {
-        self.settings.read().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
+        self.settings.read().get(key).cloned()
     }
 
     /// Changes a setting, durably.
@@ -291,7 +292,7 @@ impl Store {
             write.open_table(SETTINGS)?.insert(key, value)?;
             Ok(())
         })?;
-        let mut settings = self.settings.write().unwrap_or_else(PoisonError::into_inner);
+        let mut settings = self.settings.write();
         settings.insert(key.to_owned(), value.to_owned());
         Ok(())
     }

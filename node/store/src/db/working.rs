@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use redb::{ReadableTable, TableDefinition, TableError};
-use safelight_common::content::Content;
+use safelight_common::Content;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 

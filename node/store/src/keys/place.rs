@@ -6,7 +6,7 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-use safelight_common::advice::Step;
+use safelight_common::Step;
 use safelight_common::synced::{Synced, synced};
 use safelight_platform::fs::access::owner;
 use safelight_platform::fs::file::FileId;

@@ -1,8 +1,7 @@
-use crate::keys::place::FOLDER;
-use crate::keys::place::Places;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 
 use super::*;
+use crate::keys::place::{FOLDER, Places};
 
 fn keys(seed: u8) -> Keys {
     Keys { secret: [seed; 32], reading_key: seed.is_multiple_of(2).then_some([9; 32]) }
@@ -133,7 +132,7 @@ fn what_root_keeps_is_for_the_owner_of_the_home() {
     for folder in [&home, &theirs] {
         fs::create_dir_all(folder).expect("made");
         if chown(folder, Some(1234), Some(1235)).is_err() {
-            eprintln!("SKIPPED: this needs root");
+            crate::skip::skip(&["root"], "files cannot be given away");
             return;
         }
     }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::error::WebError;
 use crate::frame::Refusal;
@@ -26,13 +27,13 @@ impl Attempts {
 
     /// Takes that one try back.
     pub fn succeeded(&self, ip: IpAddr) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         let key = if all.contains_key(&network(ip)) { network(ip) } else { OTHERS };
         all.entry(key).and_modify(|forgiven| *forgiven -= PAUSE);
     }
 
     fn count(&self, ip: IpAddr, now: Instant) -> bool {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         all.retain(|_, forgiven| *forgiven > now);
         let is_apart = all.len() < MAX_ADDRESSES || all.contains_key(&network(ip));
         let forgiven = all.entry(if is_apart { network(ip) } else { OTHERS }).or_insert(now);

@@ -6,22 +6,20 @@ pub(crate) mod shield;
 pub(crate) mod sign_in;
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::header::CONTENT_LENGTH;
-use axum::http::header::WWW_AUTHENTICATE;
+use axum::http::header::{CONTENT_LENGTH, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Router};
 use headers::authorization::Basic;
 use headers::{Authorization, HeaderMapExt};
+use parking_lot::Mutex;
 use safelight_commands::App;
 use safelight_commands::accounts::{Person, Role, passwords};
-use safelight_common::failure::Failure;
-use safelight_common::random::Token;
-use safelight_common::typed::PhraseText;
+use safelight_common::{Failure, PhraseText, Token};
 
 use self::attempts::Attempts;
 use crate::caller::{Caller, Via};
@@ -147,7 +145,7 @@ impl Access {
             blake3::hash(person.password_hash.as_bytes()).as_bytes(),
             password.as_str().as_bytes(),
         );
-        let remembered = || self.remembered.lock().unwrap_or_else(PoisonError::into_inner);
+        let remembered = || self.remembered.lock();
         if !remembered().contains(&proof) {
             let is_right = passwords::matches(person.password_hash.clone(), password.as_str().into()).await;
             // It may have been changed while this try waited for its turn.

@@ -6,7 +6,7 @@ use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 
 use crate::caller::{Caller, Via};
 use crate::frame::Refusal;

@@ -9,8 +9,7 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 use maud::{Markup, html};
 use safelight_commands::accounts::new_secret;
-use safelight_common::advice::Step;
-use safelight_common::failure::Failure;
+use safelight_common::{Failure, Step};
 
 use super::{Access, cookie};
 use crate::caller::{Caller, Via};

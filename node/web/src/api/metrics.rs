@@ -6,7 +6,7 @@ use chrono::DateTime;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
-use safelight_common::verdict::Verdict;
+use safelight_common::Verdict;
 
 /// The media type of Prometheus' text format.
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";

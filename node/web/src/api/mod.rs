@@ -6,9 +6,7 @@ pub mod server;
 
 use futures::future::BoxFuture;
 use safelight_commands::Command;
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Outcome;
-use safelight_common::reporter::Reporter;
+use safelight_common::{Failure, Outcome, Reporter};
 
 /// Performs commands: the running node.
 pub trait Operator: Send + Sync + 'static {

@@ -1,14 +1,12 @@
 //! The jobs that people have begun since the node started.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
+use parking_lot::Mutex;
 use safelight_commands::accounts::Role;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::places::Places;
-use safelight_common::random::random;
+use safelight_common::{Failure, Places, random, wall_millis};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -67,7 +65,7 @@ impl Jobs {
         let (Task { title, back, command, view }, by) = (task, page.visitor.clone());
         rights::check(&by, &command).await?;
         let (id, app) = (HEXLOWER.encode(&random::<8>().map_err(Failure::from)?), Arc::clone(page.app()));
-        let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.all.lock();
         let (mut running, mut ended, mut bytes) = (0, 0, 0);
         all.retain(|begun| {
             if begun.by.name != by.name || begun.job.exit().is_none() {
@@ -94,7 +92,7 @@ impl Jobs {
         let may_see = |by: &Visitor| {
             visitor.role == Role::Owner || (by.name == visitor.name && by.role <= visitor.role)
         };
-        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.all.lock();
         all.iter().filter(|begun| may_see(&begun.by)).cloned().collect()
     }
 

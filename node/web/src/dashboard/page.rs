@@ -7,9 +7,7 @@ use axum::http::request::Parts;
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
 use safelight_commands::{Action, App, Command};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::Exit;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Exit, Failure, Reporter};
 use safelight_engine::rights::RightsError;
 
 use super::glance::Glance;

@@ -2,7 +2,7 @@
 
 use safelight_commands::Command;
 use safelight_commands::accounts::Role;
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_library::cards::plugged_in;
 use safelight_library::ingest::Ingest;
 

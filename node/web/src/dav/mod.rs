@@ -17,8 +17,7 @@ use axum::{Extension, Router};
 use percent_encoding::percent_decode_str;
 use safelight_commands::App;
 use safelight_commands::accounts::Role;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
+use safelight_common::{Failure, wall_millis};
 use safelight_engine::rights::studio_only;
 use safelight_library::landing::error::ReceiveError;
 

@@ -17,7 +17,7 @@ use dav_server::fs::{
     ReadDirMeta,
 };
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_proto::id::Hash;
 
 use crate::frame::Refusal;

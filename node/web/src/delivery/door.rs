@@ -12,9 +12,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use headers::{Cookie, HeaderMapExt};
 use safelight_commands::accounts::passwords;
 use safelight_commands::links::{self, normal_password};
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::random::random;
+use safelight_common::{Failure, random, wall_millis};
 use safelight_store::db::links::Link;
 
 use super::{Closed, Shared, pages};

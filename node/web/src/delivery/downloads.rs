@@ -11,7 +11,7 @@ use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use safelight_commands::links::{self, with_store};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::recent::Recent;
 use safelight_proto::id::Hash;

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use safelight_commands::App;
 use safelight_commands::links::{shows, with_store};
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::browse::album;
 use safelight_library::cache::albums::{Album, AlbumFile, KEPT_FILES};
 use safelight_library::cache::recent::Recent;

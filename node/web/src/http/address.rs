@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use safelight_common::random::Token;
+use safelight_common::Token;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_platform::fs::file;
 use safelight_store::home::Home;

@@ -4,8 +4,7 @@ use std::net::IpAddr;
 
 use axum::http::header::{AUTHORIZATION, HOST, ORIGIN};
 use axum::http::{HeaderMap, StatusCode};
-use safelight_common::failure::Failure;
-use safelight_common::random::Token;
+use safelight_common::{Failure, Token};
 
 use super::error::ApiError;
 

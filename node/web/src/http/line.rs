@@ -1,10 +1,8 @@
 //! An answer on its way: lines of JSON, one report each, the last one the end.
 
 use safelight_common::advice::{Advice, Step, known_steps};
-use safelight_common::failure::Failure;
-use safelight_common::outcome::{Exit, Outcome};
-use safelight_common::reporter::{Progress, Report};
 use safelight_common::screen::json_line;
+use safelight_common::{Exit, Failure, Outcome, Progress, Report};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -14,7 +14,7 @@ use instant_acme::{
     NewAccount, NewOrder, OrderStatus, RetryPolicy,
 };
 use safelight_commands::alerts::send::web::{client, explain};
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 use zeroize::Zeroizing;

@@ -12,7 +12,7 @@ use rcgen::{
 };
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
-use safelight_common::clock::wall_millis;
+use safelight_common::wall_millis;
 use safelight_proto::id::NodeId;
 
 use super::certificate::Pem;

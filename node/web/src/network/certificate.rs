@@ -12,7 +12,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use safelight_commands::alerts::send::tls::certificates;
-use safelight_common::clock::wall_millis;
+use safelight_common::wall_millis;
 use safelight_platform::secrets::decode_text;
 use zeroize::Zeroizing;
 

@@ -2,9 +2,7 @@
 
 use std::net::SocketAddr;
 
-use safelight_common::advice;
-use safelight_common::advice::{Advice, Step};
-use safelight_common::failure::Explain;
+use safelight_common::{Advice, Explain, Step, advice};
 use serde::Serialize;
 
 /// What a library or the system said: only ever shown, as part of a [`Trouble`].

@@ -6,11 +6,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::extract::Request;
 use axum::response::Response;
+use parking_lot::{Mutex, MutexGuard};
 use safelight_net::limits::PASSAGES_PER_PEER;
 use safelight_proto::id::NodeId;
 use safelight_proto::vocabulary::Role;
@@ -50,7 +51,7 @@ impl Studios {
     }
 
     fn current(&self) -> MutexGuard<'_, BTreeMap<NodeId, Studio>> {
-        let mut studios = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut studios = self.0.lock();
         studios.retain(|_, studio| studio.offered.elapsed() < OFFER_TIME);
         studios
     }

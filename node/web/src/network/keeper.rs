@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use safelight_common::runtime::blocking;
-use safelight_common::units;
+use safelight_common::{blocking, units};
 use safelight_engine::settings::web::{GATEWAY_LISTEN, LISTEN, WebSettings};
 use safelight_net::Endpoint;
 

@@ -33,7 +33,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_engine::Engine;
 use tokio::net::TcpListener;
 use tokio::sync::{Mutex, SetOnce, watch};
@@ -42,10 +42,11 @@ use tokio_util::sync::CancellationToken;
 use self::certificate::Certificate;
 use self::error::Trouble;
 use self::keeper::Keeper;
-pub(crate) use self::pages::asked;
 use self::port::Visit;
 use self::state::State;
 use crate::caller::{Caller, Via};
+
+pub(crate) use self::pages::asked;
 
 /// Pause between two looks at what changes without a setting: addresses, files, dates, the gateway.
 const LOOK_PAUSE: Duration = Duration::from_secs(3);

@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-use safelight_common::flow::Flow;
+use parking_lot::Mutex;
+use safelight_common::Flow;
 use safelight_net::is_local_network;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
@@ -56,7 +57,7 @@ impl Room {
     }
 
     fn admit(&self, from: IpAddr) -> Option<Arc<Guest>> {
-        let mut guests = self.guests.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guests = self.guests.lock();
         let mut seated: Vec<_> = guests.iter().filter_map(Weak::upgrade).collect();
         seated.sort_by_cached_key(|guest| guest.slow_from());
         let mut held = BTreeMap::from([(from, 0)]);
@@ -77,11 +78,11 @@ impl Room {
 
 impl Guest {
     fn slow_from(&self) -> Instant {
-        *self.slow_from.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.slow_from.lock()
     }
 
     fn moved(&self, bytes: u64) {
-        let mut slow_from = self.slow_from.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slow_from = self.slow_from.lock();
         let (now, earned) = (Instant::now(), Duration::from_secs_f64(bytes as f64 / SLOW));
         *slow_from = (now.max(*slow_from) + earned).min(now + MOST_EARNED);
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::response::Response;
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_net::{OpenError, Passage};
 use safelight_proto::id::NodeId;
 

@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use maud::{Markup, html};
-use safelight_common::container;
-use safelight_common::runtime::blocking;
 use safelight_common::units::bytes;
+use safelight_common::{blocking, container};
 
 use super::choices::drives;
 use crate::fields::{Fields, wrong};

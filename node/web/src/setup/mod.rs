@@ -10,7 +10,7 @@ mod steps;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request, State};
@@ -20,13 +20,10 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 use data_encoding::HEXLOWER;
+use parking_lot::{Mutex, MutexGuard};
 use safelight_commands::accounts::{People, new_secret};
-use safelight_common::advice::Step;
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::random::{Token, random};
-use safelight_common::runtime::blocking;
 use safelight_common::screen::tell;
+use safelight_common::{Failure, Step, Token, blocking, random, wall_millis};
 use safelight_engine::settings::web::keep_setup;
 use safelight_store::Store;
 use safelight_store::home::Home;
@@ -186,7 +183,7 @@ impl Setup {
     }
 
     fn course(&self) -> MutexGuard<'_, Course> {
-        self.course.lock().unwrap_or_else(PoisonError::into_inner)
+        self.course.lock()
     }
 
     fn csrf(&self) -> String {

@@ -6,8 +6,7 @@ use axum::Extension;
 use axum::extract::State;
 use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
-use safelight_common::advice::Step;
-use safelight_common::container;
+use safelight_common::{Step, container};
 
 use super::{RELOAD_SECONDS, Setup, WORKING, drives};
 use crate::caller::{Caller, Via};

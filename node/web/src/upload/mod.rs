@@ -13,7 +13,7 @@ use axum::routing::post;
 use maud::{Markup, html};
 use safelight_commands::App;
 use safelight_commands::accounts::Role;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_engine::rights::{members_only, studio_only};
 use safelight_library::ingest::shoot_name;
 use safelight_store::db::landing::{Origin, Route};

@@ -13,7 +13,7 @@ use futures::FutureExt;
 use futures::channel::mpsc::{Sender, channel};
 use maud::{Markup, html};
 use safelight_commands::App;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::counted;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::landing::draft::{Draft, next_piece};

@@ -12,7 +12,7 @@ use axum::{Extension, Json, Router};
 use chrono::{DateTime, Utc};
 use data_encoding::BASE64;
 use safelight_commands::App;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_library::landing::draft::Draft;
 use safelight_library::landing::error::ReceiveError;
 use safelight_library::landing::room::MAX_FILE_BYTES;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_core::event::Event;
 use safelight_drive::{DriveError, Unavailable};
 use safelight_proto::id::VolumeId;

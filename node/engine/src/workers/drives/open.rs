@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::runtime::blocking;
+use safelight_common::blocking;
 use safelight_core::event::{Event, Shard};
 use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
 use safelight_proto::id::{Hash, VolumeId};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-use safelight_common::clock::wall_millis;
+use safelight_common::wall_millis;
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_drive::FsVolume;

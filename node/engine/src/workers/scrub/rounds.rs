@@ -5,7 +5,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::clock::wall_millis;
+use safelight_common::{blocking, wall_millis};
 use safelight_core::event::{Event, Shard};
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::record::{Body, Scrubbed};
@@ -176,8 +176,7 @@ pub(super) async fn load(
 ) -> Result<(), StoreError> {
     if !progress.loaded {
         let store = Arc::clone(&engine.store);
-        let read = tokio::task::spawn_blocking(move || store.scrub(&volume)).await;
-        progress.round = read.unwrap_or(Ok(None))?;
+        progress.round = blocking(move || store.scrub(&volume)).await?;
         progress.loaded = true;
     }
     Ok(())
@@ -214,9 +213,7 @@ pub async fn finish(
 
 async fn save(engine: &Arc<Engine>, volume: VolumeId, round: &Round) -> Result<(), StoreError> {
     let (store, round) = (Arc::clone(&engine.store), *round);
-    let saved = tokio::task::spawn_blocking(move || store.set_scrub(&volume, &round)).await;
-    // Only a node that is stopping has no thread for it.
-    saved.unwrap_or(Ok(()))
+    blocking(move || store.set_scrub(&volume, &round)).await
 }
 
 /// The first shard of the volume after `last`, and the bytes from there on.

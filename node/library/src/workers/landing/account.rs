@@ -4,15 +4,12 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
+use safelight_common::{Content, Failure, wall_millis};
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::landing::{Arrival, Change, Stage};
 
 use super::{LONGEST_WAIT, RENAMING, age};
-use crate::backlog::Gaps;
-use crate::backlog::file_gap;
+use crate::backlog::{Gaps, file_gap};
 use crate::catalogs::local_catalogs;
 use crate::context::Library;
 use crate::landing::{Landing, Staged, Swept};

@@ -7,9 +7,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking, wall_millis};
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::db::landing::{Arrival, Change, Origin, Route, Stage};

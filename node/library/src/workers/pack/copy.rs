@@ -2,9 +2,10 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use safelight_common::failure::Failure;
+use parking_lot::Mutex;
+use safelight_common::Failure;
 use safelight_proto::id::Hash;
 
 use super::outline::Outline;
@@ -55,15 +56,11 @@ impl Copy {
         })))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// What to read next, some `most` bytes of it. Nothing when all has come.
     pub fn next(&self, most: u64) -> Vec<Piece> {
         let mut left = most;
         let mut pieces = Vec::new();
-        for wanted in &self.state().wanted {
+        for wanted in &self.0.lock().wanted {
             if left == 0 {
                 break;
             }
@@ -76,7 +73,7 @@ impl Copy {
 
     /// Takes plaintext of the old roll, which comes in order. Whether to go on. Blocks.
     pub fn take(&self, offset: u64, bytes: &[u8]) -> bool {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let end = offset + bytes.len() as u64;
         while let Some(wanted) = state.wanted.front().cloned().filter(|wanted| wanted.start < end) {
             if wanted.start < offset {
@@ -100,13 +97,13 @@ impl Copy {
 
     /// Whether all went well so far.
     pub fn check(&self) -> Result<(), Fault> {
-        self.state().fault.take().map_or(Ok(()), Err)
+        self.0.lock().fault.take().map_or(Ok(()), Err)
     }
 
     /// The stream with all that is kept in it.
     pub fn finish(&self) -> Result<Stream, Fault> {
         self.check()?;
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let whole = state.wanted.is_empty() && state.files.iter().all(|file| file.left == 0);
         state.stream.take().filter(|_| whole).ok_or_else(|| stop("not all of it came"))
     }

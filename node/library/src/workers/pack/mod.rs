@@ -18,9 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
-use safelight_common::runtime::blocking;
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, blocking};
 use safelight_core::event::{Event, Measure};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;

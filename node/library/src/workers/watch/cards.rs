@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
-use safelight_common::runtime::blocking;
+use safelight_common::{DEFAULT_TIMEOUT, Reporter, blocking};
 
 use crate::cards::{CardDoc, card_at, plugged_in};
 use crate::context::Library;

@@ -5,8 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Failure, blocking};
 use safelight_engine::settings::working_folder;
 use safelight_platform::path::real;
 use safelight_platform::watch::ChangeHints;

@@ -4,9 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::clock::wall_millis;
-use safelight_common::failure::Failure;
-use safelight_common::reporter::{DEFAULT_TIMEOUT, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, wall_millis};
 
 use crate::browse::index;
 use crate::context::Library;

@@ -4,9 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::content::Content;
-use safelight_common::failure::Failure;
-use safelight_common::runtime::blocking;
+use safelight_common::{Content, Failure, blocking};
 use safelight_engine::Engine;
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_proto::id::Hash;

@@ -298,7 +298,7 @@ fn memory_is_known_as_volatile() {
             let tmpfs = table.lines().any(|l| l.contains(" /dev/shm tmpfs "));
             assert_eq!(device.volatile, tmpfs);
         }
-        _ => eprintln!("skipped: this machine has no /dev/shm"),
+        _ => crate::skip::skip(&["shm"], "no /dev/shm"),
     }
 }
 

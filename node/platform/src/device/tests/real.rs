@@ -38,7 +38,7 @@ fn subvolumes_of_a_real_btrfs_are_on_the_drive_of_its_image() {
     let dir = tempfile::tempdir().unwrap();
     let point = dir.path().join("mounted");
     let Some(_mounted) = Mounted::new(&dir.path().join("image"), &point) else {
-        eprintln!("SKIPPED: this needs root, loop devices and mkfs.btrfs");
+        crate::skip::skip(&["btrfs"], "no btrfs image can be mounted");
         return;
     };
     let subvolumes = ["one", "two"].map(|name| point.join(name));

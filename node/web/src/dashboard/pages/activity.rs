@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::trash::ListTrash;
-use safelight_common::outcome::Exit;
+use safelight_common::Exit;
 use safelight_common::units::{counted, moment, rfc3339};
 
 use super::shoots::paged;

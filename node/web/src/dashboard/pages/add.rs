@@ -12,7 +12,7 @@ use safelight_commands::archive::{Archive, ArchiveDoc};
 use safelight_commands::cards::Cards;
 use safelight_commands::eject::{CardEject, Ejected};
 use safelight_commands::inbox::{Decided, Decision, Inbox};
-use safelight_common::typed::RawPath;
+use safelight_common::RawPath;
 use safelight_common::units::{counted, moment, rfc3339};
 use safelight_library::cards::CardDoc;
 use safelight_library::ingest::options::Options;

@@ -5,7 +5,7 @@ use axum::extract::Path;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use maud::{Markup, html};
-use safelight_common::outcome::Exit;
+use safelight_common::Exit;
 
 use super::card;
 use crate::dashboard::Routes;

@@ -7,8 +7,8 @@ use safelight_commands::accounts::Role;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::VolumeState;
+use safelight_common::Verdict;
 use safelight_common::units::{about, ago, bytes, counted, moment, number};
-use safelight_common::verdict::Verdict;
 use safelight_library::drill::document::CertificateDoc;
 use safelight_library::shoots::ShootDoc;
 

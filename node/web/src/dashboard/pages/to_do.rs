@@ -6,9 +6,8 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use safelight_commands::overview::document::{SilentDoc, SilentKind};
 use safelight_commands::watch::WatchLeaveOut;
-use safelight_common::advice::{Advice, Step};
 use safelight_common::units::{counted, moment, number, short};
-use safelight_common::verdict::Verdict;
+use safelight_common::{Advice, Step, Verdict};
 use safelight_library::backlog::BacklogDoc;
 
 use crate::advice::{advised, buttons, worded};

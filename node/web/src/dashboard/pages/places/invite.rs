@@ -7,7 +7,7 @@ use safelight_commands::invite::document::InviteDoc;
 use safelight_commands::invite::{InviteAnswer, MakeInvite, Newcomers};
 use safelight_commands::nodes::call::NodeCall;
 use safelight_commands::overview::newcomers::NewcomerDoc;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_proto::id::Hash;
 use safelight_proto::invite::Invite;
 use safelight_proto::limit::INVITE_MILLIS;

@@ -13,8 +13,8 @@ use safelight_commands::remove::Remove;
 use safelight_commands::remove::document::RemovalDoc;
 use safelight_commands::retire::Retire;
 use safelight_commands::volume::{VolumeLost, VolumeRetire};
+use safelight_common::Verdict;
 use safelight_common::units::{about, bytes, counted};
-use safelight_common::verdict::Verdict;
 use safelight_engine::resolve::LostSubject;
 use safelight_engine::rights::studio_only;
 

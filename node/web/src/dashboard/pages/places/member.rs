@@ -7,10 +7,8 @@ use maud::{Markup, html};
 use safelight_commands::moved::Moved;
 use safelight_commands::nodes::address::NodeAddress;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
-use safelight_common::failure::Failure;
-use safelight_common::typed::VolumeName;
 use safelight_common::units::moment;
-use safelight_common::verdict::Verdict;
+use safelight_common::{Failure, Verdict, VolumeName};
 
 use super::{about_computer, about_drive, computer_state, drive_name, drive_state, room};
 use crate::dashboard::Routes;

@@ -18,7 +18,7 @@ use safelight_commands::plan::{Plan, Supposed};
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
 use safelight_commands::volume::add::VolumeAdd;
-use safelight_common::advice::Advice;
+use safelight_common::Advice;
 use safelight_common::units::{age, bytes, counted, number, short};
 
 use crate::advice::{buttons, worded};

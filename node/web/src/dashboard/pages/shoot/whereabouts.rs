@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::html;
 use safelight_commands::overview::document::StatusDoc;
-use safelight_common::failure::Failure;
+use safelight_common::Failure;
 use safelight_common::units::bytes;
 use safelight_core::place::RollView;
 use safelight_library::shoots::{ShootDoc, ShootView};
