@@ -31,7 +31,9 @@ def words(program):
         # An example may name a flag again, without its `<VALUE>`.
         flags = dict(sorted(re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)( <)?", text, re.MULTILINE))).items()
         found[" ".join(command)] = sorted(flag + ("=" if value else "") for flag, value in flags)
+        # The program's own help has its commands under several headings.
         listed = text.partition("\nCommands:\n")[2].partition("\n\n")[0]
+        listed += text.partition("\nEvery day:\n")[2].partition("\nOptions:\n")[0]
         left += [(*command, name) for name in re.findall(r"^  ([a-z-]+)", listed, re.MULTILINE) if name != "help"]
     return dict(sorted(found.items()))
 

@@ -51,7 +51,7 @@ pub fn run(request: &Request) -> Result<String, String> {
     })
 }
 
-/// Each with what the research says of it.
+/// Each with its reference figure.
 pub(super) fn standard_cases() -> Vec<(Case, Option<f64>)> {
     let mut cases = Vec::new();
     for (column, site) in [0.003, 0.05].into_iter().enumerate() {
@@ -110,7 +110,7 @@ fn page(rows: &[Row], request: &Request) -> String {
         "formula",
         "Monte Carlo, 95 %",
         "first year",
-        "research"
+        "reference"
     ));
     for row in rows {
         let expected = row.expected.map_or_else(|| "-".to_owned(), |chance| format!("{chance:.1e}"));

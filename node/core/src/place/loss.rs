@@ -4,8 +4,8 @@
 //! probability q = rate × repair time; a roll is lost the moment something fails that leaves fewer than k shards.
 //! So the yearly loss is the sum, over everything that can fail, of its rate × the chance that the others are just
 //! then in a state in which this one decides: the failure frequency of a system of independent repairable parts
-//! (Vesely 1970, Birnbaum's importance). For n equal parts it gives `n·C(n-1,m)·λ·(λT)^m`, the quick check of the
-//! durability research, which agrees with its Markov model to 10 to 20 %.
+//! (Vesely 1970, Birnbaum's importance). For n equal parts it gives `n·C(n-1,m)·λ·(λT)^m`, which agrees
+//! with a Markov model to 10 to 20 % (`simulations/DURABILITY.md`).
 //!
 //! Two ways lead to that sum. The planner's layouts have one holder for each shard, so that it is enough to count who
 //! is alive ([`yearly_loss`]: polynomials, quick enough for thousands of shapes). What really lies on the drives may be
@@ -23,7 +23,7 @@ use safelight_proto::id::VolumeId;
 
 use super::{MAX_K, Topology};
 
-/// Yearly chances and repair times. The defaults are those of the durability research (drives: Backblaze's fleet;
+/// Yearly chances and repair times. The defaults have these sources (drives: Backblaze's fleet;
 /// sites: home fires in the US; departure: assumed; sectors: NetApp's drives). Repair times: a day to notice a drive and 14 to give up a
 /// site, then 5 TB over 20 Mbit/s.
 #[derive(Debug, Clone, Copy, PartialEq)]
