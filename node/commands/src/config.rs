@@ -101,10 +101,7 @@ pub enum SettingError {
 
 impl Explain for SettingError {
     fn next(&self) -> Option<Advice> {
-        Some(match self {
-            Self::NoSuchSetting { .. } => Step::Config.into(),
-            _ => return None,
-        })
+        matches!(self, Self::NoSuchSetting { .. }).then(|| Step::Config.into())
     }
 
     fn exit(&self) -> Exit {
@@ -188,11 +185,8 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
         return Err(WorkingError::NoWorkingFolder.into());
     }
     if key != BRAKE || value != RELEASE {
-        let text = if key == web::GATEWAY && value != NONE {
-            gateway_id(&app.engine, value).await?
-        } else {
-            value.to_owned()
-        };
+        let is_gateway = key == web::GATEWAY && value != NONE;
+        let text = if is_gateway { gateway_id(&app.engine, value).await? } else { value.to_owned() };
         let store = Arc::clone(&app.store);
         blocking(move || store.set(setting.key, &text)).await?;
         apply(app).await;

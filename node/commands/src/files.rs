@@ -39,7 +39,32 @@ impl Action for Files {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<FilesDoc>, Failure> {
-        files(&app.engine, self, reporter).await
+        let (shoot, listing) = listing_of(&app.engine, &self.shoot, reporter).await?;
+        let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
+        let takers = app.core.ask(move |node| {
+            let taker = |roll| Some((roll, node.name_of(&node.manifest().taken_in_by(&roll)?)));
+            rolls.into_iter().filter_map(taker).collect::<BTreeMap<RollId, String>>()
+        });
+        let takers = takers.await?;
+        let files = blocking(move || {
+            let listed: Vec<Listed<'_>> = listing.files(shown(&shoot)).collect();
+            let with_photo = |group: Vec<usize>| {
+                group.iter().map(|at| (&listed[*at], &listed[group[0]])).collect::<Vec<_>>()
+            };
+            let mut files: Vec<_> = groups(&listed).into_iter().flat_map(with_photo).collect();
+            files.sort_by_key(|(file, _)| &file.name);
+            if let Some(part) = self.versions_of {
+                files.retain(|(file, _)| contains_loosely(&listing.latest_name(file), &part));
+                files.sort_by_cached_key(|(file, _)| {
+                    (file.latest_path(), file.is_earlier, Reverse(file.places[0].ingested_ms))
+                });
+                if files.is_empty() {
+                    return Err(RestoringError::NoSuchFile { files: format!("'{part}'"), whole: self.shoot });
+                }
+            }
+            Ok(files.into_iter().map(|(file, photo)| document(&listing, file, photo, &takers)).collect())
+        });
+        Ok(Outcome::done(FilesDoc { files: files.await? }))
     }
 }
 
@@ -127,39 +152,6 @@ impl DetailsDoc {
     }
 }
 
-/// The command `files`.
-pub(super) async fn files(
-    engine: &Arc<Engine>,
-    request: Files,
-    reporter: &Reporter,
-) -> Result<Outcome<FilesDoc>, Failure> {
-    let (shoot, listing) = listing_of(engine, &request.shoot, reporter).await?;
-    let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
-    let takers = engine.core.ask(move |node| {
-        let taker = |roll| Some((roll, node.name_of(&node.manifest().taken_in_by(&roll)?)));
-        rolls.into_iter().filter_map(taker).collect::<BTreeMap<RollId, String>>()
-    });
-    let takers = takers.await?;
-    let files = blocking(move || {
-        let listed: Vec<Listed<'_>> = listing.files(shown(&shoot)).collect();
-        let with_photo =
-            |group: Vec<usize>| group.iter().map(|at| (&listed[*at], &listed[group[0]])).collect::<Vec<_>>();
-        let mut files: Vec<_> = groups(&listed).into_iter().flat_map(with_photo).collect();
-        files.sort_by_key(|(file, _)| &file.name);
-        if let Some(part) = request.versions_of {
-            files.retain(|(file, _)| contains_loosely(&listing.latest_name(file), &part));
-            files.sort_by_cached_key(|(file, _)| {
-                (file.latest_path(), file.is_earlier, Reverse(file.places[0].ingested_ms))
-            });
-            if files.is_empty() {
-                return Err(RestoringError::NoSuchFile { files: format!("'{part}'"), whole: request.shoot });
-            }
-        }
-        Ok(files.into_iter().map(|(file, photo)| document(&listing, file, photo, &takers)).collect())
-    });
-    Ok(Outcome::done(FilesDoc { files: files.await? }))
-}
-
 fn document(
     listing: &Listing,
     file: &Listed<'_>,
@@ -190,7 +182,7 @@ pub async fn listing_of(
     }
     let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
     report_guess(&shoot, text, reporter);
-    let listing =
-        Listing::of(engine, &shoot, wait_for_catalogs(engine, &shoot.rolls, reporter).await?).await?;
+    let catalogs = wait_for_catalogs(engine, &shoot.rolls, reporter).await?;
+    let listing = Listing::of(engine, &shoot, catalogs).await?;
     Ok((shoot, listing))
 }

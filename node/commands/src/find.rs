@@ -129,10 +129,8 @@ impl Find {
             return;
         }
         let cameras = &index.summary.cameras;
-        let meant: Option<Vec<bool>> = self
-            .camera
-            .as_ref()
-            .map(|part| cameras.iter().map(|camera| contains_loosely(camera, part)).collect());
+        let fitting = |part: &String| cameras.iter().map(|camera| contains_loosely(camera, part)).collect();
+        let meant: Option<Vec<bool>> = self.camera.as_ref().map(fitting);
         let fits = |row: &Row| {
             self.date.as_ref().is_none_or(|period| period.millis.contains(&row.taken_ms))
                 && meant.as_ref().is_none_or(|meant| meant.get(usize::from(row.camera)) == Some(&true))

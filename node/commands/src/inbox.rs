@@ -37,13 +37,12 @@ impl Action for Inbox {
     type Document = Decided;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<Decided>, Failure> {
+        let engine = &app.engine;
         Ok(match self.decision {
-            None => list(&app.engine, Vec::new()).await?.map(Decided::Listed),
-            Some(Decision::Accept { what, from }) => {
-                accept(&app.engine, what, from).await?.map(Decided::Listed)
-            }
+            None => list(engine, Vec::new()).await?.map(Decided::Listed),
+            Some(Decision::Accept { what, from }) => accept(engine, what, from).await?.map(Decided::Listed),
             Some(Decision::Refuse { shoot, from }) => {
-                refuse(&app.engine, shoot, from).await?.map(Decided::Refused)
+                refuse(engine, shoot, from).await?.map(Decided::Refused)
             }
         })
     }
@@ -193,12 +192,8 @@ fn whose(node: &Node, vaults: &BTreeSet<NodeId>, verb: &str, what: &Selection) -
         Selection::All => "--all".to_owned(),
         Selection::Shoot(shoot) => last_word(shoot),
     };
-    let step = |vault: &String| Step::DecideInbox {
-        verb: verb.into(),
-        vault: vault.clone(),
-        shoots: target.clone(),
-    };
-    let each = words.iter().map(step).map(Advice::from);
+    let step = |vault| Step::DecideInbox { verb: verb.into(), vault, shoots: target.clone() };
+    let each = words.iter().cloned().map(step).map(Advice::from);
     let commands = each.reduce(|all, one| advice!("{} or {}", all, one)).unwrap_or_default();
     InboxError::SeveralVaults { vaults: words.join(", "), commands }.into()
 }

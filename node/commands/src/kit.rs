@@ -93,10 +93,8 @@ fn typable_address(address: &str) -> Option<(String, bool)> {
         return None;
     }
     let (host, is_near) = match host.parse::<IpAddr>() {
-        Ok(ip) => {
-            let host = if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() };
-            (host, is_local_network(ip))
-        }
+        Ok(ip) if ip.is_ipv6() => (format!("[{ip}]"), is_local_network(ip)),
+        Ok(ip) => (ip.to_string(), is_local_network(ip)),
         Err(_) => (host.to_owned(), false),
     };
     Some((if port == USUAL_PORT { host } else { format!("{host}:{port}") }, is_near))

@@ -108,10 +108,9 @@ impl Action for LandingRemove {
 pub async fn follow(library: &Library, shoot: &str, into: &str) -> Result<(), Failure> {
     let (shoot, into) = (normal_name(shoot), into.to_owned());
     let change = move |folders: &mut Vec<Folder>| {
-        folders
-            .iter_mut()
-            .filter(|folder| folder.shoot == shoot)
-            .for_each(|folder| folder.shoot.clone_from(&into));
+        for folder in folders.iter_mut().filter(|folder| folder.shoot == shoot) {
+            folder.shoot.clone_from(&into);
+        }
         Ok(())
     };
     library.landing.change_folders(change).await

@@ -26,7 +26,22 @@ impl Action for DeclareLost {
     type Document = LostDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
-        lost(app, self.what).await
+        studio_only(app, "give up another computer")?;
+
+        let found = app.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
+        if found.contains(&app.me) {
+            return Err(LostError::ItIsThisOne.into());
+        }
+        let nodes = snapshot(app, no_shoots).await?.nodes;
+        let is_found = |node: &NodeDoc| found.iter().any(|id| id.to_string() == node.id);
+        if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
+            return Err(LostError::IsOnline { name: online.name.clone() }.into());
+        }
+        let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
+        app.core.settle(Event::Say(bodies)).await?;
+        let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let lost = after.nodes.into_iter().filter(is_found).collect();
+        Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))
     }
 }
 
@@ -37,28 +52,6 @@ pub struct LostDoc {
     pub lost: Vec<NodeDoc>,
     /// The library's verdict without them.
     pub verdict: Verdict,
-}
-
-async fn lost(app: &Arc<App>, what: LostSubject) -> Result<Outcome<LostDoc>, Failure> {
-    studio_only(app, "give up another computer")?;
-    let me = app.me;
-    let found = app.core.ask(move |node| resolve_nodes(node, &what)).await??;
-    for id in &found {
-        if *id == me {
-            return Err(LostError::ItIsThisOne.into());
-        }
-    }
-    let nodes = snapshot(app, no_shoots).await?.nodes;
-    let online =
-        nodes.iter().find(|n| n.state == NodeState::Online && found.iter().any(|id| id.to_string() == n.id));
-    if let Some(online) = online {
-        return Err(LostError::IsOnline { name: online.name.clone() }.into());
-    }
-    let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
-    app.core.settle(Event::Say(bodies)).await?;
-    let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
-    let lost = after.nodes.into_iter().filter(|n| found.iter().any(|id| id.to_string() == n.id)).collect();
-    Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))
 }
 
 /// Why a computer is not given up.
@@ -73,9 +66,6 @@ pub enum LostError {
 
 impl Explain for LostError {
     fn next(&self) -> Option<Advice> {
-        Some(match self {
-            Self::IsOnline { .. } => "switch it off first if you want to give it up".into(),
-            _ => return None,
-        })
+        matches!(self, Self::IsOnline { .. }).then(|| "switch it off first if you want to give it up".into())
     }
 }

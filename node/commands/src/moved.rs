@@ -25,20 +25,15 @@ impl Action for Moved {
     type Document = NodesDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
-        moved(app, &self.node).await
+        let id = node_named(&app.engine, &self.node).await?;
+        if app.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
+            return Err(MovedError::IsAtItsPlace { node: self.node }.into());
+        }
+        app.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
+        let mut nodes = snapshot(app, no_shoots).await?.nodes;
+        nodes.retain(|node| node.id == id.to_string());
+        Ok(Outcome::done(NodesDoc { nodes }))
     }
-}
-
-/// A node that was filled elsewhere stands at its own site from now on.
-pub async fn moved(app: &Arc<App>, text: &str) -> Result<Outcome<NodesDoc>, Failure> {
-    let id = node_named(&app.engine, text).await?;
-    if app.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
-        return Err(MovedError::IsAtItsPlace { node: text.to_owned() }.into());
-    }
-    app.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
-    let mut nodes = snapshot(app, no_shoots).await?.nodes;
-    nodes.retain(|node| node.id == id.to_string());
-    Ok(Outcome::done(NodesDoc { nodes }))
 }
 
 /// Why nothing has moved.
@@ -51,8 +46,6 @@ pub enum MovedError {
 
 impl Explain for MovedError {
     fn next(&self) -> Option<Advice> {
-        Some(match self {
-            Self::IsAtItsPlace { .. } => Step::Nodes.into(),
-        })
+        Some(Step::Nodes.into())
     }
 }

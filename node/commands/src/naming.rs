@@ -49,10 +49,9 @@ impl Action for NamingSet {
             (None, template) => rules.template = template.unwrap_or_default(),
             (Some(camera), Some(template)) => drop(rules.cameras.insert(camera, template)),
             (Some(camera), None) => {
-                rules
-                    .cameras
-                    .remove(&camera)
-                    .ok_or_else(|| refused(format!("'{camera}' has no template of its own")))?;
+                if rules.cameras.remove(&camera).is_none() {
+                    return Err(refused(format!("'{camera}' has no template of its own")));
+                }
             }
         }
         if rules.cameras.len() > MAX_CAMERAS {

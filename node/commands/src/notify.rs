@@ -94,12 +94,8 @@ impl Action for NotifyTest {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NotifyTestDoc>, Failure> {
-        let ways: Vec<Way> = app
-            .notifier
-            .ways()
-            .into_iter()
-            .filter(|way| self.name.as_ref().is_none_or(|name| *name == way.name))
-            .collect();
+        let mut ways = app.notifier.ways();
+        ways.retain(|way| self.name.as_ref().is_none_or(|name| *name == way.name));
         if ways.is_empty() {
             return Err(self.name.map_or_else(|| NotifyError::NoWays.into(), |name| no_such_way(app, name)));
         }

@@ -56,11 +56,8 @@ impl PeopleAdd {
         if self.password.as_str().chars().count() < MIN_PASSWORD_CHARS {
             return Err(PeopleError::ShortPassword { least: MIN_PASSWORD_CHARS }.into());
         }
-        Ok(Person {
-            name,
-            role: self.role,
-            password_hash: passwords::hash(self.password.as_str().into()).await?,
-        })
+        let password_hash = passwords::hash(self.password.as_str().into()).await?;
+        Ok(Person { name, role: self.role, password_hash })
     }
 }
 

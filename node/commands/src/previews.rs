@@ -57,14 +57,11 @@ impl Action for Previews {
             Arc::new(blocking(move || RestoreTarget::new(self.to.as_path())).await.map_err(unwritten)?);
         let mut work = Work::new(&app.engine, Target::Nowhere, Vec::new(), reporter, "previews");
         let sheets = sheets(small.into_iter());
-        work.tally.expect(
-            (large.len() + sheets.iter().map(|sheet| sheet.thumbnails.len()).sum::<usize>()) as u64,
-            0,
-        );
+        let thumbnails: usize = sheets.iter().map(|sheet| sheet.thumbnails.len()).sum();
+        work.tally.expect((large.len() + thumbnails) as u64, 0);
         for sheet in sheets {
-            for (jpeg, (_, path)) in
-                sheet.read(&app.library, &mut work).await?.into_iter().zip(&sheet.thumbnails)
-            {
+            let jpegs = sheet.read(&app.library, &mut work).await?;
+            for (jpeg, (_, path)) in jpegs.into_iter().zip(&sheet.thumbnails) {
                 write(&target, path, jpeg, &mut done).await?;
                 work.tally.file();
             }

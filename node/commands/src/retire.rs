@@ -29,20 +29,17 @@ impl Action for Retire {
     type Document = VolumesDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-        retire_node(app, &self.node).await
+        let id = node_named(&app.engine, &self.node).await?;
+        if app.reading_key.is_none() && id != app.me {
+            return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
+        }
+        say_retired(&app.engine, Leaver::Node(id), true).await?;
+        let all =
+            app.core.ask(|node| node.manifest().volumes().into_iter().map(|(v, (n, _))| (v, n)).collect());
+        let all: Vec<(VolumeId, NodeId)> = all.await?;
+        chosen(app, &all.into_iter().filter(|(_, host)| *host == id).map(|(volume, _)| volume).collect())
+            .await
     }
-}
-
-/// Lets a node leave with all its volumes.
-async fn retire_node(app: &Arc<App>, text: &str) -> Result<Outcome<VolumesDoc>, Failure> {
-    let id = node_named(&app.engine, text).await?;
-    if app.reading_key.is_none() && id != app.me {
-        return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
-    }
-    say_retired(&app.engine, Leaver::Node(id), true).await?;
-    let all = app.core.ask(|node| node.manifest().volumes().into_iter().map(|(v, (n, _))| (v, n)).collect());
-    let all: Vec<(VolumeId, NodeId)> = all.await?;
-    chosen(app, &all.into_iter().filter(|(_, host)| *host == id).map(|(volume, _)| volume).collect()).await
 }
 
 pub async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {

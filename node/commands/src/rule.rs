@@ -52,7 +52,14 @@ impl Action for RuleSet {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RuleDoc>, Failure> {
         let rule = Rule { spend: self.spend_percent, ..self.rule };
-        set_rule(&app.engine, rule, self.shoot).await
+        studio_only(app, "change the rule")?;
+        let ids: Vec<_> = match self.shoot.clone() {
+            Some(text) => shoot_of(&app.engine, text).await?.ids.into_iter().map(Some).collect(),
+            None => vec![None],
+        };
+        let bodies = ids.into_iter().map(|shoot| Body::Rule(RuleInfo { shoot, rule })).collect();
+        app.core.settle(Event::Say(bodies)).await?;
+        show_rule(&app.engine, self.shoot).await
     }
 }
 
@@ -75,7 +82,7 @@ pub struct RuleDoc {
 const EXAMPLE_ROLL: u64 = 1_000_000_000;
 
 async fn show_rule(engine: &Arc<Engine>, shoot: Option<String>) -> Result<Outcome<RuleDoc>, Failure> {
-    let (rule, name) = match shoot {
+    let (rule, shoot) = match shoot {
         Some(text) => {
             let found = shoot_of(engine, text).await?;
             (found.rule, found.name)
@@ -83,29 +90,23 @@ async fn show_rule(engine: &Arc<Engine>, shoot: Option<String>) -> Result<Outcom
         None => (engine.core.ask(|node| node.manifest().rule(None)).await?, None),
     };
     let here = engine.site.clone();
-    let (loss, advice) = engine
-        .core
-        .ask(move |node| {
-            let topology = node.topology();
-            let rates = LossRates::default();
-            let plan = |topology| Planner::new(topology, rule, &rates, Some(&here)).plan(EXAMPLE_ROLL).ok();
-            let now = plan(&topology);
-            let more = plan(&topology.with_volume(another_site(&topology)));
-            let advice = match (&now, &more) {
-                (Some(now), Some(more)) if more.yearly_loss < now.yearly_loss * 0.9 => Some(format!(
-                    "One more place with a drive would make that {}.",
-                    units::odds(more.yearly_loss)
-                )),
-                _ => None,
-            };
-            (now.map(|plan| plan.yearly_loss), advice)
-        })
-        .await?;
+    let asked = engine.core.ask(move |node| {
+        let topology = node.topology();
+        let rates = LossRates::default();
+        let plan = |topology| Planner::new(topology, rule, &rates, Some(&here)).plan(EXAMPLE_ROLL).ok();
+        let now = plan(&topology);
+        let more = plan(&topology.with_volume(another_site(&topology)));
+        let better = now.as_ref().zip(more).filter(|(now, more)| more.yearly_loss < now.yearly_loss * 0.9);
+        let odds = better.map(|(_, more)| units::odds(more.yearly_loss));
+        let advice = odds.map(|odds| format!("One more place with a drive would make that {odds}."));
+        (now.map(|plan| plan.yearly_loss), advice)
+    });
+    let (yearly_loss, advice) = asked.await?;
     Ok(Outcome::done(RuleDoc {
         rule: rule.to_string(),
         spend_percent: rule.spend,
-        shoot: name,
-        yearly_loss: loss,
+        shoot,
+        yearly_loss,
         advice,
     }))
 }
@@ -129,19 +130,4 @@ fn another_site(topology: &safelight_core::place::Topology) -> VolumeView {
         host: None,
         trust_declared: true,
     }
-}
-
-async fn set_rule(
-    engine: &Arc<Engine>,
-    rule: Rule,
-    shoot: Option<String>,
-) -> Result<Outcome<RuleDoc>, Failure> {
-    studio_only(engine, "change the rule")?;
-    let ids: Vec<_> = match shoot.clone() {
-        Some(text) => shoot_of(engine, text).await?.ids.into_iter().map(Some).collect(),
-        None => vec![None],
-    };
-    let bodies = ids.into_iter().map(|shoot| Body::Rule(RuleInfo { shoot, rule })).collect();
-    engine.core.settle(Event::Say(bodies)).await?;
-    show_rule(engine, shoot).await
 }

@@ -32,10 +32,8 @@ impl RunningApp {
         web: impl FnOnce(&Arc<Engine>) -> Arc<W>,
     ) -> Result<(Self, Arc<W>), StartError> {
         let loaded = Loaded::load(home).await?;
-        let (dir, marker) = (
-            home.dir().to_owned(),
-            Marker::new(&loaded.identity.library, loaded.identity.reading_key.as_ref()),
-        );
+        let dir = home.dir().to_owned();
+        let marker = Marker::new(&loaded.identity.library, loaded.identity.reading_key.as_ref());
         let notifier = Arc::new(blocking(move || Notifier::open(&dir, marker)).await);
         let sender = Arc::clone(&notifier);
         let mut running = Running::start(loaded, listen, name, Box::new(move || sender.said())).await?;

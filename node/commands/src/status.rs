@@ -33,10 +33,9 @@ impl Action for Status {
             None => snapshot(app, |shoots| Ok(shoots.to_vec())).await?,
             Some(text) => {
                 let stored = snapshot_of_stored(app, move |shoots| {
-                    Ok(vec![
-                        guess_shoot(shoots, &text)
-                            .inspect(|shoot| shoots::report_guess(shoot, &text, &reporter))?,
-                    ])
+                    let shoot = guess_shoot(shoots, &text)?;
+                    shoots::report_guess(&shoot, &text, &reporter);
+                    Ok(vec![shoot])
                 });
                 let stored = stored.await?;
                 let name = stored.shoots.first().and_then(|shoot| shoot.name.clone()).unwrap_or_default();

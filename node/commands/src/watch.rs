@@ -46,10 +46,9 @@ impl Action for WatchAdd {
             folders.retain(|folder| folder.path != self.folder.path);
             folders.push(self.folder);
             if folders.len() > MAX_WATCHED {
-                Err(WatchError::TooMany { most: MAX_WATCHED }.into())
-            } else {
-                Ok(())
+                return Err(WatchError::TooMany { most: MAX_WATCHED }.into());
             }
+            Ok(())
         })
         .await
     }
@@ -100,16 +99,14 @@ impl Action for WatchRemove {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
+        let path = self.path.as_path().display().to_string();
         let left = change(app, |WatchSettings { folders, .. }| {
             let at = folders.iter().position(|folder| folder.path == self.path);
-            folders.remove(
-                at.ok_or(WatchError::NotWatched { path: self.path.as_path().display().to_string() })?,
-            );
+            folders.remove(at.ok_or(WatchError::NotWatched { path: path.clone() })?);
             Ok(())
         })
         .await?;
-        let (store, removed) =
-            (Arc::clone(&app.store), Inlet::Watched(self.path.as_path().display().to_string()));
+        let (store, removed) = (Arc::clone(&app.store), Inlet::Watched(path));
         app.backlog.close(|inlet| *inlet == removed).await;
         blocking(move || store.forget_watched_files(self.path.as_path())).await?;
         Ok(left)
@@ -159,11 +156,8 @@ async fn change(
 
 fn list(library: &Library) -> WatchDoc {
     let document = |folder: WatchedFolder| {
-        let course = WatchState::of_folder(
-            &library.watches,
-            &library.backlog,
-            &WatchTarget::Folder(folder.path.as_path().to_owned()),
-        );
+        let target = WatchTarget::Folder(folder.path.as_path().to_owned());
+        let course = WatchState::of_folder(&library.watches, &library.backlog, &target);
         WatchedDoc { folder, files: course.taken, problem: course.problem, tally: course.tally }
     };
     let WatchSettings { folders, cards } = WatchSettings::of(&library.store);

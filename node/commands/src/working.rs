@@ -94,18 +94,8 @@ impl Action for Working {
             WatchState::of_folder(&app.watches, &app.backlog, &WatchTarget::Working);
         let is_well = missing == 0 && problem.is_none() && copied.iter().all(|copy| copy.problem.is_none());
         let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
-        Ok(Outcome::judged(
-            is_well,
-            WorkingDoc {
-                folder: folder.display().to_string(),
-                files,
-                bytes,
-                missing,
-                problem,
-                tally,
-                copied,
-            },
-        ))
+        let folder = folder.display().to_string();
+        Ok(Outcome::judged(is_well, WorkingDoc { folder, files, bytes, missing, problem, tally, copied }))
     }
 }
 
@@ -123,12 +113,6 @@ async fn restore(
     let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
     let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
     let only = only.map(|files| files.iter().map(|file| file.content.hash).collect());
-    Ok(copy
-        .finish(
-            library,
-            shoot,
-            WorkingCopyOptions { rules: Rules::of(&library.store, None), only, again: true },
-            reporter,
-        )
-        .await)
+    let options = WorkingCopyOptions { rules: Rules::of(&library.store, None), only, again: true };
+    Ok(copy.finish(library, shoot, options, reporter).await)
 }

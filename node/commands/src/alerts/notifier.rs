@@ -81,14 +81,8 @@ impl Notifier {
         let (ways, notes): (Vec<Way>, Notes) = (read(&dir.join(WAYS)), read(&dir.join(NOTES)));
         // What is unchanged since is not written again; where there is none, none is made.
         let kept = serde_json::to_vec(&notes).unwrap_or_default();
-        let papers = Papers { ways, notes, kept, busy: BTreeSet::new() };
-        Self {
-            home: dir.to_owned(),
-            marker,
-            papers: Mutex::new(papers),
-            turn: Mutex::default(),
-            bell: Notify::new(),
-        }
+        let papers = Mutex::new(Papers { ways, notes, kept, busy: BTreeSet::new() });
+        Self { home: dir.to_owned(), marker, papers, turn: Mutex::default(), bell: Notify::new() }
     }
 
     /// Whether anybody is to be told of anything.
@@ -231,9 +225,8 @@ impl Notifier {
             let Ok(number) = getrandom::u64() else { continue };
             let (due, message) = match &way.how {
                 How::Ping { every_seconds, .. } => {
-                    let again = delivery
-                        .arrived
-                        .map_or(0, |at| at.saturating_add(every_seconds.saturating_mul(1000)));
+                    let every = every_seconds.saturating_mul(1000);
+                    let again = delivery.arrived.map_or(0, |at| at.saturating_add(every));
                     if now < again || !is_all_safe(picture.status) {
                         continue;
                     }

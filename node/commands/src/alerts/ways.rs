@@ -168,13 +168,9 @@ impl How {
             Self::Ntfy { server, topic, token, .. } => {
                 url(server)?;
                 let plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
-                if !topic.as_str().chars().all(plain)
-                    || topic.as_str().is_empty()
-                    || topic.as_str().len() > MAX_NAME
-                {
-                    return Err(
-                        "the topic may have up to 64 letters without accents, digits, - and _".to_owned()
-                    );
+                let topic = topic.as_str();
+                if !topic.chars().all(plain) || !(1..=MAX_NAME).contains(&topic.len()) {
+                    return Err("the topic may have up to 64 letters without accents, digits, - and _".into());
                 }
                 token.as_ref().map_or(Ok(()), |token| text("the token", token.as_str()))
             }
@@ -183,10 +179,9 @@ impl How {
                 // What is wrong with it must not show the address itself.
                 url(to.as_str()).map_err(|_| "the address to ping is no web address".to_owned())?;
                 if *every_seconds == 0 {
-                    Err("a ping needs some time between two".to_owned())
-                } else {
-                    Ok(())
+                    return Err("a ping needs some time between two".to_owned());
                 }
+                Ok(())
             }
         }
     }

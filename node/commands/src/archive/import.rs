@@ -74,9 +74,8 @@ impl Action for ArchiveImport {
         let mut taken = ArchiveTakenDoc::default();
         self.options.explain(reporter);
         self.choose(&mut folders);
-        outlook(&ArchiveDoc::of(&app.engine, &folders).await?)
-            .into_iter()
-            .for_each(|line| reporter.notice(line));
+        let found = ArchiveDoc::of(&app.engine, &folders).await?;
+        outlook(&found).into_iter().for_each(|line| reporter.notice(line));
         for bin in folders.iter().map(|one| &one.folder).filter(|folder| folder.is_bin()) {
             reporter.notice(format!("{} is left out: it is {SYSTEM}", bin.path.display()));
         }
@@ -148,9 +147,8 @@ impl ArchiveImport {
         let Outcome { exit, document } =
             ingest_except(library, request, folder.except.clone(), reporter).await?;
         library.backlog.report(vec![(inlet(surveyed), gaps_of(&document.files_failed, &folder.shoot))]).await;
-        taken
-            .not_safe
-            .extend((exit != Exit::Done && document.files_failed.is_empty()).then(|| folder.shoot.clone()));
+        let is_not_safe = exit != Exit::Done && document.files_failed.is_empty();
+        taken.not_safe.extend(is_not_safe.then(|| folder.shoot.clone()));
         taken.tally.add(&document.tally);
         taken.files_failed.extend_from_slice(&document.files_failed);
         taken.shoots.extend((!was_in).then_some(document));

@@ -52,14 +52,8 @@ impl ArchiveDoc {
         let speeds = local_state(engine).speeds;
         let (needs, remedy) = engine.core.ask(move |node| needs(node, &speeds, bytes)).await?;
         let files_failed = surveyed.iter().flat_map(|one| one.failed.clone()).collect();
-        Ok(Self {
-            beside: loose.iter().map(|folder| folder.files).sum(),
-            folders,
-            loose,
-            files_failed,
-            needs,
-            remedy,
-        })
+        let beside = loose.iter().map(|folder| folder.files).sum();
+        Ok(Self { folders, beside, loose, files_failed, needs, remedy })
     }
 
     /// All that becomes a shoot.

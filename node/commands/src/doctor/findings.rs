@@ -26,27 +26,22 @@ const PORT: u16 = 3210;
 
 pub fn findings(facts: &Facts) -> Vec<Finding> {
     let mut found = Vec::new();
-    found.extend(facts.names_without_address.iter().map(|name| {
-        finding(
-            "name-without-address",
-            Severity::Problem,
-            format!("The name {} stands for no address. Others cannot find this computer by it", plain(name)),
-            Some(advice!("put it right where the name is managed, or announce another: {}", Step::Announce)),
-        )
-    }));
+    for name in &facts.names_without_address {
+        let text =
+            format!("The name {} stands for no address. Others cannot find this computer by it", plain(name));
+        let next = advice!("put it right where the name is managed, or announce another: {}", Step::Announce);
+        found.push(finding("name-without-address", Severity::Problem, text, Some(next)));
+    }
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
     found.extend(reachability(facts));
     found.extend(facts.clocks.iter().map(|text| {
         finding("clock", Severity::Problem, text.clone(), Some("timedatectl set-ntp true".into()))
     }));
-    found.extend(facts.drives.iter().map(|(folder, reason)| {
-        finding(
-            "drive",
-            Severity::Problem,
-            format!("The drive at {} cannot be used: {}", plain(folder), plain(reason)),
-            Some("plug it in, or give Safelight's user the right to write there".into()),
-        )
-    }));
+    for (folder, reason) in &facts.drives {
+        let text = format!("The drive at {} cannot be used: {}", plain(folder), plain(reason));
+        let next = "plug it in, or give Safelight's user the right to write there";
+        found.push(finding("drive", Severity::Problem, text, Some(next.into())));
+    }
     found.sort_by_key(|finding| finding.severity);
     found
 }
@@ -56,12 +51,8 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     let relayed = || facts.own.iter().any(|own| own.source == Source::Relay);
     let reached = |wanted| facts.own.iter().find(|own| own.reached == wanted && own.source != Source::Relay);
     if let Some(own) = reached(Reached::Yes) {
-        return Some(finding(
-            "reachable",
-            Severity::Fine,
-            format!("Others reach this computer directly, at {}", own.address),
-            None,
-        ));
+        let text = format!("Others reach this computer directly, at {}", own.address);
+        return Some(finding("reachable", Severity::Fine, text, None));
     }
     let lan = facts.own.iter().find(|own| own.source == Source::Machine && !own.public);
     let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
@@ -111,15 +102,10 @@ fn finding(code: &str, severity: Severity, text: impl Into<String>, next: Option
 }
 
 fn away(node: &str, reason: &str) -> Finding {
-    finding(
-        "not-connected",
-        Severity::Problem,
-        format!("{} is not connected: {}", plain(node), plain(reason)),
-        Some(advice!(
-            "check that Safelight runs there. If its address has changed: {}",
-            Step::AddressOf { node: node.into() }
-        )),
-    )
+    let text = format!("{} is not connected: {}", plain(node), plain(reason));
+    let step = Step::AddressOf { node: node.into() };
+    let next = advice!("check that Safelight runs there. If its address has changed: {}", step);
+    finding("not-connected", Severity::Problem, text, Some(next))
 }
 
 /// Nodes that should be here and are not.

@@ -51,9 +51,8 @@ impl Action for Doctor {
 async fn missed(engine: &Engine, nodes: &[NodeDoc]) -> Vec<(String, String)> {
     let reasons = engine.net.missed().await;
     let reason = |node: &NodeDoc| {
-        let reason =
-            reasons.iter().find(|(id, _)| id.to_string() == node.id).map(|(_, reason)| reason.clone());
-        reason.unwrap_or_else(|| "no address of it is known".to_owned())
+        let found = reasons.iter().find(|(id, _)| id.to_string() == node.id);
+        found.map_or_else(|| "no address of it is known".to_owned(), |(_, reason)| reason.clone())
     };
     absent(nodes).map(|node| (node.name.clone(), reason(node))).collect()
 }

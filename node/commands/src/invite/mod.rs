@@ -5,6 +5,7 @@
 pub mod document;
 pub mod error;
 
+use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,16 +52,50 @@ pub struct MakeInvite {
 impl Action for MakeInvite {
     type Document = InviteDoc;
 
+    /// Its studio is let in after [`answer`] or [`answer_code`], or when it is the node that is expected.
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<InviteDoc>, Failure> {
-        invite(
-            &app.engine,
-            self.role,
-            self.expires_seconds,
-            self.phrase,
-            self.expect.as_deref(),
-            self.watched,
-        )
-        .await
+        let engine = &app.engine;
+        let Self { role, expires_seconds, phrase, watched, .. } = self;
+        let expected = self.expect.as_deref().map(parse_id::<NodeId>).transpose()?;
+        let authority = match (role, phrase) {
+            (Role::Vault, _) if expected.is_some() => {
+                return Err(InvitingError::OnlyStudiosAreExpected.into());
+            }
+            (Role::Vault, _) => None,
+            (Role::Studio, None) => return Err(InvitingError::NeedsPhrase.into()),
+            (Role::Studio, Some(text)) => Some(phrase_of(&text, engine)?.authority()),
+        };
+        if role == Role::Studio && engine.reading_key.is_none() {
+            return Err(InvitingError::VaultHasNoKey.into());
+        }
+        if !engine.core.ask(move |node| node.may_invite(role)).await? {
+            return Err(InvitingError::MayNotInvite.into());
+        }
+        let mut seed = [0; 10];
+        getrandom::fill(&mut seed)
+            .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+        let secret = ShortInvite::secret(&seed);
+        let life = (expires_seconds.saturating_mul(1000)).min(limit::INVITE_MILLIS);
+        let expires = wall_millis() + life;
+        let state = match authority {
+            Some(authority) => InviteState { watched, ..InviteState::studio(expires, authority, expected) },
+            None => InviteState::new(role, expires),
+        };
+        engine.core.settle(Event::Invite(Hash::of(&secret), state)).await?;
+        let addresses = engine.net.addresses().iter().map(ToString::to_string).collect();
+        let code =
+            Invite { library: engine.library_id, inviter: engine.me, addresses, secret, role, expires };
+        let short = ShortInvite::new(&engine.me, engine.net.doors(), seed, role, expires);
+        let expires = std::time::UNIX_EPOCH + Duration::from_millis(expires);
+        Ok(Outcome::done(InviteDoc {
+            code: code.to_string(),
+            // In small letters: scripts look for the long one by its capitals.
+            short_code: short.map(|short| short.to_string().to_lowercase()),
+            role: role.to_string(),
+            expires: humantime::format_rfc3339_seconds(expires).to_string(),
+            expects: expected.map(|node| node.to_string()),
+            only_near: !engine.net.is_found_from_outside(),
+        }))
     }
 }
 
@@ -72,7 +107,11 @@ impl Action for Newcomers {
     type Document = NewcomersDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NewcomersDoc>, Failure> {
-        newcomers(&app.engine).await
+        let waiting = app.core.ask(|node| {
+            let waiting = node.newcomers(wall_millis());
+            waiting.filter_map(|(hash, found)| Some(document(hash, node.invited(hash)?, found))).collect()
+        });
+        Ok(Outcome::done(NewcomersDoc { newcomers: waiting.await? }))
     }
 }
 
@@ -88,8 +127,36 @@ pub struct InviteWait {
 impl Action for InviteWait {
     type Document = NewcomerDoc;
 
+    /// Says on the way if another comes with the same code. When the caller leaves, nobody is there to be asked any more.
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<NewcomerDoc>, Failure> {
-        wait(&app.engine, &self.invite, self.newcomer.as_deref(), reporter).await
+        let hash: Hash = parse_id(&self.invite)?;
+        reporter.progress(Progress { phase: "waiting for the new studio".into(), ..Progress::default() });
+        let mut told = false;
+        loop {
+            let state = state_of(&app.engine, hash).await?;
+            if let Some(found) = &state.newcomer
+                && (state.used_by.is_some() || self.newcomer.is_none())
+            {
+                return Ok(Outcome::done(document(&hash, &state, found)));
+            }
+            if let Some((name, site)) = state.rival.as_ref().filter(|_| !told) {
+                told = true;
+                reporter.notice(format!(
+                "Careful: {name} at {site} came with the same code, and was refused. Somebody else has the code; \
+                 say yes only if the short codes are the same."
+            ));
+            }
+            if let Some(ending) = state.ending(wall_millis()) {
+                return Err(ended(ending, state.newcomer.as_ref()));
+            }
+            tokio::select! {
+                () = tokio::time::sleep(LOOK) => {}
+                () = reporter.cancelled() => {
+                    app.core.settle(Event::EndInvite(hash, Ending::Withdrawn)).await?;
+                    return Err(ended(Ending::Withdrawn, None));
+                }
+            }
+        }
     }
 }
 
@@ -123,106 +190,15 @@ impl Action for InviteAnswer {
 /// Between two looks at whether somebody came with an invite.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Makes an invite. Its studio is let in after [`answer`] or [`answer_code`], or when it is the node that is `expected`.
-/// `watched`: the caller goes on to [`wait`] for it.
-pub async fn invite(
-    engine: &Arc<Engine>,
-    role: Role,
-    expires_seconds: u64,
-    phrase: Option<PhraseText>,
-    expected: Option<&str>,
-    watched: bool,
-) -> Result<Outcome<InviteDoc>, Failure> {
-    let expected = expected.map(node_of).transpose()?;
-    let authority = match (role, phrase) {
-        (Role::Vault, _) if expected.is_some() => {
-            return Err(InvitingError::OnlyStudiosAreExpected.into());
-        }
-        (Role::Vault, _) => None,
-        (Role::Studio, None) => {
-            return Err(InvitingError::NeedsPhrase.into());
-        }
-        (Role::Studio, Some(text)) => Some(phrase_of(&text, engine)?.authority()),
-    };
-    if role == Role::Studio && engine.reading_key.is_none() {
-        return Err(InvitingError::VaultHasNoKey.into());
-    }
-    if !engine.core.ask(move |node| node.may_invite(role)).await? {
-        return Err(InvitingError::MayNotInvite.into());
-    }
-    let mut seed = [0; 10];
-    getrandom::fill(&mut seed)
-        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    let secret = ShortInvite::secret(&seed);
-    let life = (expires_seconds.saturating_mul(1000)).min(limit::INVITE_MILLIS);
-    let expires = wall_millis() + life;
-    let state = match authority {
-        Some(authority) => InviteState { watched, ..InviteState::studio(expires, authority, expected) },
-        None => InviteState::new(role, expires),
-    };
-    engine.core.settle(Event::Invite(Hash::of(&secret), state)).await?;
-    let addresses = engine.net.addresses().iter().map(ToString::to_string).collect();
-    let code = Invite { library: engine.library_id, inviter: engine.me, addresses, secret, role, expires };
-    let short = ShortInvite::new(&engine.me, engine.net.doors(), seed, role, expires);
-    let expires = std::time::UNIX_EPOCH + Duration::from_millis(expires);
-    Ok(Outcome::done(InviteDoc {
-        code: code.to_string(),
-        // In small letters: scripts look for the long one by its capitals.
-        short_code: short.map(|short| short.to_string().to_lowercase()),
-        role: role.to_string(),
-        expires: humantime::format_rfc3339_seconds(expires).to_string(),
-        expects: expected.map(|node| node.to_string()),
-        only_near: !engine.net.is_found_from_outside(),
-    }))
-}
-
-/// Waits until a newcomer comes with a studio's invite; with `newcomer`, until it is let in. Says on the way if another
-/// comes with the same code. When the caller leaves, nobody is there to be asked any more, and the invite ends.
-pub async fn wait(
-    engine: &Arc<Engine>,
-    invite: &str,
-    newcomer: Option<&str>,
-    reporter: &Reporter,
-) -> Result<Outcome<NewcomerDoc>, Failure> {
-    let hash = invite_of(invite)?;
-    reporter.progress(Progress { phase: "waiting for the new studio".into(), ..Progress::default() });
-    let mut told = false;
-    loop {
-        let state = state_of(engine, hash).await?;
-        if let Some(found) = &state.newcomer
-            && (state.used_by.is_some() || newcomer.is_none())
-        {
-            return Ok(Outcome::done(document(&hash, &state, found)));
-        }
-        if let Some((name, site)) = state.rival.as_ref().filter(|_| !told) {
-            told = true;
-            reporter.notice(format!(
-                "Careful: {name} at {site} came with the same code, and was refused. Somebody else has the code; \
-                 say yes only if the short codes are the same."
-            ));
-        }
-        if let Some(ending) = state.ending(wall_millis()) {
-            return Err(ended(ending, state.newcomer.as_ref()));
-        }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            () = reporter.cancelled() => {
-                engine.core.settle(Event::EndInvite(hash, Ending::Withdrawn)).await?;
-                return Err(ended(Ending::Withdrawn, None));
-            }
-        }
-    }
-}
-
 /// Lets in the newcomer whose screen shows the same short code, or ends the invite.
-pub async fn answer(
+async fn answer(
     engine: &Arc<Engine>,
     invite: &str,
     newcomer: &str,
     same: bool,
 ) -> Result<Outcome<NewcomerDoc>, Failure> {
-    let hash = invite_of(invite)?;
-    let node = node_of(newcomer)?;
+    let hash: Hash = parse_id(invite)?;
+    let node: NodeId = parse_id(newcomer)?;
     let of_this = |state: &InviteState| state.newcomer.clone().filter(|found| found.node == node);
     let unknown = || Failure::from(InvitingError::NobodyCame);
     of_this(&state_of(engine, hash).await?).ok_or_else(unknown)?;
@@ -242,25 +218,14 @@ pub async fn answer(
     }
 }
 
-/// The studios that wait for an answer.
-pub async fn newcomers(engine: &Arc<Engine>) -> Result<Outcome<NewcomersDoc>, Failure> {
-    let waiting = engine.core.ask(|node| {
-        let waiting = node.newcomers(wall_millis());
-        waiting.filter_map(|(hash, found)| Some(document(hash, node.invited(hash)?, found))).collect()
-    });
-    Ok(Outcome::done(NewcomersDoc { newcomers: waiting.await? }))
-}
-
 /// Lets in the newcomer whose people read out this short code. After a wrong one nobody who waits is let in any more.
 async fn answer_code(engine: &Arc<Engine>, text: &str) -> Result<Outcome<NewcomerDoc>, Failure> {
-    let code: ShortCode = text
-        .parse()
-        .map_err(|error: InviteError| Failure::caused(error, |reason| InvitingError::WrongForm { reason }))?;
-    let waiting = engine.core.ask(|node| {
-        let waiting = node.newcomers(wall_millis()).map(|(invite, newcomer)| (*invite, newcomer.clone()));
-        waiting.collect::<Vec<_>>()
-    });
-    let waiting = waiting.await?;
+    let wrong = |error: InviteError| Failure::caused(error, |reason| InvitingError::WrongForm { reason });
+    let code: ShortCode = text.parse().map_err(wrong)?;
+    let waiting = engine
+        .core
+        .ask(|node| node.newcomers(wall_millis()).map(|(invite, found)| (*invite, found.clone())).collect());
+    let waiting: Vec<_> = waiting.await?;
     if waiting.is_empty() {
         return Err(InvitingError::NobodyWaits.into());
     }
@@ -276,19 +241,14 @@ async fn answer_code(engine: &Arc<Engine>, text: &str) -> Result<Outcome<Newcome
     Err(InvitingError::WrongCode { short_code: code.to_string(), names: names.join(" or ") }.into())
 }
 
-fn invite_of(text: &str) -> Result<Hash, Failure> {
-    text.parse().map_err(|_| Failure::from(InvitingError::NotAnId { text: text.to_owned() }))
-}
-
-fn node_of(text: &str) -> Result<NodeId, Failure> {
-    text.parse().map_err(|_| Failure::from(InvitingError::NotAnId { text: text.to_owned() }))
+fn parse_id<T: FromStr>(text: &str) -> Result<T, InvitingError> {
+    text.parse().map_err(|_| InvitingError::NotAnId { text: text.to_owned() })
 }
 
 async fn state_of(engine: &Arc<Engine>, hash: Hash) -> Result<InviteState, Failure> {
     let state = engine.core.ask(move |node| node.invited(&hash).cloned()).await?;
-    state
-        .filter(|state| state.role == Role::Studio && state.expected.is_none())
-        .ok_or_else(|| Failure::from(InvitingError::NothingToAnswer))
+    let state = state.filter(|state| state.role == Role::Studio && state.expected.is_none());
+    Ok(state.ok_or(InvitingError::NothingToAnswer)?)
 }
 
 fn ended(ending: Ending, newcomer: Option<&Newcomer>) -> Failure {

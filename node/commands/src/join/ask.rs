@@ -11,7 +11,7 @@ use safelight_proto::message::{Comparison, JoinReply, JoinRequest};
 use safelight_proto::record::Record;
 use tokio::sync::mpsc::Receiver;
 
-use super::error::{JoinError, refused};
+use super::error::{JoinError, refused, unexpected};
 
 /// Between two attempts to reach the other node.
 pub(super) const PAUSE: Duration = Duration::from_millis(500);
@@ -65,14 +65,12 @@ pub(super) fn welcomed(
     match reply {
         JoinReply::Refused(reason) => Err(refused(&reason)),
         JoinReply::Confirm { .. } | JoinReply::Library(_) => {
-            Err(JoinError::Unexpected { what: "it asks for more than there is to say".into() }.into())
+            Err(unexpected("it asks for more than there is to say"))
         }
         JoinReply::Welcome { records, reading_key } => {
             let parse = |bytes: &Vec<u8>| Record::parse(library, bytes);
             let records = records.iter().map(parse).collect::<Result<Vec<_>, _>>();
-            let records =
-                records.map_err(|error| Failure::from(JoinError::Unexpected { what: error.to_string() }))?;
-            Ok((records, reading_key))
+            Ok((records.map_err(|error| unexpected(&error.to_string()))?, reading_key))
         }
     }
 }
@@ -242,10 +240,7 @@ pub fn checked(library: LibraryId, records: &[Record]) -> Result<Manifest, Failu
     }
     match manifest.members().reading_public() {
         Some(_) => Ok(manifest),
-        None => {
-            Err(JoinError::Unexpected { what: "it cannot prove that it belongs to the library".into() }
-                .into())
-        }
+        None => Err(unexpected("it cannot prove that it belongs to the library")),
     }
 }
 

@@ -35,12 +35,10 @@ impl Explain for JoinError {
             Self::BadCode { .. } => {
                 advice!("ask for the whole code again; `{}` made it", Step::Invite.there())
             }
-            Self::CodeExpired { .. } => {
-                advice!(
-                    "set the clock if it is wrong; else ask for a new code, which `{}` makes",
-                    Step::Invite.there()
-                )
-            }
+            Self::CodeExpired { .. } => advice!(
+                "set the clock if it is wrong; else ask for a new code, which `{}` makes",
+                Step::Invite.there()
+            ),
             Self::NotLetIn { .. } => {
                 advice!("ask for a new code; `{}` on a studio makes it", Step::Invite.there())
             }
@@ -50,13 +48,11 @@ impl Explain for JoinError {
             Self::AnotherAnswers => "ask for a new code".into(),
             Self::NoAddress => "ask for a new code, made while Safelight runs there".into(),
             Self::NoAnswer { .. } => "run the same command again".into(),
-            Self::NotReached { .. } => {
-                advice!(
-                    "check that Safelight runs there. If its router lets nobody in, run the same command again with --timeout 10m, and \
+            Self::NotReached { .. } => advice!(
+                "check that Safelight runs there. If its router lets nobody in, run the same command again with --timeout 10m, and \
                  type there: {}, where HOST is the name or address of this computer",
-                    Step::CallNode.there()
-                )
-            }
+                Step::CallNode.there()
+            ),
             Self::NotComparedYet { .. } => {
                 "run the same command again when somebody is there; the code stays good until it expires"
                     .into()
@@ -67,14 +63,16 @@ impl Explain for JoinError {
 
 /// A code that was good until `expires`, milliseconds since 1970; an error once that is over.
 pub(super) fn check_expiry(expires: u64) -> Result<(), Failure> {
-    match expires > wall_millis() {
-        true => Ok(()),
-        false => {
-            Err(JoinError::CodeExpired { now: Local::now().format("%-d %B %Y %H:%M").to_string() }.into())
-        }
+    if expires > wall_millis() {
+        return Ok(());
     }
+    Err(JoinError::CodeExpired { now: Local::now().format("%-d %B %Y %H:%M").to_string() }.into())
 }
 
 pub(super) fn refused(reason: &str) -> Failure {
     JoinError::NotLetIn { reason: reason.to_owned() }.into()
+}
+
+pub(super) fn unexpected(what: &str) -> Failure {
+    JoinError::Unexpected { what: what.to_owned() }.into()
 }

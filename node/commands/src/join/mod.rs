@@ -25,7 +25,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio_util::task::AbortOnDropHandle;
 
 use self::ask::{checked, converse, network, usable, welcomed};
-use self::error::{JoinError, refused};
+use self::error::{refused, unexpected};
 use self::short::{Code, UNKNOWN_LIBRARY, which_library};
 
 /// Between two requests that keep the connection open: well below the time after which a stranger's idle one is closed.
@@ -109,10 +109,9 @@ impl Joining {
                 Ok(Some(Compare { code: self.short_code(), attended, site }))
             }
             JoinReply::Refused(reason) => Err(refused(&reason)),
-            JoinReply::Welcome { .. } | JoinReply::Library(_) => Err(JoinError::Unexpected {
-                what: "it does not wait until the short code was compared".into(),
+            JoinReply::Welcome { .. } | JoinReply::Library(_) => {
+                Err(unexpected("it does not wait until the short code was compared"))
             }
-            .into()),
         }
     }
 
@@ -135,24 +134,18 @@ impl Joining {
         let Self { home, plan, invite, secret, .. } = &self;
         let reply = self.call(Comparison::Equal, reporter).await;
         self.net.shutdown().await;
-        let (records, reading_key) = welcomed(invite.library, reply?)?;
+        let (mut records, reading_key) = welcomed(invite.library, reply?)?;
         let manifest = checked(invite.library, &records)?;
         let role = manifest.members().get(&node_id(secret)).map(|member| member.role);
         if role != Some(invite.role) || manifest.members().get(&invite.inviter).is_none() {
-            return Err(JoinError::Unexpected {
-                what: "it let this one in, but not as the code says".into(),
-            }
-            .into());
+            return Err(unexpected("it let this one in, but not as the code says"));
         }
         if invite.role == Role::Studio && reading_key.is_none() {
-            return Err(JoinError::Unexpected {
-                what: "it did not hand over the library's reading key".into(),
-            }
-            .into());
+            return Err(unexpected("it did not hand over the library's reading key"));
         }
         let keys = Keys { secret: *secret, library: invite.library, reading_key };
         let inviter = manifest.members().get(&invite.inviter).map(|member| member.site.clone());
-        let mut records = records;
+
         if plan.seeding {
             let standing = Body::Seeding(Seeding { node: node_id(secret), at: inviter });
             let key = SigningKey::from_bytes(secret);

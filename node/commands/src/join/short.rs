@@ -12,7 +12,7 @@ use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::vocabulary::Site;
 
 use super::ask::{PAUSE, ask, call_me};
-use super::error::{JoinError, check_expiry, refused};
+use super::error::{JoinError, check_expiry, refused, unexpected};
 
 /// Stands for the library until the inviter has named it.
 pub(super) const UNKNOWN_LIBRARY: LibraryId = LibraryId([0; 32]);
@@ -30,15 +30,13 @@ impl Code {
         let text = text.replace(safelight_core::shown::is_unseen, "");
         if let Ok(short) = text.parse::<ShortInvite>() {
             check_expiry(short.expires)?;
-            return if short.doors.is_empty() {
-                Err(JoinError::NoAddress.into())
-            } else {
-                Ok(Self::Short(short))
-            };
+            if short.doors.is_empty() {
+                return Err(JoinError::NoAddress.into());
+            }
+            return Ok(Self::Short(short));
         }
-        let long: Invite = text
-            .parse()
-            .map_err(|error: InviteError| Failure::caused(error, |reason| JoinError::BadCode { reason }))?;
+        let bad = |error: InviteError| Failure::caused(error, |reason| JoinError::BadCode { reason });
+        let long: Invite = text.parse().map_err(bad)?;
         check_expiry(long.expires)?;
         Ok(Self::Long(long))
     }
@@ -88,15 +86,14 @@ async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) 
             // The door that answered first need not be the best one, or stay open.
             let direct =
                 short.doors.iter().filter(|door| !matches!(door, Door::Relay(..))).flat_map(endpoint_of);
-            let others = direct
-                .flat_map(|endpoint| endpoint.addresses(inviter))
-                .filter(|other| !addresses.contains(other));
+            let others = direct.flat_map(|endpoint| endpoint.addresses(inviter));
+            let others = others.filter(|other| !addresses.contains(other));
             let all = addresses.iter().cloned().chain(others).take(limit::ADDRESSES);
             let addresses = all.map(|address| address.to_string()).collect();
             Ok(Invite { library, inviter, addresses, secret, role: short.role, expires: short.expires })
         }
         (JoinReply::Refused(reason), _) => Err(refused(&reason)),
-        _ => Err(JoinError::Unexpected { what: "it does not say which library it is".into() }.into()),
+        _ => Err(unexpected("it does not say which library it is")),
     }
 }
 
@@ -104,9 +101,8 @@ async fn ask_inviter(net: &NetHandle, short: &ShortInvite, reporter: &Reporter) 
 async fn until_called(net: &NetHandle, short: &ShortInvite) -> (NodeId, Vec<Address>) {
     loop {
         tokio::time::sleep(PAUSE).await;
-        if let Some((node, connection)) =
-            net.connected().into_iter().find(|(node, _)| node.0.starts_with(&short.inviter))
-        {
+        let inviter = net.connected().into_iter().find(|(node, _)| node.0.starts_with(&short.inviter));
+        if let Some((node, connection)) = inviter {
             return (node, vec![connection.address]);
         }
     }
@@ -141,10 +137,8 @@ async fn enter(net: &NetHandle, door: &Door, inviter: [u8; 16]) -> Result<(NodeI
     let endpoint = endpoint_of(door)?;
     let node = net.call(endpoint.clone()).await.map_err(|error| error.to_string())?;
     let Door::Relay(.., rest) = door else {
-        let is_inviter = node.0.starts_with(&inviter);
-        return is_inviter
-            .then(|| (node, endpoint.addresses(node).to_vec()))
-            .ok_or("another computer answers there".into());
+        let found = node.0.starts_with(&inviter).then(|| (node, endpoint.addresses(node).to_vec()));
+        return found.ok_or("another computer answers there".into());
     };
     let target = NodeId([inviter, *rest].concat().try_into().expect("two halves"));
     let through: Vec<_> =

@@ -52,7 +52,6 @@ enum CallError {
 
 impl Explain for CallError {
     fn next(&self) -> Option<Advice> {
-        let Self::NobodyAnswers { .. } = self;
         Some(advice!(
             "check that `{}` waits there now, and that port 3210 is open there for TCP or UDP",
             Step::Join

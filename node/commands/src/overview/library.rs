@@ -95,10 +95,7 @@ fn documents(
 
 /// What is deleted still takes room; where room is what a remedy asks for, that is worth knowing.
 fn tell_of_trash(node: &Node, shoots: &mut [ShootDoc]) {
-    let bytes = match shoots.iter().any(|shoot| shoot.remedy.is_some()) {
-        true => node.trash_bytes(),
-        false => 0,
-    };
+    let bytes = if shoots.iter().any(|shoot| shoot.remedy.is_some()) { node.trash_bytes() } else { 0 };
     for remedy in shoots.iter_mut().filter_map(|shoot| shoot.remedy.as_mut()).filter(|_| bytes > 0) {
         let bytes = units::bytes(bytes);
         remedy.push_str(&format!(" The trash takes {bytes}, which are freed in time (`{}`).", Step::Trash));

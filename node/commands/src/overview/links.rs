@@ -59,14 +59,9 @@ pub fn reason(sparse: &Sparse) -> String {
         Packing::Spreading(_) => {
             "its files are stored again without what was deleted, and the old copy goes once the new one is safe".into()
         }
-        Packing::Quarantine(left) => {
-            let left = units::about(Duration::from_millis(left));
-            format!("it is erased after {left}")
-        }
+        Packing::Quarantine(left) => format!("it is erased after {}", units::about(Duration::from_millis(left))),
         Packing::Repair => "it is erased once the shoot is safe".into(),
-        Packing::Brake => {
-            "it is erased in the next days: a lot goes already".into()
-        }
+        Packing::Brake => "it is erased in the next days: a lot goes already".into(),
         Packing::Room => "it is erased once a studio has some room to work with".into(),
         Packing::Hours => "it is erased within the hours for copying".into(),
         Packing::Silence => "it is erased once this computer has heard of the others".into(),

@@ -1,5 +1,6 @@
 //! The computers of the library, as `status` and `nodes` show them.
 
+use safelight_core::members::Member;
 use safelight_core::node::{Condition, Node};
 use safelight_net::{Connection, Way};
 use safelight_proto::id::NodeId;
@@ -69,33 +70,29 @@ pub fn nodes(node: &Node, local: &Local) -> Vec<NodeDoc> {
     let (manifest, me) = (node.manifest(), node.id());
     // A node that was removed still knows itself.
     let own = manifest.members().ever(&me).filter(|_| node.is_removed()).map(|member| (&me, member));
-    manifest
-        .members()
-        .iter()
-        .chain(own)
-        .map(|(id, member)| {
-            let info = manifest.node(id);
-            let own = *id == node.id();
-            let connection = local.connections.get(id).filter(|connection| connection.member);
-            NodeDoc {
-                id: id.to_string(),
-                name: info.map_or_else(|| id.short(), |info| info.name.clone()),
-                site: member.site.name().to_owned(),
-                role: member.role.to_string(),
-                state: node_state(node, id),
-                addresses: match info {
-                    _ if own => local.addresses.clone(),
-                    Some(info) => info.addresses.clone(),
-                    None => Vec::new(),
-                },
-                way: connection.map(|connection| way(connection.way())),
-                version: match own {
-                    true => Some(env!("CARGO_PKG_VERSION").to_owned()),
-                    false => connection.and_then(Connection::version).map(str::to_owned),
-                },
-            }
-        })
-        .collect()
+    let document = |(id, member): (&NodeId, &Member)| {
+        let info = manifest.node(id);
+        let own = *id == node.id();
+        let connection = local.connections.get(id).filter(|connection| connection.member);
+        NodeDoc {
+            id: id.to_string(),
+            name: info.map_or_else(|| id.short(), |info| info.name.clone()),
+            site: member.site.name().to_owned(),
+            role: member.role.to_string(),
+            state: node_state(node, id),
+            addresses: match info {
+                _ if own => local.addresses.clone(),
+                Some(info) => info.addresses.clone(),
+                None => Vec::new(),
+            },
+            way: connection.map(|connection| way(connection.way())),
+            version: match own {
+                true => Some(env!("CARGO_PKG_VERSION").to_owned()),
+                false => connection.and_then(Connection::version).map(str::to_owned),
+            },
+        }
+    };
+    manifest.members().iter().chain(own).map(document).collect()
 }
 
 fn way(way: Way) -> WayDoc {

@@ -82,44 +82,41 @@ const DAY_SECONDS: u64 = 86_400;
 pub fn volumes(node: &Node, local: &Local) -> Vec<VolumeDoc> {
     let manifest = node.manifest();
     let (used, now) = (used(node), wall_millis());
-    manifest
-        .volumes()
-        .into_iter()
-        .filter(|(id, _)| !node.drive_has_left(id))
-        .map(|(id, (host, info))| {
-            let here = local.volumes.get(&id).filter(|_| host == node.id());
-            let scrubbed = manifest.scrubbed(&id);
-            let unavailable = matches!(here, Some((_, State::Unavailable(_))));
-            let state = match () {
-                () if !node.counts(&host) => VolumeState::Lost,
-                () if unavailable || info.absent > 0 => VolumeState::Unavailable,
-                () if node.is_leaving(&id) && node.is_missed(&id) => VolumeState::Leaving,
-                () if node.is_leaving(&id) => VolumeState::Retired,
-                () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
-                () => VolumeState::Ok,
-            };
-            let age = (info.since > 0).then(|| Duration::from_millis(now.saturating_sub(info.since)));
-            let stays = !matches!(state, VolumeState::Lost | VolumeState::Leaving | VolumeState::Retired);
-            let old = age.is_some_and(|age| age >= local.volume_age);
-            VolumeDoc {
-                id: id.to_string(),
-                node: host.to_string(),
-                node_name: manifest.node(&host).map(|said| said.name.clone()),
-                site: manifest.site_of(info, &host).map(|site| site.name().to_owned()).unwrap_or_default(),
-                media: info.media.to_string(),
-                capacity_bytes: info.capacity,
-                used_bytes: used.get(&id).copied().unwrap_or_default(),
-                state,
-                since: age.map(|_| rfc3339(info.since)),
-                age_days: age.map(|age| age.as_secs() / DAY_SECONDS),
-                replace: old && stays,
-                scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
-                scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
-                surplus_bytes: here.map(|_| node.surplus_on(&id)),
-                path: here.map(|(path, _)| path.display().to_string()),
-            }
-        })
-        .collect()
+    let present = manifest.volumes().into_iter().filter(|(id, _)| !node.drive_has_left(id));
+    let documents = present.map(|(id, (host, info))| {
+        let here = local.volumes.get(&id).filter(|_| host == node.id());
+        let scrubbed = manifest.scrubbed(&id);
+        let unavailable = matches!(here, Some((_, State::Unavailable(_))));
+        let state = match () {
+            () if !node.counts(&host) => VolumeState::Lost,
+            () if unavailable || info.absent > 0 => VolumeState::Unavailable,
+            () if node.is_leaving(&id) && node.is_missed(&id) => VolumeState::Leaving,
+            () if node.is_leaving(&id) => VolumeState::Retired,
+            () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
+            () => VolumeState::Ok,
+        };
+        let age = (info.since > 0).then(|| Duration::from_millis(now.saturating_sub(info.since)));
+        let stays = !matches!(state, VolumeState::Lost | VolumeState::Leaving | VolumeState::Retired);
+        let old = age.is_some_and(|age| age >= local.volume_age);
+        VolumeDoc {
+            id: id.to_string(),
+            node: host.to_string(),
+            node_name: manifest.node(&host).map(|said| said.name.clone()),
+            site: manifest.site_of(info, &host).map(|site| site.name().to_owned()).unwrap_or_default(),
+            media: info.media.to_string(),
+            capacity_bytes: info.capacity,
+            used_bytes: used.get(&id).copied().unwrap_or_default(),
+            state,
+            since: age.map(|_| rfc3339(info.since)),
+            age_days: age.map(|age| age.as_secs() / DAY_SECONDS),
+            replace: old && stays,
+            scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
+            scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
+            surplus_bytes: here.map(|_| node.surplus_on(&id)),
+            path: here.map(|(path, _)| path.display().to_string()),
+        }
+    });
+    documents.collect()
 }
 
 /// Bytes of shards on each volume, by the holdings.

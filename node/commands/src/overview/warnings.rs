@@ -20,11 +20,8 @@ use super::{collisions, consent, members, newcomers, parcels};
 const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
 
 pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
-    let mut warnings: Vec<Advice> = topology
-        .collisions()
-        .into_iter()
-        .map(|collision| collisions::sentence(topology, &collision))
-        .collect();
+    let mut warnings: Vec<Advice> =
+        topology.collisions().iter().map(|collision| collisions::sentence(topology, collision)).collect();
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(newcomers::waiting(node));
@@ -37,9 +34,9 @@ pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
     warnings.extend(scrubs(node, wall_millis()));
     warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| Step::Volumes.after(text)));
     warnings.extend(full(node));
-    if node.missing_catalogs() > 0 {
-        warnings
-            .push(format!("{} lists of files are still on their way here", node.missing_catalogs()).into());
+    let missing = node.missing_catalogs();
+    if missing > 0 {
+        warnings.push(format!("{missing} lists of files are still on their way here").into());
     }
     warnings
 }
@@ -124,15 +121,10 @@ fn stuck(node: &Node) -> Option<String> {
     let (shards, awaited) = node.stuck();
     let names: Vec<String> = awaited.iter().map(|id| node.name_of(id)).collect();
     let what = if shards == 1 { "1 piece".into() } else { format!("{shards} pieces") };
-    match (shards, names.is_empty()) {
-        (0, _) => None,
-        (_, false) => {
-            Some(format!("{what} can only be copied to this computer once {} is on", names.join(" or ")))
-        }
-        (_, true) => {
-            Some(format!("{what} of photos are on no known drive. Look for missing drives, and plug them in"))
-        }
-    }
+    (shards > 0).then(|| match names.is_empty() {
+        false => format!("{what} can only be copied to this computer once {} is on", names.join(" or ")),
+        true => format!("{what} of photos are on no known drive. Look for missing drives, and plug them in"),
+    })
 }
 
 /// Members whose clock is far ahead of this node's. One of the two is wrong; order is kept by hybrid time either way.
@@ -194,10 +186,9 @@ pub fn coming(engine: &Engine) -> Vec<Advice> {
         let left = units::counted(course.shards - course.shards_done, "piece", "pieces");
         let bytes = units::bytes(course.bytes - course.bytes_done);
         let place = open.dir().display();
-        Some(
-            format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count")
-                .into(),
-        )
+        let text =
+            format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count");
+        Some(text.into())
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
 }

@@ -16,7 +16,6 @@ use safelight_core::place::VolumeView;
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::volumes::State;
-use safelight_engine::Engine;
 use safelight_engine::resolve::{NameError, nodes_named, unknown_node, unknown_place};
 use safelight_engine::workers::drives;
 use safelight_platform::device::{Device, Space};
@@ -29,7 +28,7 @@ use self::document::PlanDoc;
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::links::Speeds;
-use crate::volume::error::VolumeError;
+use crate::volume::add::parse_volume;
 use crate::volumes::volumes_named;
 
 /// Says what would happen; changes nothing.
@@ -44,7 +43,33 @@ impl Action for Plan {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<PlanDoc>, Failure> {
-        plan(&app.engine, self.event).await
+        let (engine, mut event) = (&app.engine, self.event);
+        if let Supposed::Lose(Target::One(name)) | Supposed::Retire(Target::One(name)) = &mut event {
+            *name = engine.volumes.resolve(name.clone()).await;
+        }
+        let (worker, here) = (Arc::clone(engine), engine.volumes.all());
+        let speeds = Speeds { of: engine.meter.speeds(), hours: engine.gate.hours() };
+        let wanted: Vec<Newcomer> = match &event {
+            Supposed::Add { volumes, .. } => {
+                let volumes = volumes.clone();
+                blocking(move || volumes.iter().map(|v| newcomer(v)).collect::<Result<_, _>>()).await?
+            }
+            _ => Vec::new(),
+        };
+        let answer = engine.core.ask(move |node| {
+            let (word, what) = match &event {
+                Supposed::Add { site, .. } => ("add", added(node, wanted, site.as_deref())?),
+                Supposed::Lose(target) => {
+                    ("lose", WhatIf { lost: volumes_of(node, &here, target)?, ..WhatIf::default() })
+                }
+                Supposed::Retire(target) => {
+                    ("retire", WhatIf { leaving: volumes_of(node, &here, target)?, ..WhatIf::default() })
+                }
+            };
+            let (names, key) = (&worker.names, worker.reading_key.as_ref());
+            Ok::<_, Failure>(forecast::plan(node, names, key, &speeds, word, &what))
+        });
+        Ok(Outcome::done(answer.await??))
     }
 }
 
@@ -79,43 +104,6 @@ pub enum Target {
 /// Most volumes that one question adds.
 const MAX_ADDED: usize = 64;
 
-/// Answers what would come of `event`.
-pub async fn plan(engine: &Arc<Engine>, mut event: Supposed) -> Result<Outcome<PlanDoc>, Failure> {
-    if let Supposed::Lose(Target::One(name)) | Supposed::Retire(Target::One(name)) = &mut event {
-        *name = engine.volumes.resolve(name.clone()).await;
-    }
-    let (worker, here) = (Arc::clone(engine), engine.volumes.all());
-    let speeds = Speeds { of: engine.meter.speeds(), hours: engine.gate.hours() };
-    let wanted = match &event {
-        Supposed::Add { volumes, .. } => {
-            let volumes = volumes.clone();
-            blocking(move || volumes.iter().map(|v| newcomer(v)).collect()).await
-        }
-        _ => Ok(Vec::new()),
-    };
-    let wanted: Vec<Newcomer> = wanted?;
-    let answer = engine.core.ask(move |node| {
-        let (word, what) = match &event {
-            Supposed::Add { site, .. } => ("add", added(node, wanted, site.as_deref())?),
-            Supposed::Lose(target) => {
-                ("lose", WhatIf { lost: volumes_of(node, &here, target)?, ..WhatIf::default() })
-            }
-            Supposed::Retire(target) => {
-                ("retire", WhatIf { leaving: volumes_of(node, &here, target)?, ..WhatIf::default() })
-            }
-        };
-        Ok::<_, Failure>(forecast::plan(
-            node,
-            &worker.names,
-            worker.reading_key.as_ref(),
-            &speeds,
-            word,
-            &what,
-        ))
-    });
-    Ok(Outcome::done(answer.await??))
-}
-
 /// A volume that there may be, as far as this machine can tell.
 struct Newcomer {
     arg: VolumeArg,
@@ -127,9 +115,7 @@ struct Newcomer {
 
 /// What `text` would come to as a volume.
 fn newcomer(text: &str) -> Result<Newcomer, Failure> {
-    let arg = text.parse::<VolumeArg>().map_err(|error| {
-        Failure::caused(error, |reason| VolumeError::NotADrive { typed: text.to_owned(), reason })
-    })?;
+    let arg = parse_volume(text)?;
     let path = arg.path.display().to_string();
     if !arg.path.is_dir() {
         return match (arg.media, arg.capacity) {
@@ -162,10 +148,8 @@ fn added(node: &Node, wanted: Vec<Newcomer>, site: Option<&str>) -> Result<WhatI
     let manifest = node.manifest();
     let own = manifest.stands_at(&node.id());
     let site = match site {
-        Some(name) => {
-            Site::new(name).ok_or_else(|| Failure::from(NameError::NotAPlace { place: name.to_owned() }))?
-        }
-        None => own.ok_or_else(|| Failure::from(PlanError::NoPlaceYet))?,
+        Some(name) => Site::new(name).ok_or_else(|| NameError::NotAPlace { place: name.to_owned() })?,
+        None => own.ok_or(PlanError::NoPlaceYet)?,
     };
     let mut volumes = Vec::new();
     for (number, new) in (0u8..).zip(wanted) {

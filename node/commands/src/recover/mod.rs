@@ -112,9 +112,8 @@ pub async fn recover(
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
     let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
-    let running = start(&made, listen)
-        .await
-        .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let started = start(&made, listen).await;
+    let running = started.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let outcome =
         gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await;
     running.stop(|| ()).await;
@@ -175,10 +174,8 @@ async fn gather_and_restore(
 /// Counts the deleted files that can still be rebuilt, if they are a large part of the library.
 pub async fn much_deleted(engine: &Arc<Engine>) -> Result<Option<u64>, Failure> {
     let moved = moved(engine).await?;
-    Ok(engine
-        .core
-        .ask(move |node| deleted(node, |roll| moved.get(roll).map_or(0, |places| places.len() as u64)))
-        .await?)
+    let count = move |roll: &RollId| moved.get(roll).map_or(0, |places| places.len() as u64);
+    Ok(engine.core.ask(move |node| deleted(node, count)).await?)
 }
 
 /// Files that were deleted and can still be rebuilt, where that is much of the library. Those `moved` to another shoot are not.
@@ -269,12 +266,9 @@ async fn restore_all(
     name_template: Option<Template>,
     reporter: &Reporter,
 ) -> Result<RestoreDoc, Failure> {
-    let unusable = |error: std::io::Error| RecoverError::Target {
-        path: to.display().to_string(),
-        reason: error.to_string(),
-    };
-    let request =
-        Restore { name_template, ..Restore::all(std::path::absolute(to).map_err(unusable)?.into()) };
+    let unusable = |reason| RecoverError::Target { path: to.display().to_string(), reason };
+    let to = std::path::absolute(to).map_err(|error| unusable(error.to_string()))?;
+    let request = Restore { name_template, ..Restore::all(to.into()) };
     restore::restore_files(engine, request, reporter).await
 }
 
@@ -284,10 +278,10 @@ async fn hear(engine: &Arc<Engine>, peer: NodeId, reporter: &Reporter) -> Result
     let mut deadline = Instant::now() + reporter.patience();
     let (mut before, mut quiet) = ((0, usize::MAX), Instant::now());
     loop {
-        let (heard, records, missing) = engine
-            .core
-            .ask(move |node| (node.has_synced_with(&peer), node.manifest().count(), node.missing_catalogs()))
-            .await?;
+        let look = move |node: &Node| {
+            (node.has_synced_with(&peer), node.manifest().count(), node.missing_catalogs())
+        };
+        let (heard, records, missing) = engine.core.ask(look).await?;
         if heard && (missing == 0 || quiet.elapsed() >= CATALOGS) {
             return Ok(());
         }
@@ -312,14 +306,8 @@ async fn hear(engine: &Arc<Engine>, peer: NodeId, reporter: &Reporter) -> Result
 /// The members that do not answer; until `deadline` they have time to.
 async fn silent(engine: &Arc<Engine>, deadline: Instant) -> Result<Vec<NodeDoc>, Failure> {
     loop {
-        let local = Local::default();
-        let away: Vec<NodeDoc> = engine
-            .core
-            .ask(move |node| {
-                let away = |node: &NodeDoc| matches!(node.state, NodeState::Away | NodeState::Unseen);
-                nodes(node, &local).into_iter().filter(away).collect()
-            })
-            .await?;
+        let mut away = engine.core.ask(|node| nodes(node, &Local::default())).await?;
+        away.retain(|node| matches!(node.state, NodeState::Away | NodeState::Unseen));
         if away.is_empty() || Instant::now() >= deadline {
             return Ok(away);
         }

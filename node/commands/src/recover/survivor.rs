@@ -60,9 +60,8 @@ pub(super) async fn knock(
         records: Vec::new(),
     };
     let mut last = Failure::from(RecoverError::NoPeer);
-    for (node, peer) in &by_node(peers) {
-        let node = *node;
-        let mut proofs = match ask_in(secret, peer, Some(node), &request, reporter).await {
+    for (node, peer) in by_node(peers) {
+        let mut proofs = match ask_in(secret, &peer, Some(node), &request, reporter).await {
             Ok((proofs, _)) => proofs,
             Err(failure) => {
                 last = failure;
@@ -75,7 +74,7 @@ pub(super) async fn knock(
             if !was_member {
                 reporter.notice(let_in_again(members.members(), node));
                 request.records = records.iter().chain([&admission]).map(|r| r.bytes.to_vec()).collect();
-                proofs.extend(ask_in(secret, peer, Some(node), &request, reporter).await?.0);
+                proofs.extend(ask_in(secret, &peer, Some(node), &request, reporter).await?.0);
             }
             proofs.push(admission);
         }

@@ -27,11 +27,8 @@ pub fn strangers_of(node: &Node, gone: &NodeId, texts: &[String]) -> Result<BTre
                 || Prefix::parse(text).is_some_and(|prefix| prefix.matches(*id))
         };
         let mut found = concerned.iter().filter(is_it);
-        found
-            .next()
-            .filter(|_| found.next().is_none())
-            .copied()
-            .ok_or_else(|| Failure::from(RemoveError::NotConcerned { name: text.clone() }))
+        let only = found.next().filter(|_| found.next().is_none());
+        only.copied().ok_or_else(|| Failure::from(RemoveError::NotConcerned { name: text.clone() }))
     };
     texts.iter().map(find).collect()
 }

@@ -51,73 +51,57 @@ impl Action for Remove {
     type Document = RemovalDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RemovalDoc>, Failure> {
-        remove(app, self).await
-    }
-}
-
-/// The command `remove`.
-pub async fn remove(app: &Arc<App>, asked: Remove) -> Result<Outcome<RemovalDoc>, Failure> {
-    let Remove { node: text, phrase, preview, strangers, keep_deleted } = asked;
-    studio_only(app, "remove another computer")?;
-    let id = node_to_remove(&app.engine, &text).await?;
-    let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
-    let with_phrase = Step::RemoveWithPhrase { node: text.clone() }.into();
-    let authority = match &phrase {
-        Some(text) => Some(Box::new(phrase_of(text, app)?.authority())),
-        None if preview => None,
-        None if needs_phrase => {
-            return Err(RemoveError::NeedsPhrase { node: text.clone(), command: with_phrase }.into());
+        let Self { node: text, phrase, preview, strangers, keep_deleted } = self;
+        studio_only(app, "remove another computer")?;
+        let id = node_to_remove(&app.engine, &text).await?;
+        let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
+        let with_phrase = Step::RemoveWithPhrase { node: text.clone() }.into();
+        let authority = match &phrase {
+            Some(text) => Some(Box::new(phrase_of(text, app)?.authority())),
+            None if preview => None,
+            None if needs_phrase => {
+                return Err(RemoveError::NeedsPhrase { node: text.clone(), command: with_phrase }.into());
+            }
+            None if !delegate => return Err(RemoveError::MayNot { command: with_phrase }.into()),
+            None => None,
+        };
+        let (here, reader) = (local_state(app), Arc::clone(app));
+        let described = app.core.ask(move |node| {
+            let strangers = strangers_of(node, &id, &strangers)?;
+            let confirmed = Confirmed { strangers, deletions: keep_deleted };
+            let shoots = all_shoots(node, &reader.names, reader.reading_key.as_ref());
+            describe(node, &id, role, &confirmed, &shoots, &here).map(|document| (document, confirmed))
+        });
+        let (mut document, confirmed) = described.await??;
+        document.preview = preview;
+        document.needs_phrase = needs_phrase || !delegate;
+        if !preview {
+            app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
+            document.removed.state = NodeState::Removed;
+            document.removed.addresses.clear();
         }
-        None if !delegate => {
-            return Err(RemoveError::MayNot { command: with_phrase }.into());
-        }
-        None => None,
-    };
-    let (here, reader) = (local_state(app), Arc::clone(app));
-    let described = app.core.ask(move |node| {
-        let strangers = strangers_of(node, &id, &strangers)?;
-        let confirmed = Confirmed { strangers, deletions: keep_deleted };
-        let shoots = all_shoots(node, &reader.names, reader.reading_key.as_ref());
-        describe(node, &id, role, &confirmed, &shoots, &here).map(|document| (document, confirmed))
-    });
-    let (mut document, confirmed) = described.await??;
-    document.preview = preview;
-    document.needs_phrase = needs_phrase || !delegate;
-    if !preview {
-        app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
-        document.removed.state = NodeState::Removed;
-        document.removed.addresses.clear();
+        let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        document.verdict = after.verdict;
+        let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
+        let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name, verdict: shoot.verdict });
+        document.shoots = fallen.collect();
+        Ok(Outcome::done(document))
     }
-    let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
-    document.verdict = after.verdict;
-    let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
-    let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name, verdict: shoot.verdict });
-    document.shoots = fallen.collect();
-    Ok(Outcome::done(document))
 }
 
 async fn node_to_remove(engine: &Arc<Engine>, text: &str) -> Result<NodeId, Failure> {
-    let what = LostSubject::Node(text.to_owned());
-    let found = engine.core.ask(move |node| {
-        resolve_nodes(node, &what).map_err(|failure| {
-            let was = Prefix::parse(text_of(&what)).filter(|prefix| was_removed(node, prefix));
-            match was {
-                Some(_) => Failure::from(RemoveError::RemovedBefore),
-                None => failure,
-            }
-        })
+    let (what, prefix) = (LostSubject::Node(text.to_owned()), Prefix::parse(text));
+    let found = engine.core.ask(move |node| match resolve_nodes(node, &what) {
+        Err(_) if prefix.is_some_and(|prefix| was_removed(node, &prefix)) => {
+            Err(RemoveError::RemovedBefore.into())
+        }
+        found => found,
     });
     let id = found.await??.first().copied().ok_or_else(|| NameError::NoNode { node: text.to_owned() })?;
     if id == engine.me {
         return Err(RemoveError::ItIsThisOne.into());
     }
     Ok(id)
-}
-
-fn text_of(what: &LostSubject) -> &str {
-    match what {
-        LostSubject::Node(text) | LostSubject::Site(text) => text,
-    }
 }
 
 fn was_removed(node: &Node, prefix: &Prefix) -> bool {

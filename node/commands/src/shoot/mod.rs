@@ -101,9 +101,8 @@ impl Action for ShootMove {
         app.home.take_photos()?;
         let waiting = pending::finish(app).await?;
         let (from, known) = self.ends(&list_shoots(&app.engine).await?)?;
-        let listing =
-            Listing::of(&app.engine, &from, wait_for_catalogs(&app.engine, &from.rolls, reporter).await?)
-                .await?;
+        let catalogs = wait_for_catalogs(&app.engine, &from.rolls, reporter).await?;
+        let listing = Listing::of(&app.engine, &from, catalogs).await?;
         let (how, shown) = (self.how.clone(), shown(&from));
         let (chosen, sets) = blocking(move || {
             let files: Vec<_> = listing.files(shown).collect();
@@ -223,9 +222,9 @@ impl Move {
     fn choose(&self, files: &[Listed<'_>]) -> Result<Chosen, MoveError> {
         let paths = if let Self::Split(part) = self { Some(part.paths_among(files)?) } else { None };
         let mut chosen = Chosen::default();
-        for file in
-            files.iter().filter(|file| paths.as_ref().is_none_or(|paths| paths.contains(&file.latest_path())))
-        {
+        let is_meant =
+            |file: &&Listed<'_>| paths.as_ref().is_none_or(|paths| paths.contains(&file.latest_path()));
+        for file in files.iter().filter(is_meant) {
             file.places.iter().for_each(|place| chosen.add(place.roll, place.number, place.entry.bytes));
         }
         if chosen.files == 0 { Err(MoveError::NothingFits { what: "that".into() }) } else { Ok(chosen) }
@@ -242,11 +241,9 @@ impl Part {
         }
         let fits = |group: &Vec<usize>| {
             let photo = files[group[0]].entry();
+            let is_within = |period: &Period| period.millis.contains(&millis(Date::of(photo).clock));
             group.iter().any(|at| is_named[*at])
-                && self
-                    .date
-                    .as_ref()
-                    .is_none_or(|period| period.millis.contains(&millis(Date::of(photo).clock)))
+                && self.date.as_ref().is_none_or(is_within)
                 && self.camera.as_ref().is_none_or(|part| contains_loosely(&photo.details.camera, part))
         };
         Ok(groups(files).into_iter().filter(fits).flatten().map(|at| files[at].path.to_vec()).collect())
@@ -266,12 +263,8 @@ async fn carry_rule(
     if has_own || rule != into.rule {
         let ids: BTreeSet<_> =
             known.into_iter().flat_map(|known| known.ids.iter().copied()).chain([into.id]).collect();
-        engine
-            .core
-            .settle(Event::Say(
-                ids.into_iter().map(|id| Body::Rule(RuleInfo { shoot: Some(id), rule })).collect(),
-            ))
-            .await?;
+        let rules = ids.into_iter().map(|id| Body::Rule(RuleInfo { shoot: Some(id), rule }));
+        engine.core.settle(Event::Say(rules.collect())).await?;
         into.rule = rule;
     }
     Ok(())
@@ -280,13 +273,11 @@ async fn carry_rule(
 /// What this computer watches for the old shoot goes to the new one.
 async fn follow_in_watches(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
     WatchSettings::change(&library.watches, &library.store, |WatchSettings { folders, cards }| {
-        let shoots = folders
-            .iter_mut()
-            .map(|folder| &mut folder.shoot)
-            .chain(cards.iter_mut().flat_map(|cards| &mut cards.shoot));
-        shoots
-            .filter(|shoot| normal_name(shoot) == moved.shoot)
-            .for_each(|shoot| shoot.clone_from(&moved.into));
+        let of_cards = cards.iter_mut().flat_map(|cards| &mut cards.shoot);
+        let shoots = folders.iter_mut().map(|folder| &mut folder.shoot).chain(of_cards);
+        for shoot in shoots.filter(|shoot| normal_name(shoot) == moved.shoot) {
+            shoot.clone_from(&moved.into);
+        }
         Ok(())
     })
     .await

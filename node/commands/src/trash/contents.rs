@@ -90,6 +90,8 @@ fn deleted(node: &Node, shoot: &ShootView) -> DeletedDoc {
     let manifest = node.manifest();
     let rolls = || shoot.rolls.iter();
     let said = rolls().filter_map(|roll| manifest.deletion(&roll.roll)).map(|deletion| deletion.at).max();
+    // One that gave way to another was deleted by nobody.
+    let at = said.or_else(|| rolls().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max());
     let left = rolls().filter_map(|roll| node.time_left(&roll.roll)).min();
     DeletedDoc {
         shoot: shoot.name.clone(),
@@ -98,11 +100,7 @@ fn deleted(node: &Node, shoot: &ShootView) -> DeletedDoc {
         files: rolls().map(|roll| roll.files).sum(),
         bytes: Some(rolls().map(|roll| roll.bytes).sum()),
         stored_bytes: shoot.stored_bytes(node),
-        // One that gave way to another was deleted by nobody.
-        deleted: format_time(
-            said.or_else(|| rolls().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max())
-                .unwrap_or(Hlc(0)),
-        ),
+        deleted: format_time(at.unwrap_or(Hlc(0))),
         running_seconds_left: left.map(|millis| millis.div_ceil(1000)),
         stays: match (left, node.braked()) {
             (None, _) => Some("another shoot has the same files".into()),

@@ -34,36 +34,28 @@ impl Action for Delete {
     type Document = DeletionDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DeletionDoc>, Failure> {
-        delete(&app.engine, self.shoot, self.paths, reporter).await
+        let engine = &app.engine;
+        rights::studio_only(engine, "delete photos")?;
+        let _one = CHANGE_LOCK.lock().await;
+        catalogs::measure_deleted(engine).await?;
+        let found = shoots::shoot_of(engine, self.shoot).await?;
+        let (bodies, files, bytes, all_found) = match self.paths.is_empty() {
+            true => {
+                let rolls = found.rolls.iter().map(|roll| trash_whole_roll(roll.roll));
+                (rolls.collect(), found.files(), found.bytes(), true)
+            }
+            false => {
+                let listing =
+                    Listing::of(engine, &found, wait_for_catalogs(engine, &found.rolls, reporter).await?)
+                        .await?;
+                let (chosen, missing) = choose(&found, &listing, &self.paths, shown(&found))?;
+                missing.iter().for_each(|missing| reporter.notice(missing));
+                (deleting(engine, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())
+            }
+        };
+        let document = discard(engine, found, bodies, (files, bytes)).await?;
+        Ok(Outcome::judged(all_found, document))
     }
-}
-
-/// The command `delete`.
-pub(super) async fn delete(
-    engine: &Arc<Engine>,
-    shoot: String,
-    paths: Vec<String>,
-    reporter: &Reporter,
-) -> Result<Outcome<DeletionDoc>, Failure> {
-    rights::studio_only(engine, "delete photos")?;
-    let _one = CHANGE_LOCK.lock().await;
-    catalogs::measure_deleted(engine).await?;
-    let found = shoots::shoot_of(engine, shoot).await?;
-    let (bodies, files, bytes, all_found) = match paths.is_empty() {
-        true => {
-            let rolls = found.rolls.iter().map(|roll| trash_whole_roll(roll.roll));
-            (rolls.collect(), found.files(), found.bytes(), true)
-        }
-        false => {
-            let listing =
-                Listing::of(engine, &found, wait_for_catalogs(engine, &found.rolls, reporter).await?).await?;
-            let (chosen, missing) = choose(&found, &listing, &paths, shown(&found))?;
-            missing.iter().for_each(|missing| reporter.notice(missing));
-            (deleting(engine, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())
-        }
-    };
-    let document = discard(engine, found, bodies, (files, bytes)).await?;
-    Ok(if all_found { Outcome::done(document) } else { Outcome::attention(document) })
 }
 
 /// The words that delete some files of a shoot.

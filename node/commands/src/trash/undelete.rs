@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_common::{Failure, Outcome, Reporter};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
-use safelight_engine::{Engine, rights};
+use safelight_engine::rights;
 use safelight_library::catalogs::{local_catalogs, wait_for_catalogs};
 use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::listing::Listing;
@@ -37,82 +37,69 @@ impl Action for Undelete {
     type Document = UndeletionDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<UndeletionDoc>, Failure> {
-        undelete(&app.engine, self.shoot, self.paths, reporter).await
-    }
-}
-
-/// The command `undelete`.
-pub(super) async fn undelete(
-    engine: &Arc<Engine>,
-    shoot: String,
-    paths: Vec<String>,
-    reporter: &Reporter,
-) -> Result<Outcome<UndeletionDoc>, Failure> {
-    rights::studio_only(engine, "take anything back from the trash")?;
-    let _one = CHANGE_LOCK.lock().await;
-    let (reader, moved) = (Arc::clone(engine), moved::moved(engine).await?);
-    let is_named = !paths.is_empty();
-    let asked = engine.core.ask(move |node| {
-        let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |_| true);
-        let mut found = find_shoot(&all, &shoot)?;
-        found.deleted.retain(|roll, places| {
-            places.retain(|place| is_named || !is_among(&moved, roll, *place));
-            !places.is_empty()
+        let (engine, Self { shoot, paths }) = (&app.engine, self);
+        rights::studio_only(engine, "take anything back from the trash")?;
+        let _one = CHANGE_LOCK.lock().await;
+        let (reader, moved) = (Arc::clone(engine), moved::moved(engine).await?);
+        let is_named = !paths.is_empty();
+        let asked = engine.core.ask(move |node| {
+            let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |_| true);
+            let mut found = find_shoot(&all, &shoot)?;
+            found.deleted.retain(|roll, places| {
+                places.retain(|place| is_named || !is_among(&moved, roll, *place));
+                !places.is_empty()
+            });
+            let manifest = node.manifest();
+            let stands = found.rolls.iter().any(|roll| manifest.is_shown(roll));
+            let deleted = |roll: &Roll| {
+                found.deleted.contains_key(&roll.roll) || (roll.files == 0 && manifest.is_trashed(roll))
+            };
+            let rolls: Vec<Roll> = found.rolls.iter().filter(|roll| deleted(roll)).cloned().collect();
+            // What nobody holds anything of is in no trash any more. It is told of where nothing else is left.
+            let held: Vec<Roll> =
+                rolls.iter().filter(|roll| node.stored_bytes(&roll.roll) > 0).cloned().collect();
+            found.rolls = if stands || !held.is_empty() { held } else { rolls };
+            let gone = found.rolls.iter().filter(|roll| !can_come_back(node, roll)).map(|roll| roll.roll);
+            let gone: BTreeSet<RollId> = gone.collect();
+            Ok::<_, Failure>((found, gone))
         });
-        let manifest = node.manifest();
-        let stands = found.rolls.iter().any(|roll| manifest.is_shown(roll));
-        let deleted = |roll: &Roll| {
-            found.deleted.contains_key(&roll.roll) || (roll.files == 0 && manifest.is_trashed(roll))
-        };
-        let rolls: Vec<Roll> = found.rolls.iter().filter(|roll| deleted(roll)).cloned().collect();
-        // What nobody holds anything of is in no trash any more. It is told of where nothing else is left.
-        let held: Vec<Roll> =
-            rolls.iter().filter(|roll| node.stored_bytes(&roll.roll) > 0).cloned().collect();
-        found.rolls = if stands || !held.is_empty() { held } else { rolls };
-        let gone = found.rolls.iter().filter(|roll| !can_come_back(node, roll)).map(|roll| roll.roll);
-        let gone: BTreeSet<RollId> = gone.collect();
-        Ok::<_, Failure>((found, gone))
-    });
-    let (found, gone) = asked.await??;
-    let name = found.name.clone().unwrap_or_default();
-    if found.rolls.is_empty() {
-        return Err(TrashError::NothingDeleted { shoot: name }.into());
-    }
-    if found.rolls.iter().all(|roll| gone.contains(&roll.roll)) {
-        // Its lists of files may be gone, too.
-        return Err(gone_for_good(&name));
-    }
-    let lists = match paths.is_empty() {
-        true => local_catalogs(engine, &found.rolls).await?,
-        false => wait_for_catalogs(engine, &found.rolls, reporter).await?,
-    };
-    let (mut chosen, missing) = match paths.is_empty() {
-        true => (everything(&found, &lists), Vec::new()),
-        false => {
-            let rolls: BTreeSet<RollId> = found.rolls.iter().map(|roll| roll.roll).collect();
-            let deleted =
-                |roll: &RollId, place| rolls.contains(roll) && is_among(&found.deleted, roll, place);
-            let listing = Listing::of(engine, &found, lists).await?;
-            choose(&found, &listing, &paths, deleted)?
+        let (found, gone) = asked.await??;
+        let name = found.name.clone().unwrap_or_default();
+        if found.rolls.is_empty() {
+            return Err(TrashError::NothingDeleted { shoot: name }.into());
         }
-    };
-    missing.iter().for_each(|missing| reporter.notice(missing));
-    let gone_files = chosen.give_up(&gone);
-    if chosen.places.is_empty() || (chosen.files == 0 && gone_files > 0) {
-        return Err(gone_for_good(&name));
+        if found.rolls.iter().all(|roll| gone.contains(&roll.roll)) {
+            // Its lists of files may be gone, too.
+            return Err(TrashError::Erased { shoot: name }.into());
+        }
+        let lists = match paths.is_empty() {
+            true => local_catalogs(engine, &found.rolls).await?,
+            false => wait_for_catalogs(engine, &found.rolls, reporter).await?,
+        };
+        let (mut chosen, missing) = match paths.is_empty() {
+            true => (everything(&found, &lists), Vec::new()),
+            false => {
+                let rolls: BTreeSet<RollId> = found.rolls.iter().map(|roll| roll.roll).collect();
+                let deleted =
+                    |roll: &RollId, place| rolls.contains(roll) && is_among(&found.deleted, roll, place);
+                let listing = Listing::of(engine, &found, lists).await?;
+                choose(&found, &listing, &paths, deleted)?
+            }
+        };
+        missing.iter().for_each(|missing| reporter.notice(missing));
+        let gone_files = chosen.give_up(&gone);
+        if chosen.places.is_empty() || (chosen.files == 0 && gone_files > 0) {
+            return Err(TrashError::Erased { shoot: name }.into());
+        }
+        let (pieces, places) = (pieces_of_taken_back(&found, &chosen), chosen.only_places());
+        let said = engine.core.ask(move |node| node.manifest().undeleting(&places)).await?;
+        let piece = |roll| Body::Trash(Trash { roll, all: false, hidden: BTreeSet::new() });
+        let bodies = said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(piece)).collect();
+        engine.core.settle(Event::Say(bodies)).await?;
+        let document =
+            UndeletionDoc { shoot: found.name, files: chosen.files, bytes: chosen.bytes, gone_files };
+        Ok(Outcome::judged(gone_files == 0 && missing.is_empty(), document))
     }
-    let (pieces, places) = (pieces_of_taken_back(&found, &chosen), chosen.only_places());
-    let said = engine.core.ask(move |node| node.manifest().undeleting(&places)).await?;
-    let piece = |roll| Body::Trash(Trash { roll, all: false, hidden: BTreeSet::new() });
-    let bodies = said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(piece)).collect();
-    engine.core.settle(Event::Say(bodies)).await?;
-    let document = UndeletionDoc { shoot: found.name, files: chosen.files, bytes: chosen.bytes, gone_files };
-    let all = gone_files == 0 && missing.is_empty();
-    Ok(if all { Outcome::done(document) } else { Outcome::attention(document) })
-}
-
-fn gone_for_good(name: &str) -> Failure {
-    Failure::from(TrashError::Erased { shoot: name.to_owned() })
 }
 
 /// Whether `roll` and all that it refers to can still be rebuilt from what is known anywhere.

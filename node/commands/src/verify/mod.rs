@@ -4,7 +4,7 @@ pub mod document;
 pub mod error;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -43,7 +43,19 @@ impl Action for Verify {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VerifyDoc>, Failure> {
-        verify(&app.engine, self.volume, reporter).await
+        let engine = &app.engine;
+        let (begun, _busy) = (Instant::now(), engine.scrubs.busy());
+        let (plans, unavailable) = plan(engine, self.volume).await?;
+        let found = read_all(engine, &plans, reporter).await?;
+        let seconds = begun.elapsed().as_secs_f64();
+        let bad = plans
+            .iter()
+            .zip(&found)
+            .flat_map(|(plan, found)| found.bad.iter().map(|bad| (plan.volume, *bad)));
+        let bad: Vec<(VolumeId, Shard)> = bad.collect();
+        await_repairs(engine, &bad, reporter).await?;
+        let document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
+        Ok(Outcome::judged(document.bad.is_empty() && document.unverified.is_empty(), document))
     }
 }
 
@@ -78,27 +90,6 @@ struct Tally {
     bad: AtomicU64,
 }
 
-/// Performs `verify`.
-pub async fn verify(
-    engine: &Arc<Engine>,
-    volume: Option<VolumeName>,
-    reporter: &Reporter,
-) -> Result<Outcome<VerifyDoc>, Failure> {
-    let (begun, _busy) = (Instant::now(), engine.scrubs.busy());
-    let (plans, unavailable) = plan(engine, volume).await?;
-    let found = read_all(engine, &plans, reporter).await?;
-    let seconds = begun.elapsed().as_secs_f64();
-    let bad: Vec<(VolumeId, Shard)> = plans
-        .iter()
-        .zip(&found)
-        .flat_map(|(plan, found)| found.bad.iter().map(|shard| (plan.volume, *shard)))
-        .collect();
-    await_repairs(engine, &bad, reporter).await?;
-    let document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
-    let well = document.bad.is_empty() && document.unverified.is_empty();
-    Ok(if well { Outcome::done(document) } else { Outcome::attention(document) })
-}
-
 /// What to read; and what cannot be, when nobody asked for it alone.
 async fn plan(
     engine: &Arc<Engine>,
@@ -108,19 +99,18 @@ async fn plan(
     let only = match only {
         None => None,
         Some(name) => {
-            let (known, place) = (here.clone(), here.clone());
-            let name = engine.volumes.resolve(name).await;
+            let (known, name) = (here.clone(), engine.volumes.resolve(name).await);
             let found =
                 engine.core.ask(move |node| (volumes::find_volume(node, &known, &name), hosts(node))).await?;
             let volume = found.0?;
-            match place.get(&volume) {
-                None => return Err(elsewhere(found.1.get(&volume))),
+            match here.get(&volume) {
+                None => {
+                    let host = found.1.get(&volume).map_or("another computer", String::as_str).to_owned();
+                    return Err(VerifyError::Elsewhere { host }.into());
+                }
                 Some((path, State::Unavailable(why))) => {
-                    return Err(VerifyError::NotThere {
-                        path: path.display().to_string(),
-                        reason: why.clone(),
-                    }
-                    .into());
+                    let path = path.display().to_string();
+                    return Err(VerifyError::NotThere { path, reason: why.clone() }.into());
                 }
                 Some(_) => Some(volume),
             }
@@ -137,30 +127,21 @@ async fn plan(
                 let (shards, device) = (shards.unwrap_or_default(), open.device().identity(None));
                 plans.push(Plan { volume, path, device, shards });
             }
-            State::Opening => unavailable.push(UnverifiedDoc {
-                volume: volume.to_string(),
-                path: path.display().to_string(),
-                reason: "it is being opened".into(),
-            }),
-            State::Unavailable(reason) => unavailable.push(UnverifiedDoc {
-                volume: volume.to_string(),
-                path: path.display().to_string(),
-                reason,
-            }),
+            State::Opening => unavailable.push(unverified_doc(volume, &path, "it is being opened")),
+            State::Unavailable(reason) => unavailable.push(unverified_doc(volume, &path, &reason)),
         }
     }
     Ok((plans, unavailable))
+}
+
+fn unverified_doc(volume: VolumeId, path: &Path, reason: &str) -> UnverifiedDoc {
+    UnverifiedDoc { volume: volume.to_string(), path: path.display().to_string(), reason: reason.to_owned() }
 }
 
 /// The name of each volume's node.
 fn hosts(node: &Node) -> BTreeMap<VolumeId, String> {
     let named = |(volume, (host, _))| (volume, node.name_of(&host));
     node.manifest().volumes().into_iter().map(named).collect()
-}
-
-fn elsewhere(host: Option<&String>) -> Failure {
-    let host = host.map_or("another computer", String::as_str);
-    Failure::from(VerifyError::Elsewhere { host: host.to_owned() })
 }
 
 /// Reads all volumes: those on one drive one after the other, the drives at the same time.
@@ -269,15 +250,13 @@ async fn await_repairs(
         if open == 0 {
             break;
         }
+        let mut note = format!("{open} of {count} damaged pieces still to be repaired");
+        if !awaited.is_empty() {
+            note += &format!("; {} must be turned on", awaited.join(", "));
+        }
         reporter.progress(Progress {
             phase: "waiting for repairs".into(),
-            note: Some(match awaited.is_empty() {
-                true => format!("{open} of {count} damaged pieces still to be repaired"),
-                false => format!(
-                    "{open} of {count} damaged pieces still to be repaired; {} must be turned on",
-                    awaited.join(", ")
-                ),
-            }),
+            note: Some(note),
             ..Progress::default()
         });
         tokio::time::sleep(LOOK).await;
@@ -309,39 +288,32 @@ async fn document(
 ) -> Result<VerifyDoc, Failure> {
     let volumes: BTreeSet<VolumeId> = plans.iter().map(|plan| plan.volume).collect();
     let (worker, asked) = (Arc::clone(engine), bad.clone());
-    let (repaired, missing, awaited, verdict) = engine
-        .core
-        .ask(move |node| {
-            let repaired = asked.iter().filter(|(_, shard)| stands(node, shard) == Some(true)).count();
-            let missing = node.wants().filter(|want| volumes.contains(&want.volume)).count();
-            let awaited = if missing > 0 { awaited(node) } else { Vec::new() };
-            let verdict = shoots::overall_verdict(node, &worker.names, worker.reading_key.as_ref());
-            (repaired as u64, missing as u64, awaited, verdict)
-        })
-        .await?;
+    let told = engine.core.ask(move |node| {
+        let repaired = asked.iter().filter(|(_, shard)| stands(node, shard) == Some(true)).count();
+        let missing = node.wants().filter(|want| volumes.contains(&want.volume)).count();
+        let awaited = if missing > 0 { awaited(node) } else { Vec::new() };
+        let verdict = shoots::overall_verdict(node, &worker.names, worker.reading_key.as_ref());
+        (repaired as u64, missing as u64, awaited, verdict)
+    });
+    let (repaired, missing, awaited, verdict) = told.await?;
     let path_of = |volume: &VolumeId| {
         let plan = plans.iter().find(|plan| plan.volume == *volume);
         plan.map(|plan| plan.path.display().to_string()).unwrap_or_default()
     };
     for (plan, found) in plans.iter().zip(found) {
-        unverified.extend(found.unverified.iter().take(MAX_TOLD).map(|reason| UnverifiedDoc {
-            volume: plan.volume.to_string(),
-            path: plan.path.display().to_string(),
-            reason: reason.clone(),
-        }));
+        let reasons = found.unverified.iter().take(MAX_TOLD);
+        unverified.extend(reasons.map(|reason| unverified_doc(plan.volume, &plan.path, reason)));
     }
+    let bad_shard = |(volume, shard): &(VolumeId, Shard)| BadShardDoc {
+        volume: volume.to_string(),
+        roll: shard.roll.to_string(),
+        index: shard.index,
+        path: path_of(volume),
+    };
     Ok(VerifyDoc {
         shards: found.iter().map(|found| found.shards).sum(),
         bytes: found.iter().map(|found| found.bytes).sum(),
-        bad: bad
-            .iter()
-            .map(|(volume, shard)| BadShardDoc {
-                volume: volume.to_string(),
-                roll: shard.roll.to_string(),
-                index: shard.index,
-                path: path_of(volume),
-            })
-            .collect(),
+        bad: bad.iter().map(bad_shard).collect(),
         repaired,
         missing,
         awaited,

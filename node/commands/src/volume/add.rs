@@ -36,63 +36,66 @@ pub struct VolumeAdd {
 impl Action for VolumeAdd {
     type Document = VolumesDoc;
 
+    /// Adds a volume: a new one, or one of this library that comes from another node, was ejected or retired here, or is mounted
+    /// elsewhere now. What it brings along is read and verified before it counts.
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-        add(app, &self.volume, reporter).await
+        let arg = parse_volume(&self.volume)?;
+        let failed =
+            |error: DriveError| Failure::caused(error, |reason| VolumeError::CannotBeAdded { reason });
+        let folder = arg.path.clone();
+        let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
+        check_name(&app.engine, &arg).await?;
+        let id = match known.map_err(|error| failed(error.into()))? {
+            Some(marker) if marker.library != app.library_id => {
+                return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
+            }
+            Some(marker) => {
+                refuse_copy(&app.engine, marker.volume, &arg.path, reporter).await?;
+                marker.volume
+            }
+            None => {
+                let (media, capacity, site) = (arg.media, arg.capacity, arg.site.clone());
+                let spec = VolumeSpec { library: app.library_id, media, capacity, site };
+                let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
+                made.shutdown().await;
+                made.id()
+            }
+        };
+        let marked = arg.clone();
+        blocking(move || mark(&marked)).await.map_err(failed)?;
+        arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
+        if app.volumes.get(&id).is_some() && (arg.media.is_some() || arg.capacity.is_some()) {
+            reporter.notice("This drive is in use: a new limit or kind applies once Safelight is restarted.");
+        }
+        if app.volumes.get(&id).is_none() {
+            let (store, path) = (Arc::clone(&app.store), arg.path.clone());
+            blocking(move || store.add_volume(id, &path)).await?;
+            app.volumes.expect(id, arg.path.clone());
+            open(&app.engine, id, arg.path.clone()).await;
+        }
+        if app.volumes.get(&id).is_none() {
+            let why = match app.volumes.all().remove(&id) {
+                Some((_, State::Unavailable(why))) => why,
+                _ => "it went away".into(),
+            };
+            return Err(
+                VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason: why }.into()
+            );
+        }
+        drives::check_drives(&app.engine, drives::trust_declared()).await?;
+        say_retired(&app.engine, Leaver::Volume(id), false).await?;
+        intake::take_in_shards(&app.engine, id, reporter).await?;
+        chosen(app, &BTreeSet::from([id])).await
     }
 }
 
 /// A node needs so long to find out that a drive was taken from it, and to say so.
 const NOTICE: Duration = Duration::from_secs(12);
 
-/// Adds a volume: a new one, or one of this library that comes from another node, was ejected or retired here, or is mounted
-/// elsewhere now. What it brings along is read and verified before it counts.
-pub async fn add(app: &Arc<App>, text: &str, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-    let arg = text.parse::<VolumeArg>().map_err(|error| {
-        Failure::caused(error, |reason| VolumeError::NotADrive { typed: text.to_owned(), reason })
-    })?;
-    let failed = |error: DriveError| Failure::caused(error, |reason| VolumeError::CannotBeAdded { reason });
-    let folder = arg.path.clone();
-    let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
-    check_name(&app.engine, &arg).await?;
-    let id = match known.map_err(|error| failed(error.into()))? {
-        Some(marker) if marker.library != app.library_id => {
-            return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
-        }
-        Some(marker) => {
-            refuse_copy(&app.engine, marker.volume, &arg.path, reporter).await?;
-            marker.volume
-        }
-        None => {
-            let (media, capacity, site) = (arg.media, arg.capacity, arg.site.clone());
-            let spec = VolumeSpec { library: app.library_id, media, capacity, site };
-            let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
-            made.shutdown().await;
-            made.id()
-        }
-    };
-    let marked = arg.clone();
-    blocking(move || mark(&marked)).await.map_err(failed)?;
-    arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
-    if app.volumes.get(&id).is_some() && (arg.media.is_some() || arg.capacity.is_some()) {
-        reporter.notice("This drive is in use: a new limit or kind applies once Safelight is restarted.");
-    }
-    if app.volumes.get(&id).is_none() {
-        let (store, path) = (Arc::clone(&app.store), arg.path.clone());
-        blocking(move || store.add_volume(id, &path)).await?;
-        app.volumes.expect(id, arg.path.clone());
-        open(&app.engine, id, arg.path.clone()).await;
-    }
-    if app.volumes.get(&id).is_none() {
-        let why = match app.volumes.all().remove(&id) {
-            Some((_, State::Unavailable(why))) => why,
-            _ => "it went away".into(),
-        };
-        return Err(VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason: why }.into());
-    }
-    drives::check_drives(&app.engine, drives::trust_declared()).await?;
-    say_retired(&app.engine, Leaver::Volume(id), false).await?;
-    intake::take_in_shards(&app.engine, id, reporter).await?;
-    chosen(app, &BTreeSet::from([id])).await
+/// A volume as it is typed: `PATH[,media=ssd][,capacity=4TB]`.
+pub(crate) fn parse_volume(text: &str) -> Result<VolumeArg, Failure> {
+    let refused = |reason| VolumeError::NotADrive { typed: text.to_owned(), reason };
+    text.parse::<VolumeArg>().map_err(|error| Failure::caused(error, refused))
 }
 
 /// Whether the drive may be called as was said, beside those that are open.
@@ -144,10 +147,8 @@ async fn refuse_copy(
         if since.elapsed() > NOTICE.min(reporter.patience()) || reporter.is_cancelled() {
             return Err(refused(user));
         }
-        reporter.progress(Progress {
-            phase: format!("waiting to hear whether this is {user}"),
-            ..Progress::default()
-        });
+        let phase = format!("waiting to hear whether this is {user}");
+        reporter.progress(Progress { phase, ..Progress::default() });
         tokio::time::sleep(PAUSE).await;
     }
     Ok(())

@@ -36,7 +36,34 @@ impl Action for VolumeEject {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-        eject(app, self.volume, reporter).await
+        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
+        let asked = app.core.ask(move |node| {
+            let id = find_volume(node, &here, &name)?;
+            let host = node.manifest().host_of(&id).map(|host| node.name_of(&host));
+            Ok::<_, Failure>((id, here.contains_key(&id), host.unwrap_or_else(|| "another computer".into())))
+        });
+        let (id, is_here, host) = asked.await??;
+        if !is_here {
+            return Err(VolumeError::Elsewhere { host }.into());
+        }
+        // Of one that was emptied before nobody is told once it is away.
+        let volume = described(app, id).await?;
+        if let Some(open) = app.volumes.get(&id) {
+            if let Some(job) = app.volumes.job() {
+                return Err(VolumeError::Busy { job: job.to_string() }.into());
+            }
+            drives::eject(&app.engine, open).await;
+        }
+        let since = Instant::now();
+        while !app.volumes.is_let_go(&id) {
+            if since.elapsed() > LETTING_GO.min(reporter.patience()) || reporter.is_cancelled() {
+                return Err(VolumeError::StillOpen.into());
+            }
+            reporter
+                .progress(Progress { phase: "closing the files on the drive".into(), ..Progress::default() });
+            tokio::time::sleep(PAUSE).await;
+        }
+        gone(app, VolumeDoc { state: VolumeState::Unavailable, ..volume }, true).await
     }
 }
 
@@ -50,8 +77,32 @@ pub struct VolumeLost {
 impl Action for VolumeLost {
     type Document = VolumeGoneDoc;
 
+    /// Nothing on it counts any more, on any node.
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-        give_up(app, self.volume).await
+        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
+        let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        if let Some(open) = app.volumes.get(&id) {
+            let place = open.dir().display();
+            return Err(VolumeError::InUse { drive: format!("the drive at {place}") }.into());
+        }
+        let asked = app.core.ask(move |node| {
+            let hung_on = node.manifest().volume(&id);
+            let own = hung_on.is_none_or(|(host, _)| host == node.id());
+            let used = hung_on.filter(|(host, info)| !own && info.absent == 0 && node.is_near(host));
+            (own, used.map(|(host, _)| node.name_of(&host)))
+        });
+        let (own, user) = asked.await?;
+        if !own {
+            rights::studio_only(app, "give up a drive of another computer")?;
+        }
+        if let Some(user) = user {
+            return Err(VolumeError::InUse { drive: format!("the drive on {user}") }.into());
+        }
+        let volume = described(app, id).await?;
+        let words = app.core.ask(move |node| node.give_up_records(&id)).await?;
+        app.core.settle(Event::Say(words)).await?;
+        app.volumes.set_left(id, true);
+        gone(app, VolumeDoc { state: VolumeState::Lost, ..volume }, false).await
     }
 }
 
@@ -66,7 +117,10 @@ impl Action for VolumeRetire {
     type Document = VolumesDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-        retire_volume(app, self.volume).await
+        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
+        let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        say_retired(&app.engine, Leaver::Volume(id), true).await?;
+        chosen(app, &BTreeSet::from([id])).await
     }
 }
 
@@ -87,88 +141,13 @@ const LETTING_GO: Duration = Duration::from_secs(60);
 /// Between two looks at what is waited for.
 pub const PAUSE: Duration = Duration::from_millis(100);
 
-/// Lets go of a volume, so that its drive can be unplugged.
-pub async fn eject(
-    app: &Arc<App>,
-    name: VolumeName,
-    reporter: &Reporter,
-) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-    let (here, name) = (app.volumes.all(), app.volumes.resolve(name).await);
-    let asked = app.core.ask(move |node| {
-        let id = find_volume(node, &here, &name)?;
-        let host = node.manifest().host_of(&id).map(|host| node.name_of(&host));
-        Ok::<_, Failure>((id, here.contains_key(&id), host.unwrap_or_else(|| "another computer".into())))
-    });
-    let (id, is_here, host) = asked.await??;
-    if !is_here {
-        return Err(VolumeError::Elsewhere { host }.into());
-    }
-    // Of one that was emptied before nobody is told once it is away.
-    let volume = described(app, id).await?;
-    if let Some(open) = app.volumes.get(&id) {
-        if let Some(job) = app.volumes.job() {
-            return Err(VolumeError::Busy { job: job.to_string() }.into());
-        }
-        drives::eject(&app.engine, open).await;
-    }
-    let since = Instant::now();
-    while !app.volumes.is_let_go(&id) {
-        if since.elapsed() > LETTING_GO.min(reporter.patience()) || reporter.is_cancelled() {
-            return Err(VolumeError::StillOpen.into());
-        }
-        reporter.progress(Progress { phase: "closing the files on the drive".into(), ..Progress::default() });
-        tokio::time::sleep(PAUSE).await;
-    }
-    gone(app, VolumeDoc { state: VolumeState::Unavailable, ..volume }, true).await
-}
-
-/// Gives up a volume that will not come back: nothing on it counts any more, on any node.
-pub async fn give_up(app: &Arc<App>, name: VolumeName) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-    let (here, name) = (app.volumes.all(), app.volumes.resolve(name).await);
-    let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
-    if let Some(open) = app.volumes.get(&id) {
-        let place = open.dir().display();
-        return Err(VolumeError::InUse { drive: format!("the drive at {place}") }.into());
-    }
-    let (own, user) = app
-        .core
-        .ask(move |node| {
-            let hung_on = node.manifest().volume(&id);
-            let own = hung_on.is_none_or(|(host, _)| host == node.id());
-            let used = hung_on.filter(|(host, info)| !own && info.absent == 0 && node.is_near(host));
-            (own, used.map(|(host, _)| node.name_of(&host)))
-        })
-        .await?;
-    if !own {
-        rights::studio_only(app, "give up a drive of another computer")?;
-    }
-    if let Some(user) = user {
-        return Err(VolumeError::InUse { drive: format!("the drive on {user}") }.into());
-    }
-    let volume = described(app, id).await?;
-    let words = app.core.ask(move |node| node.give_up_records(&id)).await?;
-    app.core.settle(Event::Say(words)).await?;
-    app.volumes.set_left(id, true);
-    gone(app, VolumeDoc { state: VolumeState::Lost, ..volume }, false).await
-}
-
 /// What is told of one volume.
 async fn described(app: &Arc<App>, id: VolumeId) -> Result<VolumeDoc, Failure> {
     let all = snapshot(app, status::no_shoots).await?.volumes;
-    all.into_iter()
-        .find(|volume| volume.id == id.to_string())
-        .ok_or_else(|| Failure::from(VolumeError::LeftBefore))
+    Ok(all.into_iter().find(|volume| volume.id == id.to_string()).ok_or(VolumeError::LeftBefore)?)
 }
 
 async fn gone(app: &Arc<App>, volume: VolumeDoc, unplug: bool) -> Result<Outcome<VolumeGoneDoc>, Failure> {
     let verdict = snapshot(app, |shoots| Ok(shoots.to_vec())).await?.verdict;
     Ok(Outcome::done(VolumeGoneDoc { volume, unplug, verdict }))
-}
-
-/// Lets a volume leave: it is emptied first, then it is no longer needed.
-async fn retire_volume(app: &Arc<App>, name: VolumeName) -> Result<Outcome<VolumesDoc>, Failure> {
-    let (here, name) = (app.volumes.all(), app.volumes.resolve(name).await);
-    let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
-    say_retired(&app.engine, Leaver::Volume(id), true).await?;
-    chosen(app, &BTreeSet::from([id])).await
 }

@@ -1,14 +1,19 @@
-//! `ingest`, and the preview of the names that it would give.
+//! Handlers of the requests that the library defines: `ingest` and the preview of its names, `restore` and `drill`.
 
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
+use safelight_engine::resolve::sites;
 use safelight_engine::settings;
+use safelight_library::drill::document::DrillDoc;
+use safelight_library::drill::{Drill, DrillOptions, rehearse};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, preview_names};
 use safelight_library::ingest::{Ingest, ingest};
 use safelight_library::naming::Rules;
+use safelight_library::restore::document::RestoreDoc;
+use safelight_library::restore::{Restore, restore};
 
 use crate::action::Action;
 use crate::app::App;
@@ -38,5 +43,26 @@ impl Action for IngestPreview {
             return Err(IngestError::NoPhotos { paths: String::new() }.into());
         }
         Ok(Outcome::done(IngestPreviewDoc { folder, files }))
+    }
+}
+
+impl Action for Restore {
+    type Document = RestoreDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
+        restore(&app.engine, self, reporter).await
+    }
+}
+
+impl Action for Drill {
+    type Document = DrillDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DrillDoc>, Failure> {
+        let _busy = app.scrubs.busy();
+        let without = sites(&[self.without])?.remove(0);
+        let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
+        let document = rehearse(&app.engine, terms, reporter).await?;
+        Ok(Outcome::judged(document.passed, document))
     }
 }
