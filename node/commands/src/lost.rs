@@ -27,7 +27,6 @@ impl Action for DeclareLost {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
         studio_only(app, "give up another computer")?;
-
         let found = app.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
         if found.contains(&app.me) {
             return Err(LostError::ItIsThisOne.into());

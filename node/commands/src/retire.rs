@@ -8,7 +8,7 @@ use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::RightsError;
-use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Body, Leaver, Retired};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -34,11 +34,11 @@ impl Action for Retire {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
         say_retired(&app.engine, Leaver::Node(id), true).await?;
-        let all =
-            app.core.ask(|node| node.manifest().volumes().into_iter().map(|(v, (n, _))| (v, n)).collect());
-        let all: Vec<(VolumeId, NodeId)> = all.await?;
-        chosen(app, &all.into_iter().filter(|(_, host)| *host == id).map(|(volume, _)| volume).collect())
-            .await
+        let own = app.core.ask(move |node| {
+            let all = node.manifest().volumes().into_iter();
+            all.filter(|(_, (host, _))| *host == id).map(|(volume, _)| volume).collect()
+        });
+        chosen(app, &own.await?).await
     }
 }
 

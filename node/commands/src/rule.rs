@@ -102,13 +102,8 @@ async fn show_rule(engine: &Arc<Engine>, shoot: Option<String>) -> Result<Outcom
         (now.map(|plan| plan.yearly_loss), advice)
     });
     let (yearly_loss, advice) = asked.await?;
-    Ok(Outcome::done(RuleDoc {
-        rule: rule.to_string(),
-        spend_percent: rule.spend,
-        shoot,
-        yearly_loss,
-        advice,
-    }))
+    let (rule, spend_percent) = (rule.to_string(), rule.spend);
+    Ok(Outcome::done(RuleDoc { rule, spend_percent, shoot, yearly_loss, advice }))
 }
 
 /// A volume at a site that is not there yet, for what-if questions.

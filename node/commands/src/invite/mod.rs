@@ -222,10 +222,9 @@ async fn answer(
 async fn answer_code(engine: &Arc<Engine>, text: &str) -> Result<Outcome<NewcomerDoc>, Failure> {
     let wrong = |error: InviteError| Failure::caused(error, |reason| InvitingError::WrongForm { reason });
     let code: ShortCode = text.parse().map_err(wrong)?;
-    let waiting = engine
-        .core
-        .ask(|node| node.newcomers(wall_millis()).map(|(invite, found)| (*invite, found.clone())).collect());
-    let waiting: Vec<_> = waiting.await?;
+    let owned = |(invite, found): (&Hash, &Newcomer)| (*invite, found.clone());
+    let waiting: Vec<_> =
+        engine.core.ask(move |node| node.newcomers(wall_millis()).map(owned).collect()).await?;
     if waiting.is_empty() {
         return Err(InvitingError::NobodyWaits.into());
     }

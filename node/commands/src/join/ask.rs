@@ -81,20 +81,13 @@ pub(super) fn usable(addresses: &[String]) -> Result<Vec<Address>, Failure> {
     if addresses.is_empty() { Err(JoinError::NoAddress.into()) } else { Ok(addresses) }
 }
 
-/// A network for a machine that is no member yet.
+/// A network for a machine that is no member yet. With `mdns` it finds its neighbours.
 pub(super) async fn network(
     secret: [u8; 32],
     library: LibraryId,
-    finds_neighbours: bool,
+    mdns: bool,
 ) -> Result<(NetHandle, Receiver<NetEvent>), Failure> {
-    let config = |listen| NetConfig {
-        secret,
-        listen,
-        called: None,
-        library,
-        mdns: finds_neighbours,
-        asks_router: false,
-    };
+    let config = |listen| NetConfig { secret, listen, called: None, library, mdns, asks_router: false };
     // On the usual port, so that it can be called. Another node may have it on this machine.
     let started = match Net::start(config(everywhere())).await {
         Err(NetError::Listen(_)) => Net::start(config(vec![([0, 0, 0, 0], 0).into()])).await,

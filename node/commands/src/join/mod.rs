@@ -145,7 +145,6 @@ impl Joining {
         }
         let keys = Keys { secret: *secret, library: invite.library, reading_key };
         let inviter = manifest.members().get(&invite.inviter).map(|member| member.site.clone());
-
         if plan.seeding {
             let standing = Body::Seeding(Seeding { node: node_id(secret), at: inviter });
             let key = SigningKey::from_bytes(secret);

@@ -42,6 +42,7 @@ pub fn status(
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
     let rolls = chosen.iter().flat_map(|shoot| shoot.rolls.iter().map(|roll| roll.roll));
     let (nodes, volumes) = (nodes(node, local), volumes(node, local));
+    let behind = versions::behind(&nodes).map(Advice::from);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
@@ -56,11 +57,7 @@ pub fn status(
             within: local.opens_at.is_none(),
             begins: local.opens_at.clone(),
         }),
-        warnings: warnings(node, &sight.judged)
-            .into_iter()
-            .chain(aged(&volumes))
-            .chain(versions::behind(&nodes).map(Advice::from))
-            .collect(),
+        warnings: warnings(node, &sight.judged).into_iter().chain(aged(&volumes)).chain(behind).collect(),
         nodes,
         volumes,
         risk,

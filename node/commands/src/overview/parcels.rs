@@ -65,13 +65,12 @@ fn lines_of(node: &Node, shoot: &ShootView) -> Vec<ParcelDoc> {
             by_vault.entry(by).or_default().push(roll);
         }
     }
+    let latest = |rolls: &[&Roll]| rolls.iter().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max();
     let line = |(by, rolls): (NodeId, Vec<&Roll>)| ParcelDoc {
         shoot: shoot.name.clone(),
         id: shoot.ids.first().map(ToString::to_string).unwrap_or_default(),
         taken_in_by: node.name_of(&by),
-        taken_in: format_time(
-            rolls.iter().filter_map(|roll| manifest.roll_timestamp(&roll.roll)).max().unwrap_or_default(),
-        ),
+        taken_in: format_time(latest(&rolls).unwrap_or_default()),
         files: rolls.iter().map(|roll| manifest.files_left(roll)).sum(),
         bytes: rolls.iter().map(|roll| node.real_bytes(roll)).fold(0, u64::saturating_add),
         waits: rolls.iter().any(|roll| node.waits_in_inbox(&roll.roll)),

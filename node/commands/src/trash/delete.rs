@@ -45,9 +45,8 @@ impl Action for Delete {
                 (rolls.collect(), found.files(), found.bytes(), true)
             }
             false => {
-                let listing =
-                    Listing::of(engine, &found, wait_for_catalogs(engine, &found.rolls, reporter).await?)
-                        .await?;
+                let lists = wait_for_catalogs(engine, &found.rolls, reporter).await?;
+                let listing = Listing::of(engine, &found, lists).await?;
                 let (chosen, missing) = choose(&found, &listing, &self.paths, shown(&found))?;
                 missing.iter().for_each(|missing| reporter.notice(missing));
                 (deleting(engine, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())

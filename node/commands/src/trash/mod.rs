@@ -37,15 +37,14 @@ impl Action for ListTrash {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TrashDoc>, Failure> {
-        let engine = &app.engine;
-        let (reader, moved) = (Arc::clone(engine), moved::moved(engine).await?);
-        let told = engine.core.ask(move |node| {
+        let (reader, moved) = (Arc::clone(&app.engine), moved::moved(&app.engine).await?);
+        let told = app.core.ask(move |node| {
             let contents = contents::contents(node, &reader.names, reader.reading_key.as_ref(), &moved);
             (contents, node.settings().quarantine / 1000, node.braked().is_some())
         });
         let (TrashContents { mut whole, partly }, quarantine_seconds, braked) = told.await?;
         let rolls: Vec<Roll> = partly.iter().map(|partly| partly.roll.clone()).collect();
-        let lists = named(engine, &rolls).await?;
+        let lists = named(&app.engine, &rolls).await?;
         whole.extend(partly.iter().flat_map(|partly| partly.told(lists.get(&partly.roll.roll))));
         Ok(Outcome::done(TrashDoc { trash: whole, quarantine_seconds, braked }))
     }

@@ -48,11 +48,10 @@ impl Action for Verify {
         let (plans, unavailable) = plan(engine, self.volume).await?;
         let found = read_all(engine, &plans, reporter).await?;
         let seconds = begun.elapsed().as_secs_f64();
-        let bad = plans
-            .iter()
-            .zip(&found)
-            .flat_map(|(plan, found)| found.bad.iter().map(|bad| (plan.volume, *bad)));
-        let bad: Vec<(VolumeId, Shard)> = bad.collect();
+        let mut bad = Vec::new();
+        for (plan, found) in plans.iter().zip(&found) {
+            bad.extend(found.bad.iter().map(|shard| (plan.volume, *shard)));
+        }
         await_repairs(engine, &bad, reporter).await?;
         let document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
         Ok(Outcome::judged(document.bad.is_empty() && document.unverified.is_empty(), document))
@@ -100,12 +99,12 @@ async fn plan(
         None => None,
         Some(name) => {
             let (known, name) = (here.clone(), engine.volumes.resolve(name).await);
-            let found =
-                engine.core.ask(move |node| (volumes::find_volume(node, &known, &name), hosts(node))).await?;
-            let volume = found.0?;
+            let asked = engine.core.ask(move |node| (volumes::find_volume(node, &known, &name), hosts(node)));
+            let (volume, hosts) = asked.await?;
+            let volume = volume?;
             match here.get(&volume) {
                 None => {
-                    let host = found.1.get(&volume).map_or("another computer", String::as_str).to_owned();
+                    let host = hosts.get(&volume).map_or("another computer", String::as_str).to_owned();
                     return Err(VerifyError::Elsewhere { host }.into());
                 }
                 Some((path, State::Unavailable(why))) => {
@@ -254,11 +253,8 @@ async fn await_repairs(
         if !awaited.is_empty() {
             note += &format!("; {} must be turned on", awaited.join(", "));
         }
-        reporter.progress(Progress {
-            phase: "waiting for repairs".into(),
-            note: Some(note),
-            ..Progress::default()
-        });
+        let phase = "waiting for repairs".into();
+        reporter.progress(Progress { phase, note: Some(note), ..Progress::default() });
         tokio::time::sleep(LOOK).await;
     }
     Ok(())

@@ -74,13 +74,11 @@ impl Action for VolumeAdd {
             open(&app.engine, id, arg.path.clone()).await;
         }
         if app.volumes.get(&id).is_none() {
-            let why = match app.volumes.all().remove(&id) {
+            let reason = match app.volumes.all().remove(&id) {
                 Some((_, State::Unavailable(why))) => why,
                 _ => "it went away".into(),
             };
-            return Err(
-                VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason: why }.into()
-            );
+            return Err(VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason }.into());
         }
         drives::check_drives(&app.engine, drives::trust_declared()).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;

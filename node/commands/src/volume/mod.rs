@@ -59,8 +59,8 @@ impl Action for VolumeEject {
             if since.elapsed() > LETTING_GO.min(reporter.patience()) || reporter.is_cancelled() {
                 return Err(VolumeError::StillOpen.into());
             }
-            reporter
-                .progress(Progress { phase: "closing the files on the drive".into(), ..Progress::default() });
+            let phase = "closing the files on the drive".into();
+            reporter.progress(Progress { phase, ..Progress::default() });
             tokio::time::sleep(PAUSE).await;
         }
         gone(app, VolumeDoc { state: VolumeState::Unavailable, ..volume }, true).await
