@@ -42,6 +42,7 @@ pub fn status(
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
     let rolls = chosen.iter().flat_map(|shoot| shoot.rolls.iter().map(|roll| roll.roll));
     let (nodes, volumes) = (nodes(node, local), volumes(node, local));
+    let behind = versions::behind(&nodes).map(Advice::from);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
@@ -56,11 +57,7 @@ pub fn status(
             within: local.opens_at.is_none(),
             begins: local.opens_at.clone(),
         }),
-        warnings: warnings(node, &sight.judged)
-            .into_iter()
-            .chain(aged(&volumes))
-            .chain(versions::behind(&nodes).map(Advice::from))
-            .collect(),
+        warnings: warnings(node, &sight.judged).into_iter().chain(aged(&volumes)).chain(behind).collect(),
         nodes,
         volumes,
         risk,
@@ -95,10 +92,7 @@ fn documents(
 
 /// What is deleted still takes room; where room is what a remedy asks for, that is worth knowing.
 fn tell_of_trash(node: &Node, shoots: &mut [ShootDoc]) {
-    let bytes = match shoots.iter().any(|shoot| shoot.remedy.is_some()) {
-        true => node.trash_bytes(),
-        false => 0,
-    };
+    let bytes = if shoots.iter().any(|shoot| shoot.remedy.is_some()) { node.trash_bytes() } else { 0 };
     for remedy in shoots.iter_mut().filter_map(|shoot| shoot.remedy.as_mut()).filter(|_| bytes > 0) {
         let bytes = units::bytes(bytes);
         remedy.push_str(&format!(" The trash takes {bytes}, which are freed in time (`{}`).", Step::Trash));
