@@ -22,7 +22,6 @@ pub struct ConfigArgs {
     value: Option<String>,
 }
 
-/// `config`.
 pub fn config(args: ConfigArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match (args.key, args.value) {
         (key, None) => global.ask(ConfigGet { key }, page),
@@ -41,6 +40,5 @@ pub(super) fn page(document: &ConfigDoc) -> String {
         let meaning = setting.meaning.as_ref().map(|meaning| format!(" ({meaning})")).unwrap_or_default();
         vec![setting.key.clone(), setting.value.clone() + &meaning, mark.to_owned(), setting.about.clone()]
     };
-    let rows: Vec<_> = document.settings.iter().map(row).collect();
-    table(&[("setting", Left), ("value", Left), ("", Left), ("", Left)], &rows)
+    table(&[("setting", Left), ("value", Left), ("", Left), ("", Left)], document.settings.iter().map(row))
 }

@@ -19,9 +19,8 @@ pub struct DemoArgs {
     photos: Option<PathBuf>,
 }
 
-/// `demo`.
 pub fn demo(args: DemoArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let outcome = demo::run(demo::Options { photos: args.photos, quiet: global.json })?;
+    let outcome = demo::run(args.photos, global.json)?;
     Ok(Shown::new(outcome.encode(), page))
 }
 
@@ -30,8 +29,8 @@ pub(super) fn page(document: &DemoDoc) -> String {
         let ok = if step.ok { "ok" } else { "FAILED" };
         vec![ok.to_owned(), format!("{:.1} s", step.seconds), step.name.clone()]
     };
-    let rows: Vec<_> = document.steps.iter().map(row).collect();
-    let mut text = table(&[("", Align::Left), ("", Align::Right), ("", Align::Left)], &rows);
+    let head = [("", Align::Left), ("", Align::Right), ("", Align::Left)];
+    let mut text = table(&head, document.steps.iter().map(row));
     let seconds: f64 = document.steps.iter().map(|step| step.seconds).sum();
     let photos = format!("{} ({})", counted(document.files, "file", "files"), bytes(document.bytes));
     text.push_str(&match document.passed {
@@ -43,11 +42,6 @@ pub(super) fn page(document: &DemoDoc) -> String {
         ),
         false => format!("\nThe demonstration FAILED with {photos}, after {seconds:.0} s"),
     });
-    match document.storage_factor {
-        Some(factor) => {
-            text.push_str(&format!(", and all drives together held {factor:.2} times the photos.\n"))
-        }
-        None => text.push_str(".\n"),
-    }
-    text
+    let held = |factor| format!(", and all drives together held {factor:.2} times the photos");
+    text + &document.storage_factor.map(held).unwrap_or_default() + ".\n"
 }

@@ -9,7 +9,6 @@ use super::args::GlobalArgs;
 use super::nodes::nodes_table;
 use super::output::Shown;
 
-/// `doctor`.
 pub fn doctor(global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Doctor {}, page)
 }

@@ -14,6 +14,7 @@ use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
+use super::table::untold;
 use super::values;
 use super::verify::safety;
 
@@ -33,12 +34,9 @@ pub struct DrillArgs {
 }
 
 impl DrillArgs {
-    /// `drill`.
     pub fn drill(self, global: &GlobalArgs) -> Result<Shown, Failure> {
-        let extent = match (self.all, self.sample) {
-            (true, _) => Extent::All,
-            (false, sample) => sample.map_or_else(Extent::default, Extent::Sample),
-        };
+        let extent =
+            if self.all { Extent::All } else { self.sample.map_or_else(Extent::default, Extent::Sample) };
         global.ask(Drill { without: self.without.name().to_owned(), extent }, page)
     }
 }
@@ -66,9 +64,7 @@ pub(super) fn page(document: &DrillDoc) -> String {
     );
     let lines = failures(&document.failed);
     lines.iter().take(MAX_TOLD).for_each(|line| text.push_str(&format!("  {line}\n")));
-    if lines.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", lines.len() - MAX_TOLD));
-    }
+    text.extend(untold(lines.len(), MAX_TOLD));
     text.push_str(safety(document.verdict));
     text
 }
@@ -127,12 +123,11 @@ pub(super) fn drills(document: &StatusDoc) -> String {
     }
     let mut text = String::from("\nDrills\n");
     for drill in &document.drills {
-        text.push_str(&match drill.passed {
+        let (without, age) = (plain(&drill.without), ago(drill.age_seconds));
+        text += &match drill.passed {
             true => format!("  {}\n", certificate(drill)),
-            false => {
-                format!("  without {}: FAILED {}, see above\n", plain(&drill.without), ago(drill.age_seconds))
-            }
-        });
+            false => format!("  without {without}: FAILED {age}, see above\n"),
+        };
         sites.retain(|site| site.to_lowercase() != drill.without.to_lowercase());
     }
     for site in sites {

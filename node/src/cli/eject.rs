@@ -24,7 +24,6 @@ struct EjectDoc {
     cards: Vec<Ejected>,
 }
 
-/// `eject`.
 pub fn eject(EjectArgs { mut cards }: EjectArgs) -> Result<Shown, Failure> {
     if cards.is_empty() {
         cards.extend(plugged_in().into_iter().map(|(folder, _)| folder));

@@ -24,7 +24,6 @@ pub struct FilesArgs {
     shoot: String,
 }
 
-/// `files`.
 pub fn files(args: FilesArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Files { shoot: args.shoot, versions_of: None }, page)
 }
@@ -39,18 +38,13 @@ pub struct VersionsArgs {
     file: String,
 }
 
-/// `versions`.
 pub fn versions(args: VersionsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Files { shoot: args.of.shoot, versions_of: Some(args.file) }, |document| {
         let row = |file: &FileDoc| {
-            vec![
-                file.taken_in.as_deref().map(moment).unwrap_or_default(),
-                bytes(file.bytes),
-                file.path.clone(),
-            ]
+            let taken_in = file.taken_in.as_deref().map(moment).unwrap_or_default();
+            vec![taken_in, bytes(file.bytes), file.path.clone()]
         };
-        let rows: Vec<_> = document.files.iter().map(row).collect();
-        table(&[("taken in", Left), ("size", Right), ("path", Left)], &rows)
+        table(&[("taken in", Left), ("size", Right), ("path", Left)], document.files.iter().map(row))
             + "To bring one back: safelight restore SHOOT --include PATH --to DIR\n"
     })
 }
@@ -68,9 +62,9 @@ pub(super) fn page(document: &FilesDoc) -> String {
         let taker = file.taken_in_by.clone().filter(|_| !head.is_empty()).unwrap_or_default();
         vec![bytes(file.bytes), file.hash.chars().take(HASH_DIGITS).collect(), file.path.clone(), taker]
     };
-    let rows: Vec<_> = document.files.iter().map(row).collect();
     let size: u64 = document.files.iter().map(|file| file.bytes).sum();
     let count = counted(document.files.len() as u64, "file", "files");
-    let table = table(&[("size", Right), ("blake3", Left), ("path", Left), (head, Left)], &rows);
+    let columns = [("size", Right), ("blake3", Left), ("path", Left), (head, Left)];
+    let table = table(&columns, document.files.iter().map(row));
     format!("{table}{count}, {}{by}\n", bytes(size))
 }

@@ -49,9 +49,8 @@ pub struct FindArgs {
 
 fn position(text: &str) -> Result<Position, String> {
     let degrees = |text: &str| text.trim().parse().ok();
-    let position = text
-        .split_once(',')
-        .and_then(|(north, east)| Position::from_degrees(degrees(north)?, degrees(east)?));
+    let halves = text.split_once(',');
+    let position = halves.and_then(|(north, east)| Position::from_degrees(degrees(north)?, degrees(east)?));
     position.ok_or_else(|| "write latitude and longitude, such as 48.8584,2.2945".into())
 }
 
@@ -59,13 +58,10 @@ fn metres(text: &str) -> Result<u32, String> {
     let read =
         |(unit, metres): (&str, f64)| Some(text.strip_suffix(unit)?.trim().parse::<f64>().ok()? * metres);
     let metres = [("km", 1000.0), ("mi", 1609.344), ("m", 1.0)].into_iter().find_map(read);
-    metres
-        .filter(|metres| *metres >= 1.0)
-        .map(|metres| metres as u32)
-        .ok_or_else(|| "write a distance such as 500m, 5km or 3mi".into())
+    let metres = metres.filter(|metres| *metres >= 1.0).map(|metres| metres as u32);
+    metres.ok_or_else(|| "write a distance such as 500m, 5km or 3mi".into())
 }
 
-/// `find`.
 pub fn find(args: FindArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let FindArgs { words, date, camera, kind, shoot, near, within, limit } = args;
     let near = near.map(|at| Circle { latitude_e7: at.latitude, longitude_e7: at.longitude, metres: within });
@@ -76,33 +72,22 @@ fn page(found: &FindDoc) -> String {
     let row = |file: &FoundDoc| {
         let minute: String = file.taken.replace('T', " ").chars().take("2026-11-21 14:30".len()).collect();
         let taken = if file.guessed { minute + "?" } else { minute };
-        vec![
-            file.shoot.clone(),
-            file.path.clone(),
-            taken,
-            bytes(file.bytes),
-            file.camera.clone().unwrap_or_default(),
-        ]
+        let camera = file.camera.clone().unwrap_or_default();
+        vec![file.shoot.clone(), file.path.clone(), taken, bytes(file.bytes), camera]
     };
     let rows: Vec<_> = found.files.iter().map(row).collect();
+    let head = [("shoot", Left), ("path", Left), ("taken", Left), ("size", Right), ("camera", Left)];
     let mut text = match found.total {
         0 => "Nothing found".to_owned(),
-        total => {
-            table(
-                &[("shoot", Left), ("path", Left), ("taken", Left), ("size", Right), ("camera", Left)],
-                &rows,
-            ) + &counted(total, "file", "files")
-        }
+        total => table(&head, &rows) + &counted(total, "file", "files"),
     };
     text += if found.total > rows.len() as u64 { "; --limit lists more of them.\n" } else { ".\n" };
     if found.files.iter().any(|file| file.guessed) {
         text += "? The file tells no date; this is when it was last changed.\n";
     }
     if !found.not_searched.is_empty() {
-        text += &format!(
-            "NOT searched, as their lists of files have not come yet: {}\n",
-            plain(&found.not_searched.join(", "))
-        );
+        let shoots = plain(&found.not_searched.join(", "));
+        text += &format!("NOT searched, as their lists of files have not come yet: {shoots}\n");
     }
     text
 }

@@ -48,7 +48,6 @@ enum InboxVerb {
 }
 
 impl InboxArgs {
-    /// `inbox`.
     pub fn inbox(self, global: &GlobalArgs) -> Result<Shown, Failure> {
         let decision = self.verb.map(|verb| match verb {
             InboxVerb::Accept { shoot, from, .. } => {
@@ -81,7 +80,7 @@ fn listed(document: &InboxDoc) -> String {
         text.push_str("The inbox is empty.\n");
         return text;
     }
-    text.push_str(&table(&HEAD, &document.inbox.iter().map(row).collect::<Vec<_>>()));
+    text.push_str(&table(&HEAD, document.inbox.iter().map(row)));
     if document.inbox.iter().any(|line| line.waits) {
         text.push_str("What WAITS is not protected before you accept it: keep the cards.\n");
     }

@@ -2,12 +2,12 @@
 //! library exists.
 
 use std::io;
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::{new_phrase, parse_phrase};
-use safelight_common::{Failure, Outcome, PhraseText};
+use safelight_common::{Failure, PhraseText};
 use safelight_engine::provision::MemberDoc;
 use safelight_engine::provision::init::{check_founding, found_library};
 
@@ -15,7 +15,7 @@ use super::args::GlobalArgs;
 use super::here::block_on;
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
-use super::phrase;
+use super::{phrase, question};
 
 /// `init`
 #[derive(Debug, Args)]
@@ -30,9 +30,8 @@ pub struct InitArgs {
     pub(super) phrase_out: Option<PathBuf>,
 }
 
-/// `init`.
 pub fn init(args: InitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    Ok(Shown::new(Outcome::done(create(args, global)?).encode(), page))
+    Ok(Shown::done(create(args, global)?, page))
 }
 
 /// Creates the library, once its phrase is in safe hands.
@@ -91,9 +90,7 @@ fn is_below(file: &Path, home: &Path) -> bool {
 
 /// Gives the phrase to a person at a terminal, who proves to have it.
 fn hand_over(phrase: &PhraseText) -> Result<(), Failure> {
-    let output = io::stdout();
-    let mut screen: Box<dyn Write> =
-        if output.is_terminal() { Box::new(output.lock()) } else { Box::new(io::stderr().lock()) };
+    let mut screen = question::screen();
     phrase::show_and_check(phrase, &mut io::stdin().lock(), &mut screen)
 }
 

@@ -135,10 +135,8 @@ fn admit(client: &Client, invite: &str, expires: &str) -> Result<Outcome, Failur
 /// Asks whether the screen of a newcomer shows the short code that this side worked out.
 pub(super) fn is_same(newcomer: &NewcomerDoc) -> Result<bool, Failure> {
     let who = name_of(newcomer);
-    ask(
-        &format!("{who} asks to become a studio of this library. Its screen shows a short code."),
-        &format!("Does it show {}?", plain(&newcomer.short_code)),
-    )
+    let situation = format!("{who} asks to become a studio of this library. Its screen shows a short code.");
+    ask(&situation, &format!("Does it show {}?", plain(&newcomer.short_code)))
 }
 
 fn name_of(newcomer: &NewcomerDoc) -> String {

@@ -4,7 +4,7 @@ use clap::Args;
 use safelight_commands::invite::document::NewcomersDoc;
 use safelight_commands::invite::{InviteAnswer, Newcomers};
 use safelight_commands::overview::newcomers::{NewcomerDoc, Welcome};
-use safelight_common::{Exit, Failure, Outcome};
+use safelight_common::{Exit, Failure};
 
 use super::args::GlobalArgs;
 use super::client::{Client, read};
@@ -23,7 +23,6 @@ pub struct AnswerArgs {
     no: bool,
 }
 
-/// `invite-answer`.
 pub fn answer(args: AnswerArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let client = global.client()?;
     let waiting: NewcomersDoc = read(client.perform(Newcomers {}.into(), |_| {}).map_err(too_old)?)?;
@@ -42,7 +41,7 @@ pub fn answer(args: AnswerArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     } else {
         waiting.newcomers
     };
-    Ok(Shown::new(Outcome::done(NewcomersDoc { newcomers: answered }).encode(), page))
+    Ok(Shown::done(NewcomersDoc { newcomers: answered }, page))
 }
 
 pub(super) fn page(document: &NewcomersDoc) -> String {

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use clap::Args;
 use safelight_commands::join::{Compare, Joining, JoiningDoc};
+use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Outcome};
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::{MemberDoc, key};
 
@@ -36,9 +36,8 @@ pub struct JoinArgs {
     pub(super) seeding: bool,
 }
 
-/// `join`.
 pub fn join(args: JoinArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    Ok(Shown::new(Outcome::done(enter(args, global)?).encode(), page))
+    Ok(Shown::done(enter(args, global)?, page))
 }
 
 /// Asks for the code of an invite.
@@ -87,12 +86,10 @@ fn is_accepted(compare: &Compare, global: &GlobalArgs) -> Result<bool, Failure> 
         tell(&compare.told());
         return Ok(true);
     }
-    ask(
-        &format!(
-            "The person who made the invite at {site} is asked, too. The short code is on the screen of `invite` there."
-        ),
-        &format!("Does the inviting screen show {code}?"),
-    )
+    let situation = format!(
+        "The person who made the invite at {site} is asked, too. The short code is on the screen of `invite` there."
+    );
+    ask(&situation, &format!("Does the inviting screen show {code}?"))
 }
 
 pub(super) fn page(_: &MemberDoc) -> String {
@@ -102,7 +99,5 @@ pub(super) fn page(_: &MemberDoc) -> String {
 /// `joining-id`, for a script to take as it is.
 pub fn joining_id(global: &GlobalArgs) -> Result<Shown, Failure> {
     let node = key::joining_id(&global.home()?)?.to_string();
-    Ok(Shown::new(Outcome::done(JoiningDoc { node }).encode(), |document: &JoiningDoc| {
-        format!("{}\n", plain(&document.node))
-    }))
+    Ok(Shown::done(JoiningDoc { node }, |document: &JoiningDoc| format!("{}\n", plain(&document.node))))
 }

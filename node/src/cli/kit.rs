@@ -11,7 +11,7 @@ use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::status::Status;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Outcome, PhraseText};
+use safelight_common::{Failure, PhraseText};
 use safelight_store::Store;
 use safelight_store::home::Home;
 use zeroize::Zeroizing;
@@ -55,10 +55,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
     let text = written(&phrase, &library, &known.map(|known| known.nodes).unwrap_or_default());
     let Some(out) = args.out else {
-        return Ok(Shown::new(
-            Outcome::done(KitDoc { library, text: Some(text.to_string()), out: None }).encode(),
-            page,
-        ));
+        return Ok(Shown::done(KitDoc { library, text: Some(text.to_string()), out: None }, page));
     };
     phrase::write_new(&out, text.as_bytes()).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
@@ -67,10 +64,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         }
         _ => Failure::new(format!("the page cannot be written to {}: {error}", out.display())),
     })?;
-    Ok(Shown::new(
-        Outcome::done(KitDoc { library, text: None, out: Some(out.display().to_string()) }).encode(),
-        page,
-    ))
+    Ok(Shown::done(KitDoc { library, text: None, out: Some(out.display().to_string()) }, page))
 }
 
 /// Computers whose address is in the picture.
@@ -88,10 +82,8 @@ struct Known {
 /// not answer costs them only.
 fn known(dir: &Path, timeout: Duration) -> Option<Known> {
     let home = Home::open(dir).ok()?;
-    let asked = Client::find(dir, timeout).and_then(|client| {
-        let status = client.perform(Status { shoot: None }.into(), |_| ())?;
-        read::<StatusDoc>(status)
-    });
+    let asked = Client::find(dir, timeout)
+        .and_then(|client| read::<StatusDoc>(client.perform(Status { shoot: None }.into(), |_| ())?));
     match asked {
         Ok(status) => Some(Known { library: status.library, nodes: status.nodes }),
         Err(failure) => {
@@ -174,9 +166,7 @@ fn addresses(nodes: &[NodeDoc]) -> String {
     }
     from_elsewhere.truncate(PICTURED);
     if let Some(picture) = qr::on_paper(&from_elsewhere.join("\n")).filter(|_| !from_elsewhere.is_empty()) {
-        text.push_str(&format!(
-            "\nAddresses for a phone's camera, those that work from anywhere:\n\n{picture}\n"
-        ));
+        text += &format!("\nAddresses for a phone's camera, those that work from anywhere:\n\n{picture}\n");
     }
     text
 }

@@ -43,7 +43,6 @@ enum LandingVerb {
     },
 }
 
-/// `landing`.
 pub fn landing(args: LandingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match args.verb {
         None => global.ask(LandingList {}, page),
@@ -59,10 +58,10 @@ fn page(document: &LandingsDoc) -> String {
     let row = |LandingDoc { folder, shoot, naming }: &LandingDoc| {
         vec![format!("/dav/drop/{}", plain(folder)), plain(shoot), plain(naming.as_deref().unwrap_or("none"))]
     };
-    let rows: Vec<_> = document.landings.iter().map(row).collect();
-    let mut text = match rows.is_empty() {
+    let rows = document.landings.iter().map(row);
+    let mut text = match document.landings.is_empty() {
         true => "There is no landing folder. Next: safelight landing add FOLDER --shoot NAME\n".to_owned(),
-        false => table(&[("WebDAV folder", Left), ("shoot", Left), ("working copy", Left)], &rows),
+        false => table(&[("WebDAV folder", Left), ("shoot", Left), ("working copy", Left)], rows),
     };
     text.extend((document.tally.found > 0).then(|| format!("{}\n", document.tally)));
     if document.waiting_files > 0 {

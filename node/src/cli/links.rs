@@ -54,16 +54,13 @@ enum LinksVerb {
     },
 }
 
-/// `send`.
 pub fn send(args: SendArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let SendArgs { shoot, files, expires: (expires, understood), password_file, max_downloads } = args;
     let password = password_file.as_deref().map(secret::password).transpose()?;
-    global
-        .ask(LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads }, sent)
-        .inspect(|_| tell(&understood.after("The link works for")))
+    let request = LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads };
+    global.ask(request, sent).inspect(|_| tell(&understood.after("The link works for")))
 }
 
-/// `links`.
 pub fn links(args: LinksArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match args.verb {
         None => global.ask(LinkList {}, list),
@@ -112,5 +109,5 @@ fn list(document: &ClientLinksDoc) -> String {
         ("until", Left),
         ("link", Left),
     ];
-    table(&head, &document.links.iter().map(row).collect::<Vec<_>>())
+    table(&head, document.links.iter().map(row))
 }

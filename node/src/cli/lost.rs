@@ -24,7 +24,6 @@ pub struct LostArgs {
     site: Option<Site>,
 }
 
-/// `lost`.
 pub fn lost(args: LostArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let site = args.site.map(|site| LostSubject::Site(site.name().to_owned()));
     let what = args.node.map(LostSubject::Node).or(site);

@@ -45,7 +45,6 @@ enum NamingVerb {
     Reset,
 }
 
-/// `naming`.
 pub fn naming(NamingArgs { verb, camera }: NamingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         None => global.ask(NamingShow {}, page),
@@ -59,11 +58,7 @@ pub fn naming(NamingArgs { verb, camera }: NamingArgs, global: &GlobalArgs) -> R
 fn page(rules: &Rules) -> String {
     let rest = if rules.cameras.is_empty() { "all" } else { "all others" }.to_owned();
     let all = rules.cameras.iter().chain([(&rest, &rules.template)]);
-    let rows: Vec<_> = all
-        .map(|(camera, template)| vec![camera.clone(), template.to_string(), template.example()])
-        .collect();
-    table(
-        &[("camera", Align::Left), ("names in the working folder", Align::Left), ("example", Align::Left)],
-        &rows,
-    )
+    let rows = all.map(|(camera, template)| vec![camera.clone(), template.to_string(), template.example()]);
+    let head = ["camera", "names in the working folder", "example"];
+    table(&head.map(|title| (title, Align::Left)), rows)
 }

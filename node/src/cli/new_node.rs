@@ -74,9 +74,8 @@ impl NewNodeArgs {
         self.ask_who()?;
         let Self { name, site, volumes } = self.or_volumes(|| Ok(vec![ask_folder()?]))?;
         let (Some(name), Some(site)) = (name, site) else {
-            return Err(Failure::usage(
-                "the name or the place of this computer is missing; nothing was made",
-            ));
+            let message = "the name or the place of this computer is missing; nothing was made";
+            return Err(Failure::usage(message));
         };
         NodePlan::parse(&name, &site, &volumes).inspect(|plan| plan.limits().for_each(|limit| tell(&limit)))
     }

@@ -39,7 +39,6 @@ enum NodesVerb {
     },
 }
 
-/// `nodes`.
 pub fn nodes(args: NodesArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match args.verb {
         None => global.ask(Nodes {}, page),
@@ -85,7 +84,6 @@ pub(super) fn nodes_table(nodes: &[NodeDoc]) -> String {
         let words = [&node.name, &node.site, &node.role, state, way, &version, &short(&node.id)];
         words.map(str::to_owned).to_vec()
     };
-    let rows: Vec<_> = nodes.iter().map(row).collect();
     let columns = ["computer", "place", "role", "", "connection", "version", "id"];
-    table(&columns.map(|column| (column, Left)), &rows)
+    table(&columns.map(|column| (column, Left)), nodes.iter().map(row))
 }

@@ -140,7 +140,6 @@ pub struct MailArgs {
     web: WebArgs,
 }
 
-/// `notify`.
 pub fn notify(verb: NotifyVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         NotifyVerb::Add(verb) => global.ask(add(verb)?, added),
@@ -177,9 +176,7 @@ impl MailArgs {
     fn request(self) -> Result<NotifyAdd, Failure> {
         let standard = PORTS.into_iter().find(|(encryption, _)| *encryption == self.encryption);
         let (server, port) = match self.server.contains(':') {
-            true => values::host_port(&self.server)
-                .map(|server| (server.host, server.port))
-                .map_err(Failure::usage)?,
+            true => values::host_port(&self.server).map(|at| (at.host, at.port)).map_err(Failure::usage)?,
             false => (self.server, standard.map_or(0, |(_, port)| port)),
         };
         let by_user = Some(&self.user).filter(|user| user.contains('@'));
@@ -233,8 +230,8 @@ pub(super) fn listed(document: &NotifyDoc) -> String {
         let waiting = if way.waiting > 0 { way.waiting.to_string() } else { String::new() };
         vec![way.name.clone(), way.to.clone(), state, waiting]
     };
-    let rows: Vec<_> = document.ways.iter().map(row).collect();
-    let mut text = table(&[("name", Left), ("to", Left), ("last message", Left), ("waiting", Right)], &rows);
+    let head = [("name", Left), ("to", Left), ("last message", Left), ("waiting", Right)];
+    let mut text = table(&head, document.ways.iter().map(row));
     for (way, reason) in document.ways.iter().filter_map(|way| Some((way, way.reason.as_ref()?))) {
         text.push_str(&format!("{}: {}. It is tried again by itself.\n", plain(&way.name), plain(reason)));
     }

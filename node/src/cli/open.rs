@@ -33,7 +33,6 @@ pub struct OpenArgs {
     run: RunArgs,
 }
 
-/// `open`.
 pub fn open(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match Home::open(&global.home()?) {
         Err(HomeError::HomeMissing { .. }) if !global.json => set_up(args, global),

@@ -9,6 +9,7 @@ use safelight_common::screen::{json_line, tell};
 use safelight_common::{Exit, Failure, Outcome};
 use safelight_core::shown::lines;
 use safelight_web::http::line::ErrorBody;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -32,6 +33,11 @@ impl Shown {
     pub fn new<T: DeserializeOwned + 'static>(outcome: Outcome, page: fn(&T) -> String) -> Self {
         let page = Page::Written(Box::new(move |document| Ok(page(&T::deserialize(document)?))));
         Self { outcome, page }
+    }
+
+    /// The same for a command that this process has done itself.
+    pub fn done<T: Serialize + DeserializeOwned + 'static>(document: T, page: fn(&T) -> String) -> Self {
+        Self::new(Outcome::done(document).encode(), page)
     }
 
     /// The same with something added to the document.
@@ -123,10 +129,7 @@ pub fn fail(failure: &Failure, json: bool) -> Exit {
 
 /// Prints a text that is an answer in itself.
 pub fn text(text: &str) -> Exit {
-    match print(text) {
-        Ok(()) => Exit::Done,
-        Err(failure) => fail(&failure, false),
-    }
+    print(text).map_or_else(|failure| fail(&failure, false), |()| Exit::Done)
 }
 
 fn print(text: &str) -> Result<(), Failure> {

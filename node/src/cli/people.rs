@@ -39,7 +39,6 @@ enum PeopleVerb {
     },
 }
 
-/// `people`.
 pub fn people(args: PeopleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match args.verb {
         None => global.ask(PeopleList {}, page),
@@ -54,7 +53,6 @@ fn page(PeopleDoc { people }: &PeopleDoc) -> String {
     if people.is_empty() {
         return "Nobody has a password here. Next: safelight people add NAME --role owner\n".into();
     }
-    let rows: Vec<_> =
-        people.iter().map(|person| vec![person.name.clone(), person.role.word().into()]).collect();
-    table(&[("name", Align::Left), ("role", Align::Left)], &rows)
+    let rows = people.iter().map(|person| vec![person.name.clone(), person.role.word().into()]);
+    table(&[("name", Align::Left), ("role", Align::Left)], rows)
 }

@@ -24,7 +24,6 @@ pub enum PhraseVerb {
     },
 }
 
-/// `phrase`.
 pub fn phrase(verb: PhraseVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     let PhraseVerb::Check { phrase_file } = verb;
     let words = match phrase_file {

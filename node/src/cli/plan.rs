@@ -13,10 +13,10 @@ use safelight_proto::vocabulary::Site;
 use super::args::GlobalArgs;
 use super::home::{absolute_volume, volume_name};
 use super::output::Shown;
-use super::shoots::name_or_sealed;
+use super::shoots::{name_or_sealed, verdict_words};
 use super::status::risk;
 use super::table::Align::{Left, Right};
-use super::table::table;
+use super::table::{table, untold};
 use super::values;
 
 /// `plan`
@@ -54,7 +54,6 @@ pub struct PlanLoseArgs {
     site: Option<Site>,
 }
 
-/// `plan`.
 pub fn plan(verb: PlanVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     let event = match verb {
         PlanVerb::Add { volumes, site } => {
@@ -83,16 +82,11 @@ pub(super) fn page(document: &PlanDoc) -> String {
     let short: Vec<&PlanShootDoc> =
         document.shoots.iter().filter(|shoot| shoot.after != Verdict::Safe).collect();
     for shoot in short.iter().take(MAX_TOLD) {
-        text.push_str(&format!(
-            "  {}: {}\n",
-            name_or_sealed(shoot.name.as_deref()),
-            change(shoot.before, shoot.after)
-        ));
+        let name = name_or_sealed(shoot.name.as_deref());
+        text += &format!("  {name}: {}\n", change(shoot.before, shoot.after));
         text.extend(shoot.reason.iter().map(|reason| format!("      {}\n", plain(reason))));
     }
-    if short.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", short.len() - MAX_TOLD));
-    }
+    text.extend(untold(short.len(), MAX_TOLD));
     let mut remedies: Vec<&str> = short.iter().filter_map(|shoot| shoot.remedy.as_deref()).collect();
     remedies.dedup();
     text.extend(remedies.iter().map(|remedy| format!("  Next: {}\n", plain(remedy))));
@@ -110,20 +104,16 @@ pub(super) fn page(document: &PlanDoc) -> String {
 }
 
 fn sentence(document: &PlanDoc) -> String {
-    let what: Vec<String> = document
-        .volumes
-        .iter()
-        .map(|volume| {
-            let whose = volume.node.as_deref().map(|node| format!("{}'s ", plain(node))).unwrap_or_default();
-            let size = bytes(volume.capacity_bytes);
-            format!("{whose}{} drive of {size} ({})", plain(&volume.media), plain(&volume.site))
-        })
-        .collect();
+    let drives = document.volumes.iter().map(|volume| {
+        let whose = volume.node.as_deref().map(|node| format!("{}'s ", plain(node))).unwrap_or_default();
+        let size = bytes(volume.capacity_bytes);
+        format!("{whose}{} drive of {size} ({})", plain(&volume.media), plain(&volume.site))
+    });
+    let what: Vec<String> = drives.collect();
     let what = if what.is_empty() { "nothing that holds photos".to_owned() } else { what.join(", ") };
     let event = match document.event.as_str() {
-        "add" => format!("If you add {what}"),
-        "lose" => format!("If you lose {what}"),
-        _ => format!("If you retire {what}"),
+        event @ ("add" | "lose") => event,
+        _ => "retire",
     };
     let shoots = document.shoots.len() as u64;
     let safe = document.shoots.iter().filter(|shoot| shoot.after == Verdict::Safe).count() as u64;
@@ -133,19 +123,13 @@ fn sentence(document: &PlanDoc) -> String {
         (_, 0) => format!("all {} end up safe", counted(shoots, "shoot", "shoots")),
         _ => format!("{safe} of {} end up safe", counted(shoots, "shoot", "shoots")),
     };
-    format!("{event}, {outcome}.")
+    format!("If you {event} {what}, {outcome}.")
 }
 
 fn change(before: Verdict, after: Verdict) -> String {
-    let word = |verdict| match verdict {
-        Verdict::Safe => "safe",
-        Verdict::CatchingUp => "being copied",
-        Verdict::AtRisk => "AT RISK",
-        Verdict::Lost => "LOST",
-    };
     match before == after {
-        true => format!("{} as it is now", word(after)),
-        false => format!("{} now, then {}", word(before), word(after)),
+        true => format!("{} as it is now", verdict_words(after)),
+        false => format!("{} now, then {}", verdict_words(before), verdict_words(after)),
     }
 }
 
@@ -190,9 +174,8 @@ pub(super) fn links(links: &[LinkDoc]) -> String {
         let from = format!("{} at {}", link.from.name, link.from.site);
         vec![from, to, bytes(link.bytes), why.to_owned(), time]
     };
-    let rows: Vec<_> = links.iter().map(row).collect();
     let head = [("from", Left), ("to", Left), ("size", Right), ("why", Left), ("time", Left)];
-    table(&head, &rows)
+    table(&head, links.iter().map(row))
 }
 
 fn on_the_way(lowest: &LowestDoc) -> String {

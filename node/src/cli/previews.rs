@@ -27,7 +27,6 @@ pub struct PreviewsArgs {
     large: bool,
 }
 
-/// `previews`.
 pub fn previews(args: PreviewsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Previews { shoot: args.shoot, to: absolute(&args.to)?, large: args.large }, page)
 }

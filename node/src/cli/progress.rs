@@ -33,7 +33,6 @@ impl Display {
         Self { bar, estimate: Estimate::default(), spoke: None }
     }
 
-    /// Shows one report.
     pub fn show(&mut self, report: Report) {
         match (report, &self.bar) {
             (Report::Notice(text), Some(bar)) => bar.println(plain(&text)),

@@ -77,15 +77,16 @@ pub fn say(text: &str) -> Result<(), Failure> {
     put(&format!("{text}\n"))
 }
 
-/// Shows a text where the person looks.
-fn put(text: &str) -> Result<(), Failure> {
+/// Where the person looks.
+pub fn screen() -> Box<dyn Write> {
     let output = io::stdout();
-    let mut screen: Box<dyn Write> =
-        if output.is_terminal() { Box::new(output.lock()) } else { Box::new(io::stderr().lock()) };
-    screen
-        .write_all(lines(text).as_bytes())
-        .and_then(|()| screen.flush())
-        .map_err(|error| Failure::new(format!("the screen cannot be written to: {error}")))
+    if output.is_terminal() { Box::new(output.lock()) } else { Box::new(io::stderr().lock()) }
+}
+
+fn put(text: &str) -> Result<(), Failure> {
+    let mut screen = screen();
+    let written = screen.write_all(lines(text).as_bytes()).and_then(|()| screen.flush());
+    written.map_err(|error| Failure::new(format!("the screen cannot be written to: {error}")))
 }
 
 #[cfg(test)]

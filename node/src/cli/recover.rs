@@ -53,7 +53,6 @@ pub struct RecoverArgs {
     name_template: Option<Template>,
 }
 
-/// `recover`.
 pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let RecoverArgs { phrase_file, mut peers, node, to, name_template } = args;
     if phrase_file.is_none() && !global.asks() {

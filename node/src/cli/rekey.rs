@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::parse_phrase;
 use safelight_commands::rekey::{RekeyDoc, rekey as renew};
+use safelight_common::Failure;
 use safelight_common::units::{plain, short};
-use safelight_common::{Failure, Outcome};
 use safelight_store::home::Home;
 
 use super::args::GlobalArgs;
@@ -22,11 +22,10 @@ pub struct RekeyArgs {
     phrase_file: PathBuf,
 }
 
-/// `rekey`.
 pub fn rekey(args: &RekeyArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let home = Home::open(&global.home()?)?;
     let phrase = parse_phrase(&phrase::read(&args.phrase_file)?)?;
-    Ok(Shown::new(Outcome::done(renew(&home, &phrase)?).encode(), page))
+    Ok(Shown::done(renew(&home, &phrase)?, page))
 }
 
 pub(super) fn page(document: &RekeyDoc) -> String {

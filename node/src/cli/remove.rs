@@ -36,7 +36,6 @@ pub struct RemoveArgs {
     keep_deleted: bool,
 }
 
-/// `remove`.
 pub fn remove(args: RemoveArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let RemoveArgs { node, phrase_file, stranger: mut strangers, mut keep_deleted } = args;
     let mut phrase = phrase_file.as_deref().map(phrase::read).transpose()?;
@@ -57,10 +56,8 @@ pub fn remove(args: RemoveArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
             strangers = strangers_among(&preview)?;
         }
         if preview.undeleted > 0 && !keep_deleted {
-            keep_deleted = ask(
-                "Photos were deleted there that can still be taken back.",
-                "Did you delete them yourself?",
-            )?;
+            let situation = "Photos were deleted there that can still be taken back.";
+            keep_deleted = ask(situation, "Did you delete them yourself?")?;
         }
         if phrase.is_none() && preview.removed.role == "studio" {
             say(
@@ -76,8 +73,7 @@ pub fn remove(args: RemoveArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 /// Who of those that it had let in or removed does not belong to the library: a thief may have done either.
 fn strangers_among(preview: &RemovalDoc) -> Result<Vec<String>, Failure> {
     let mut strangers = Vec::new();
-    let concerned = [(&preview.let_in, "let in"), (&preview.back, "removed")];
-    for (names, done) in concerned {
+    for (names, done) in [(&preview.let_in, "let in"), (&preview.back, "removed")] {
         for name in names {
             let situation = format!("It had {done} {}.", plain(name));
             if ask(&situation, "Is that a computer you do NOT know, to be shut out with it?")? {
@@ -113,9 +109,7 @@ fn stays(document: &RemovalDoc) -> String {
         text.push_str(&format!("It had let in {names}, and they stay. Remove any that you do not know.\n"));
     }
     if document.removed.role == "studio" {
-        text.push_str(
-            "A vault that only it had let in is shut out, too, and has to be invited again; `safelight status` names it.\n",
-        );
+        text += "A vault that only it had let in is shut out, too, and has to be invited again; `safelight status` names it.\n";
     }
     if !document.back.is_empty() {
         let names = some(&document.back);
@@ -133,9 +127,8 @@ fn stays(document: &RemovalDoc) -> String {
         // A shoot's rule is said for each of its ids.
         let rules: BTreeSet<String> = document.rules.iter().map(set_rule).collect();
         let rules = some(&Vec::from_iter(rules));
-        text.push_str(&format!(
-            "It had set these rules, and they stand: {rules}. To change them: safelight rule set\n"
-        ));
+        text +=
+            &format!("It had set these rules, and they stand: {rules}. To change them: safelight rule set\n");
     }
     if document.undeleted > 0 {
         text.push_str("Photos that were deleted there come back. Delete again what you did not want.\n");
@@ -144,9 +137,8 @@ fn stays(document: &RemovalDoc) -> String {
         text.push_str("Other photos that were deleted there stay deleted.\n");
     }
     if document.studios == 1 {
-        text.push_str(
-            "This computer is then your only studio: only it and the recovery phrase can open your photos.\n",
-        );
+        text +=
+            "This computer is then your only studio: only it and the recovery phrase can open your photos.\n";
     }
     text
 }

@@ -17,12 +17,10 @@ pub struct NodeArg {
     node: String,
 }
 
-/// `retire`.
 pub fn retire(args: NodeArg, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Retire { node: args.node }, volumes::page)
 }
 
-/// `moved`.
 pub fn moved(args: NodeArg, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Moved { node: args.node }, nodes::page)
 }

@@ -51,7 +51,6 @@ pub enum FullWord {
     Full,
 }
 
-/// `rule`.
 pub fn rule(verb: RuleVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         RuleVerb::Show { shoot } => global.ask(RuleShow { shoot }, page),
@@ -67,15 +66,13 @@ pub(super) fn page(document: &RuleDoc) -> String {
     let mut text = format!("The rule of {whose} is {}", plain(&document.rule));
     match document.spend_percent {
         Some(percent) => {
-            text.push_str(&format!("; spare room may buy more, up to {}x.\n", f64::from(percent) / 100.0))
+            text += &format!("; spare room may buy more, up to {}x.\n", f64::from(percent) / 100.0)
         }
         None => text.push_str(", with as little storage as that takes.\n"),
     }
     if let Some(chance) = document.yearly_loss {
         let chance = odds(chance);
-        text.push_str(&format!(
-            "Chance to lose photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n"
-        ));
+        text += &format!("Chance to lose photos within a year, with drives of 5 TB: {chance}. {NOT_IN_IT}\n");
     }
     text.extend(document.advice.as_deref().map(|advice| format!("{}\n", plain(advice))));
     text

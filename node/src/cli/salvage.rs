@@ -34,7 +34,6 @@ pub struct SalvageArgs {
     name_template: Option<Template>,
 }
 
-/// `salvage`.
 pub fn salvage(args: SalvageArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let SalvageArgs { dirs, phrase_file, to, name_template } = args;
     let phrase = parse_phrase(&phrase::read(&phrase_file)?)?;

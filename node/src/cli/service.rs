@@ -51,15 +51,12 @@ impl ScopeArgs {
     }
 }
 
-/// `service`.
 pub fn service(verb: ServiceVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     let of = |args: ScopeArgs| Service::new(args.scope(), &args.home(global)?);
     let document = match verb {
         ServiceVerb::Install(args) => of(args)?.install()?,
         ServiceVerb::Status(args) => of(args)?.status()?,
-        ServiceVerb::Uninstall(args) => {
-            return Ok(Shown::new(Outcome::done(of(args)?.uninstall()?).encode(), removed));
-        }
+        ServiceVerb::Uninstall(args) => return Ok(Shown::done(of(args)?.uninstall()?, removed)),
     };
     Ok(Shown::new(Outcome::judged(document.running, document).encode(), page))
 }
@@ -79,10 +76,7 @@ pub(super) fn page(document: &ServiceDoc) -> String {
     if !installed {
         return format!("Safelight does NOT start by itself.\nNext: safelight service install{flag}\n");
     }
-    let mut text = match running {
-        true => "Safelight runs".to_owned(),
-        false => "Safelight does NOT run".to_owned(),
-    };
+    let mut text = if *running { "Safelight runs" } else { "Safelight does NOT run" }.to_owned();
     text.push_str(&match enabled {
         true => format!(", and starts by itself when {when}.\n"),
         false => ", and does NOT start by itself.\n".to_owned(),

@@ -64,7 +64,6 @@ Then: safelight service install
 No computer is left, but drives are? safelight salvage --help
 ";
 
-/// `setup`.
 pub fn setup(args: SetupArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     if !global.asks() {
         check_complete(&args)?;
@@ -86,10 +85,9 @@ pub fn setup(args: SetupArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         },
     };
     node.ask_who()?;
-    let own = if usual == Start::Machine {
-        PathBuf::from("/srv")
-    } else {
-        std::env::home_dir().unwrap_or_default()
+    let own = match usual {
+        Start::Machine => PathBuf::from("/srv"),
+        _ => std::env::home_dir().unwrap_or_default(),
     };
     let node = node.or_volumes(|| ask_drives(&drives(&own)))?;
     let start = match start {
@@ -126,14 +124,11 @@ fn check_complete(args: &SetupArgs) -> Result<(), Failure> {
     if args.start.is_none() {
         missing.push("--start session|machine|no");
     }
-    match missing.is_empty() {
-        true => Ok(()),
-        false => Err(Failure::usage(format!(
-            "nobody is here to be asked; say also: {}; nothing was made",
-            missing.join(", ")
-        ))
-        .next("safelight setup --help")),
+    if missing.is_empty() {
+        return Ok(());
     }
+    let message = format!("nobody is here to be asked; say also: {}; nothing was made", missing.join(", "));
+    Err(Failure::usage(message).next("safelight setup --help"))
 }
 
 /// The data folder that fits the way in which Safelight starts.

@@ -54,7 +54,6 @@ pub enum ShootVerb {
     },
 }
 
-/// `shoot`.
 pub fn shoot(verb: ShootVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     let (shoot, into, how) = match verb {
         ShootVerb::Rename { shoot, name } => (shoot, name, Move::Rename),
@@ -68,10 +67,6 @@ pub fn shoot(verb: ShootVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 fn page(moved: &ShootMoveDoc) -> String {
     let files = counted(moved.files, "file", "files");
-    format!(
-        "{files} ({}) moved from \"{}\" to \"{}\".\n",
-        bytes(moved.bytes),
-        plain(&moved.shoot),
-        plain(&moved.into)
-    )
+    let (size, from, into) = (bytes(moved.bytes), plain(&moved.shoot), plain(&moved.into));
+    format!("{files} ({size}) moved from \"{from}\" to \"{into}\".\n")
 }

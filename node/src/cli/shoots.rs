@@ -15,7 +15,6 @@ use super::table::table;
 /// Where requests name shoots.
 const SHOOT_FIELDS: [&str; 4] = ["/shoot", "/what/shoot", "/first/shoot", "/into"];
 
-/// `shoots`.
 pub fn shoots(global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Shoots {}, page)
 }
@@ -38,7 +37,6 @@ pub(super) fn page(document: &ShootsDoc) -> String {
             short(&shoot.id),
         ]
     };
-    let rows: Vec<_> = document.shoots.iter().map(row).collect();
     let head = [
         ("shoot", Left),
         ("taken", Left),
@@ -48,7 +46,7 @@ pub(super) fn page(document: &ShootsDoc) -> String {
         ("", Left),
         ("id", Left),
     ];
-    table(&head, &rows)
+    table(&head, document.shoots.iter().map(row))
 }
 
 pub(super) fn verdict_words(verdict: Verdict) -> &'static str {
@@ -73,11 +71,8 @@ pub(super) fn ask_which(command: &Command, failure: Failure) -> Result<Command, 
     }
     let chosen = ask_for("Which shoot do you mean? Type its number, or Enter for none:", None, |typed| {
         let chosen = typed.parse::<usize>().ok().and_then(|number| candidates.get(number.checked_sub(1)?));
-        if chosen.is_some() || typed.is_empty() {
-            Ok(chosen)
-        } else {
-            Err("That is none of these numbers".into())
-        }
+        let fits = chosen.is_some() || typed.is_empty();
+        if fits { Ok(chosen) } else { Err("That is none of these numbers".into()) }
     })?;
     let again = || {
         let mut request = serde_json::to_value(command).ok()?;

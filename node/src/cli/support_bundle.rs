@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::support_bundle::{BundleDoc, SupportBundle};
+use safelight_common::Failure;
 use safelight_common::screen::json_line;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Outcome};
 use safelight_platform::fs::file;
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +52,7 @@ pub fn bundle(args: BundleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     })?;
     let file = args.file.display().to_string();
     let written = WrittenDoc { file, contents: bundle.contents, problem: bundle.problem };
-    Ok(Shown::new(Outcome::done(written).encode(), page))
+    Ok(Shown::done(written, page))
 }
 
 fn write(path: &Path, text: &str) -> io::Result<()> {

@@ -33,17 +33,14 @@ pub struct DeleteArgs {
     paths: Vec<String>,
 }
 
-/// `delete`.
 pub fn delete(args: DeleteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Delete { shoot: args.shoot, paths: args.paths }, deleted)
 }
 
-/// `undelete`.
 pub fn undelete(args: DeleteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Undelete { shoot: args.shoot, paths: args.paths }, undeleted)
 }
 
-/// `trash`.
 pub fn trash(global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(ListTrash {}, page)
 }
@@ -51,11 +48,10 @@ pub fn trash(global: &GlobalArgs) -> Result<Shown, Failure> {
 pub(super) fn deleted(document: &DeletionDoc) -> String {
     let name = name_or_sealed(document.shoot.as_deref());
     let (files, size) = (counted(document.files, "file", "files"), bytes(document.bytes));
-    let mut text = match &document.taken_in_by {
-        Some(vault) => format!(
-            "Refused {files} ({size}) that {} took into {name}: they are in the trash.\n",
-            plain(vault)
-        ),
+    let mut text = match document.taken_in_by.as_deref().map(plain) {
+        Some(vault) => {
+            format!("Refused {files} ({size}) that {vault} took into {name}: they are in the trash.\n")
+        }
         None => format!("Deleted {files} of {name} ({size}).\n"),
     };
     let time = about(Duration::from_secs(document.quarantine_seconds));
@@ -79,10 +75,8 @@ pub(super) fn undeleted(document: &UndeletionDoc) -> String {
     let files = counted(document.files, "file is", "files are");
     let mut text = format!("{files} back in {name} ({}).\n", bytes(document.bytes));
     if document.gone_files > 0 {
-        text.push_str(&format!(
-            "{} more are erased for good: their time in the trash was over.\n",
-            number(document.gone_files)
-        ));
+        let gone = number(document.gone_files);
+        text += &format!("{gone} more are erased for good: their time in the trash was over.\n");
     }
     text + "Next: safelight status\n"
 }
@@ -90,12 +84,10 @@ pub(super) fn undeleted(document: &UndeletionDoc) -> String {
 pub(super) fn page(document: &TrashDoc) -> String {
     let mut text = match document.trash.is_empty() {
         true => "The trash is empty.\n".to_owned(),
-        false => table(&HEAD, &document.trash.iter().map(row).collect::<Vec<_>>()),
+        false => table(&HEAD, document.trash.iter().map(row)),
     };
     if document.trash.iter().any(|line| line.stays.is_none()) {
-        text.push_str(
-            "To take a shoot back until then: safelight undelete SHOOT\nOnly time in which Safelight runs counts.\n",
-        );
+        text += "To take a shoot back until then: safelight undelete SHOOT\nOnly time in which Safelight runs counts.\n";
     }
     if document.braked {
         text.push_str(BRAKED);

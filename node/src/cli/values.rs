@@ -30,12 +30,11 @@ impl HostPort {
         let mut addresses: Vec<_> = (self.host.as_str(), self.port).to_socket_addrs()?.collect();
         addresses.sort();
         addresses.dedup();
-        match addresses.is_empty() {
-            true => {
-                Err(io::Error::new(io::ErrorKind::NotFound, format!("{} stands for no address", self.host)))
-            }
-            false => Ok(addresses),
+        if addresses.is_empty() {
+            let message = format!("{} stands for no address", self.host);
+            return Err(io::Error::new(io::ErrorKind::NotFound, message));
         }
+        Ok(addresses)
     }
 }
 
@@ -106,18 +105,15 @@ pub fn shoot(text: &str) -> Result<String, String> {
     }
 }
 
-/// A site.
 pub fn site(text: &str) -> Result<Site, String> {
     Site::new(text)
         .ok_or_else(|| format!("the name of a place has 1 to {} bytes and no control characters", Site::MAX))
 }
 
-/// A role.
 pub fn role(text: &str) -> Result<Role, String> {
     text.parse().map_err(|e| format!("{e}"))
 }
 
-/// A rule.
 pub fn rule(text: &str) -> Result<Rule, String> {
     Rule::from_str(text).map_err(|e| e.to_string())
 }

@@ -5,12 +5,13 @@ use std::time::Duration;
 use clap::Args;
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
-use safelight_common::units::{self, about, bytes, counted, number, plain};
+use safelight_common::units::{about, bytes, counted, number, plain, short};
 use safelight_common::{Failure, Verdict};
 
 use super::args::GlobalArgs;
 use super::home::volume_name;
 use super::output::Shown;
+use super::table::untold;
 
 /// Damaged pieces that are told one by one; all of them are in the JSON.
 const MAX_TOLD: usize = 50;
@@ -23,7 +24,6 @@ pub struct VerifyArgs {
     volume: Option<String>,
 }
 
-/// `verify`.
 pub fn verify(args: VerifyArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Verify { volume: args.volume.map(volume_name).transpose()? }, page)
 }
@@ -40,16 +40,9 @@ pub(super) fn page(document: &VerifyDoc) -> String {
         _ => format!("Checked {read} in {time}: {} DAMAGED or missing.\n", number(bad)),
     };
     for shard in document.bad.iter().take(MAX_TOLD) {
-        text.push_str(&format!(
-            "  {}: piece {} of {}\n",
-            plain(&shard.path),
-            shard.index,
-            units::short(&shard.roll)
-        ));
+        text += &format!("  {}: piece {} of {}\n", plain(&shard.path), shard.index, short(&shard.roll));
     }
-    if document.bad.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", document.bad.len() - MAX_TOLD));
-    }
+    text.extend(untold(document.bad.len(), MAX_TOLD));
     for left in &document.unverified {
         text.push_str(&format!("  NOT checked: {}: {}\n", plain(&left.path), plain(&left.reason)));
     }

@@ -47,7 +47,6 @@ pub enum VolumeVerb {
     },
 }
 
-/// `volume`.
 pub fn volume(verb: VolumeVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         VolumeVerb::Add { volume } => {
@@ -71,10 +70,8 @@ fn ejected(document: &VolumeGoneDoc) -> String {
         Verdict::AtRisk => "Some shoots are AT RISK while it is away.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other drive: keep it well, and bring it back.",
     };
-    format!(
-        "You can unmount and unplug {} now.\n{verdict}\nPlug it in again whenever you like.\n",
-        name(&document.volume)
-    )
+    let name = name(&document.volume);
+    format!("You can unmount and unplug {name} now.\n{verdict}\nPlug it in again whenever you like.\n")
 }
 
 fn lost(document: &VolumeGoneDoc) -> String {
@@ -86,9 +83,9 @@ fn lost(document: &VolumeGoneDoc) -> String {
         Verdict::AtRisk => "The drives that are left cannot protect everything.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
     };
+    let name = capitalized(&name(&document.volume));
     format!(
-        "{} counts no longer.\n{verdict}\nIf it turns up after all, plug it in: what is on it counts again.\n",
-        capitalized(&name(&document.volume))
+        "{name} counts no longer.\n{verdict}\nIf it turns up after all, plug it in: what is on it counts again.\n"
     )
 }
 

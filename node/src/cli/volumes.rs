@@ -10,7 +10,6 @@ use super::output::Shown;
 use super::table::Align::{Left, Right};
 use super::table::table;
 
-/// `volumes`.
 pub fn volumes(global: &GlobalArgs) -> Result<Shown, Failure> {
     global.ask(Volumes {}, page)
 }
@@ -19,10 +18,8 @@ pub(super) fn page(document: &VolumesDoc) -> String {
     let mut text = volumes_table(&document.volumes);
     let surplus: u64 = document.volumes.iter().filter_map(|volume| volume.surplus_bytes).sum();
     if surplus > 0 {
-        text.push_str(&format!(
-            "{} on this computer's drives are left over, and are freed in time.\n",
-            bytes(surplus)
-        ));
+        let size = bytes(surplus);
+        text += &format!("{size} on this computer's drives are left over, and are freed in time.\n");
     }
     if document.volumes.iter().any(|volume| volume.state == VolumeState::Leaving) {
         text.push_str(
@@ -32,14 +29,14 @@ pub(super) fn page(document: &VolumesDoc) -> String {
     }
     for volume in document.volumes.iter().filter(|volume| volume.replace) {
         let (id, days) = (short(&volume.id), volume.age_days.unwrap_or(0));
-        text.push_str(&format!(
+        text += &format!(
             "\nThe {} drive {id} ({}) is {} old: plan its replacement.\n\
              Next: add the new one with `safelight volume add`, then `safelight plan retire {id}` and `safelight volume \
              retire {id}`\n",
             plain(&volume.media),
             plain(&volume.site),
             age(days)
-        ));
+        );
     }
     text
 }
@@ -67,7 +64,6 @@ pub(super) fn volumes_table(volumes: &[VolumeDoc]) -> String {
             volume.path.clone().unwrap_or_default(),
         ]
     };
-    let rows: Vec<_> = volumes.iter().map(row).collect();
     let head = [
         ("drive", Left),
         ("computer", Left),
@@ -79,5 +75,5 @@ pub(super) fn volumes_table(volumes: &[VolumeDoc]) -> String {
         ("", Left),
         ("", Left),
     ];
-    table(&head, &rows)
+    table(&head, volumes.iter().map(row))
 }

@@ -61,7 +61,6 @@ pub enum WatchVerb {
     },
 }
 
-/// `watch`.
 pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         WatchVerb::Add { folder, shoot, name_template } => {
@@ -92,10 +91,8 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
 
 fn left_out(document: &LeftOutDoc) -> String {
     let files = counted(document.files, "file is", "files are");
-    format!(
-        "{files} left out: not backed up, and no longer a reason to warn you.\n{}",
-        not_backed_up(&document.not_backed_up)
-    )
+    let rest = not_backed_up(&document.not_backed_up);
+    format!("{files} left out: not backed up, and no longer a reason to warn you.\n{rest}")
 }
 
 pub(super) fn page(document: &WatchDoc) -> String {
@@ -111,12 +108,12 @@ pub(super) fn page(document: &WatchDoc) -> String {
         let state = problem.as_deref().map_or_else(|| "ok".into(), |why| format!("WAITS: {}", plain(why)));
         vec![path, plain(&folder.shoot), number(*files), state]
     };
-    let rows: Vec<_> = document.folders.iter().map(row).collect();
+    let rows = document.folders.iter().map(row);
     let tally = |one: &WatchedDoc| {
         format!("{}: {}\n", plain(&one.folder.path.as_path().display().to_string()), one.tally)
     };
     let tallies: String = document.folders.iter().filter(|one| one.tally.found > 0).map(tally).collect();
-    table(&[("folder", Left), ("shoot", Left), ("files since the start", Right), ("", Left)], &rows)
+    table(&[("folder", Left), ("shoot", Left), ("files since the start", Right), ("", Left)], rows)
         + &tallies
         + &cards.unwrap_or_default()
 }

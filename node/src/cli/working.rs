@@ -31,7 +31,6 @@ enum WorkingVerb {
     Forget,
 }
 
-/// `working`.
 pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let first = args.verb.map(|verb| match verb {
         WorkingVerb::Restore { shoot } => shoot.map_or(WorkingStep::RestoreMissing, WorkingStep::Shoot),
@@ -43,11 +42,8 @@ pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure>
 fn page(working: &WorkingDoc) -> String {
     let mut text: String = working.copied.iter().map(copied).collect();
     let files = counted(working.files, "file", "files");
-    text += &format!(
-        "The working folder {} has {files} of the library ({}).\n",
-        plain(&working.folder),
-        bytes(working.bytes)
-    );
+    let (folder, size) = (plain(&working.folder), bytes(working.bytes));
+    text += &format!("The working folder {folder} has {files} of the library ({size}).\n");
     text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
     text.extend((working.missing > 0).then(|| missing_question(working.missing).text + ".\n"));
     text.extend(working.problem.as_ref().map(|why| format!("NOT backed up: {}\n", plain(why))));
@@ -62,11 +58,8 @@ pub(super) fn copied(copy: &CopiedDoc) -> String {
             0 => String::new(),
             others => format!(" and {}", counted(others, "other folder", "other folders")),
         };
-        text += &format!(
-            "Ready to edit: {} in {}{others}\n",
-            counted(copy.files, "file", "files"),
-            plain(folder)
-        );
+        let files = counted(copy.files, "file", "files");
+        text += &format!("Ready to edit: {files} in {}{others}\n", plain(folder));
     }
     if let Some(why) = &copy.problem {
         text += &format!(

@@ -46,22 +46,15 @@ pub struct StepDoc {
     pub seconds: f64,
 }
 
-/// What `demo` was told.
-#[derive(Debug)]
-pub struct Options {
-    /// Photos to use; a shoot is made up when there are none.
-    pub photos: Option<PathBuf>,
-    /// Say nothing on the way.
-    pub quiet: bool,
-}
-
 /// Plays the demonstration to its end and clears everything away, also when it fails or is interrupted.
-pub fn run(options: Options) -> Result<Outcome<DemoDoc>, Failure> {
+///
+/// Without `photos` a shoot is made up; `quiet` says nothing on the way.
+pub fn run(photos: Option<PathBuf>, quiet: bool) -> Result<Outcome<DemoDoc>, Failure> {
     let interrupt = Interrupt::watch()
         .map_err(|error| Failure::new(format!("the demonstration cannot watch for Ctrl-C: {error}")))?;
-    let mut stage = Stage::set(interrupt, options.quiet)?;
-    let mut script = Script { document: DemoDoc::default(), quiet: options.quiet };
-    let played = play::play(&mut stage, &mut script, options.photos);
+    let mut stage = Stage::set(interrupt, quiet)?;
+    let mut script = Script { document: DemoDoc::default(), quiet };
+    let played = play::play(&mut stage, &mut script, photos);
     if let Err(failure) = &played {
         tell(&failure.told());
         stage.show_logs();

@@ -3,7 +3,6 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -66,10 +65,8 @@ pub fn play(stage: &mut Stage, script: &mut Script, given: Option<PathBuf>) -> R
     script.step("destroy the studio: its computer, its home, both drives", || {
         stage.destroy("studio", &["studio", "studio-ssd", "studio-hdd"])
     })?;
-    let recovered = script
-        .step("recover on a new computer, from the phrase and the two surviving places", || {
-            recover(stage, &vaults, long)
-        })?;
+    let name = "recover on a new computer, from the phrase and the two surviving places";
+    let recovered = script.step(name, || recover(stage, &vaults, long))?;
     script.step("compare every byte with the card", || same(stage, &card, &recovered))?;
     script.document.identical = true;
     Ok(())
@@ -141,11 +138,8 @@ fn until_safe(stage: &mut Stage, limit: Duration) -> Result<ShootDoc, Failure> {
     let deadline = Instant::now() + limit;
     loop {
         let status: StatusDoc = read(stage.ask("studio", &["status", SHOOT], SHORT)?)?;
-        let shoot = status
-            .shoots
-            .into_iter()
-            .next()
-            .ok_or_else(|| Failure::new("the shoot is not in the library"))?;
+        let shoot = status.shoots.into_iter().next();
+        let shoot = shoot.ok_or_else(|| Failure::new("the shoot is not in the library"))?;
         if shoot.verdict == Verdict::Safe && shoot.sites.iter().all(|site| site.survives) {
             return Ok(shoot);
         }
@@ -162,13 +156,9 @@ pub fn recover(stage: &mut Stage, vaults: &[String], limit: Duration) -> Result<
     args.extend(["--to".into(), stage.place("back").into()]);
     args.extend(volume(stage, "new-ssd", "ssd")?);
     let recovered: RecoverDoc = read(stage.watch("studio-2", &args, limit)?)?;
-    match recovered.restored.files_failed.first() {
-        None => Ok(recovered),
-        Some(file) => {
-            let count = recovered.restored.files_failed.len();
-            Err(Failure::new(format!("{count} files did not come back; the first: {}", file.error)))
-        }
-    }
+    let failed = &recovered.restored.files_failed;
+    let Some(first) = failed.first() else { return Ok(recovered) };
+    Err(Failure::new(format!("{} files did not come back; the first: {}", failed.len(), first.error)))
 }
 
 fn same(stage: &Stage, card: &Path, recovered: &RecoverDoc) -> Result<(), Failure> {
@@ -177,12 +167,8 @@ fn same(stage: &Stage, card: &Path, recovered: &RecoverDoc) -> Result<(), Failur
         let under = back.file_name().map(Path::new).unwrap_or(Path::new(""));
         let inside =
             |path: &str| Path::new(path).strip_prefix(under).map_or_else(|_| path.into(), Path::to_owned);
-        let renamed: BTreeMap<PathBuf, PathBuf> = recovered
-            .restored
-            .renamed
-            .iter()
-            .map(|file| (inside(&file.path), inside(&file.written_as)))
-            .collect();
+        let renamed = recovered.restored.renamed.iter();
+        let renamed = renamed.map(|file| (inside(&file.path), inside(&file.written_as))).collect();
         compare::differences(card, &back, &renamed, || interrupt.check())
     });
     match differences {

@@ -119,16 +119,12 @@ impl Stage {
     pub fn need_room(&self, bytes: u64) -> Result<(), Failure> {
         let free = Space::of(&self.dir)
             .map_err(|error| Failure::new(format!("the free room cannot be told: {error}")))?;
-        let free = free.free;
-        match free >= bytes {
-            true => Ok(()),
-            false => {
-                let gigabytes = |bytes: u64| bytes as f64 / 1e9;
-                let (need, free) = (gigabytes(bytes), gigabytes(free));
-                Err(Failure::new(format!("the demonstration needs {need:.1} GB and {free:.1} GB are free"))
-                    .next("name a folder on a larger drive in SAFELIGHT_DEMO_DIR"))
-            }
+        if free.free >= bytes {
+            return Ok(());
         }
+        let (need, free) = (bytes as f64 / 1e9, free.free as f64 / 1e9);
+        Err(Failure::new(format!("the demonstration needs {need:.1} GB and {free:.1} GB are free"))
+            .next("name a folder on a larger drive in SAFELIGHT_DEMO_DIR"))
     }
 
     /// Starts `run` on a home. It runs until it is destroyed or the stage is cleared.
@@ -144,20 +140,15 @@ impl Stage {
     }
 
     /// Performs a command of this program on a home, and gives its JSON. Exit code 3 is an answer, too.
-    pub fn ask<S: AsRef<OsStr>>(
-        &mut self,
-        home: &str,
-        args: &[S],
-        limit: Duration,
-    ) -> Result<Value, Failure> {
+    pub fn ask(&mut self, home: &str, args: &[impl AsRef<OsStr>], limit: Duration) -> Result<Value, Failure> {
         self.perform(home, args, limit, false)
     }
 
     /// Like [`Stage::ask`], with the command's progress shown to the person who watches.
-    pub fn watch<S: AsRef<OsStr>>(
+    pub fn watch(
         &mut self,
         home: &str,
-        args: &[S],
+        args: &[impl AsRef<OsStr>],
         limit: Duration,
     ) -> Result<Value, Failure> {
         self.perform(home, args, limit, true)
@@ -216,13 +207,10 @@ impl Stage {
         let mut logs: Vec<_> = entries.map(|entry| entry.path()).collect();
         logs.sort();
         for log in logs.iter().filter(|log| !log.to_string_lossy().ends_with("-answer")) {
+            let name = log.file_name().unwrap_or_default().display();
             match tail(log) {
                 Ok(text) if text.trim().is_empty() => {}
-                Ok(text) => tell(&format!(
-                    "--- {}\n{}",
-                    log.file_name().unwrap_or_default().display(),
-                    text.trim_end()
-                )),
+                Ok(text) => tell(&format!("--- {name}\n{}", text.trim_end())),
                 Err(error) => tell(&format!("--- {} cannot be read: {error}", log.display())),
             }
         }
@@ -303,8 +291,7 @@ fn stop(mut child: Child, deadline: Instant) -> io::Result<()> {
     while child.try_wait()?.is_none() {
         if Instant::now() >= deadline {
             child.kill()?;
-            child.wait()?;
-            return Ok(());
+            return child.wait().map(drop);
         }
         thread::sleep(LOOK_PAUSE);
     }

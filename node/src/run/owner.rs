@@ -33,11 +33,8 @@ pub fn become_owner(home: &Path) -> Result<(), Failure> {
 /// The folders that the variables name.
 fn drives() -> Vec<PathBuf> {
     let folder = |drive: &String| drive.split(',').next().map(|path| path.trim().into());
-    container::drives(env::vars_os())
-        .iter()
-        .filter_map(folder)
-        .filter(|path: &PathBuf| path.is_absolute())
-        .collect()
+    let drives = container::drives(env::vars_os());
+    drives.iter().filter_map(folder).filter(|path: &PathBuf| path.is_absolute()).collect()
 }
 
 /// Gives away what is ours on a drive, and the folder itself if nothing else is in it: the rest belongs to others.

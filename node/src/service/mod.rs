@@ -17,7 +17,7 @@ use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use self::systemctl::{Manager, Standing};
+use self::systemctl::Manager;
 use crate::run::owner::hand_over_drive;
 
 /// What the service is called.
@@ -83,20 +83,32 @@ impl Service {
 
     /// How it stands.
     pub fn status(&self) -> Result<ServiceDoc, Failure> {
-        Ok(self.document(&self.manager().look()?))
+        let standing = Manager(self.scope).look()?;
+        let said = |property: &str| Some(standing.get(property).to_owned()).filter(|text| !text.is_empty());
+        Ok(ServiceDoc {
+            scope: self.scope,
+            installed: standing.get("LoadState") == "loaded",
+            enabled: standing.get("UnitFileState") == "enabled",
+            running: standing.is_running(),
+            says: said("StatusText").filter(|_| standing.is_running()),
+            unit: said("FragmentPath"),
+            home: self.home.display().to_string(),
+            has_library: Home::open(&self.home).is_ok(),
+            runs_without_login: self.scope == Scope::Machine || runs_without_login(),
+        })
     }
 
     /// Whether it could be installed; changes nothing.
     pub fn check(&self) -> Result<(), Failure> {
         self.check_rights()?;
-        self.manager().look()?;
+        Manager(self.scope).look()?;
         Ok(())
     }
 
     /// Installs it, or puts the service of this program in the place of an older one, and starts it if there is a library.
     pub fn install(&self) -> Result<ServiceDoc, Failure> {
         self.check_rights()?;
-        let manager = self.manager();
+        let manager = Manager(self.scope);
         let before = manager.look()?;
         let has_library = match (self.scope, Home::open(&self.home)) {
             (_, Ok(home)) if !before.is_running() && home.is_locked()? => {
@@ -124,7 +136,7 @@ impl Service {
     /// Removes the service and nothing else.
     pub fn uninstall(&self) -> Result<ServiceDoc, Failure> {
         self.check_rights()?;
-        let manager = self.manager();
+        let manager = Manager(self.scope);
         if manager.look()?.get("LoadState") != "not-found" {
             manager.perform(&["disable", "--now", UNIT])?;
         }
@@ -135,30 +147,8 @@ impl Service {
         self.status()
     }
 
-    fn manager(&self) -> Manager {
-        Manager(self.scope)
-    }
-
-    fn document(&self, standing: &Standing) -> ServiceDoc {
-        let said = |property: &str| Some(standing.get(property).to_owned()).filter(|text| !text.is_empty());
-        ServiceDoc {
-            scope: self.scope,
-            installed: standing.get("LoadState") == "loaded",
-            enabled: standing.get("UnitFileState") == "enabled",
-            running: standing.is_running(),
-            says: said("StatusText").filter(|_| standing.is_running()),
-            unit: said("FragmentPath"),
-            home: self.home.display().to_string(),
-            has_library: Home::open(&self.home).is_ok(),
-            runs_without_login: self.scope == Scope::Machine || runs_without_login(),
-        }
-    }
-
     fn check_rights(&self) -> Result<(), ServiceError> {
-        match self.scope == Scope::Machine && !is_root() {
-            true => Err(ServiceError::NeedsRoot),
-            false => Ok(()),
-        }
+        if self.scope == Scope::Machine && !is_root() { Err(ServiceError::NeedsRoot) } else { Ok(()) }
     }
 
     fn unit_file(&self) -> Result<PathBuf, ServiceError> {
@@ -194,10 +184,9 @@ impl Service {
             false => write(&self.unit_file()?, &unit::of_machine(&program))?,
         }
         let account = machine_account()?;
-        for (folder, mode) in [(&*self.home, 0o700), (Path::new(DRIVE), 0o700)] {
-            let made = fs::create_dir_all(folder)
-                .and_then(|()| set_mode(folder, mode))
-                .and_then(|()| give(folder, account));
+        for folder in [&*self.home, Path::new(DRIVE)] {
+            let made = fs::create_dir_all(folder).and_then(|()| set_mode(folder, 0o700));
+            let made = made.and_then(|()| give(folder, account));
             made.map_err(|error| file_error(folder, &error))?;
         }
         let volumes: Vec<PathBuf> = match has_library {

@@ -28,17 +28,13 @@ pub fn of_session(program: &str, home: &str) -> String {
             "WantedBy=multi-user.target" => text.push_str("WantedBy=default.target\n"),
             line if line.starts_with("ConditionPathExists=") => {
                 // Such a path stands without quotes.
-                text.push_str(&line.replace(HOME, &home.replace('%', "%%")));
-                text.push('\n');
+                text += &(line.replace(HOME, &home.replace('%', "%%")) + "\n");
             }
             line if line.starts_with("Environment=") => {
                 let home = home.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%");
                 text.push_str(&format!("Environment=\"SAFELIGHT_HOME={home}\"\n"));
             }
-            line => {
-                text.push_str(&line.replace(PROGRAM, &escaped(program)));
-                text.push('\n');
-            }
+            line => text += &(line.replace(PROGRAM, &escaped(program)) + "\n"),
         }
     }
     text

@@ -41,11 +41,8 @@ impl Fields {
 
     /// Every value of a field, exactly as it came.
     pub fn all(&self, name: &str) -> Vec<String> {
-        self.0
-            .iter()
-            .filter(|(key, value)| key == name && !value.is_empty())
-            .map(|(_, value)| value.to_string())
-            .collect()
+        let filled = self.0.iter().filter(|(key, value)| key == name && !value.is_empty());
+        filled.map(|(_, value)| value.to_string()).collect()
     }
 
     /// Empty where there is none.
@@ -97,13 +94,8 @@ impl Fields {
     /// A link to the same page with one field changed.
     pub fn with(&self, name: &str, value: &str) -> String {
         let others = self.0.iter().filter(|(key, _)| key != name).map(|(key, value)| (key, value.as_str()));
-        format!(
-            "?{}",
-            form_urlencoded::Serializer::new(String::new())
-                .extend_pairs(others)
-                .append_pair(name, value)
-                .finish()
-        )
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        format!("?{}", query.extend_pairs(others).append_pair(name, value).finish())
     }
 
     /// A word, read as the API reads it.

@@ -26,14 +26,10 @@ pub fn ingest(
 
 pub fn page(document: &ArchiveTakenDoc) -> String {
     let shoots = &document.shoots;
-    let (files, size) =
-        (shoots.iter().map(|shoot| shoot.files_new).sum(), shoots.iter().map(|shoot| shoot.bytes).sum());
-    let mut text = format!(
-        "{} taken in: {} ({}).\n",
-        counted(shoots.len() as u64, "shoot", "shoots"),
-        counted(files, "new file", "new files"),
-        bytes(size)
-    );
+    let count = counted(shoots.len() as u64, "shoot", "shoots");
+    let files = counted(shoots.iter().map(|shoot| shoot.files_new).sum(), "new file", "new files");
+    let size = bytes(shoots.iter().map(|shoot| shoot.bytes).sum());
+    let mut text = format!("{count} taken in: {files} ({size}).\n");
     if !document.taken_in_before.is_empty() {
         let before = counted(document.taken_in_before.len() as u64, "shoot was", "shoots were");
         text.push_str(&format!("{before} in the library already.\n"));

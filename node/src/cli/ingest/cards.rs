@@ -51,13 +51,10 @@ fn told(card: &CardDoc) -> String {
 /// The shoot that has the photos of the newest card; else its day, and the job of the `last` shoot.
 fn proposal(cards: &[CardDoc], last: Option<&str>) -> Option<String> {
     let newest = cards.iter().max_by_key(|card| (&card.day, &card.looks_like))?;
-    let job = last
-        .unwrap_or_default()
-        .trim_start_matches(|letter: char| letter.is_ascii_digit() || "-_ ".contains(letter));
-    newest
-        .looks_like
-        .clone()
-        .or_else(|| Some(format!("{} {job}", newest.day.as_ref()?).trim_end().to_owned()))
+    let is_of_date = |letter: char| letter.is_ascii_digit() || "-_ ".contains(letter);
+    let job = last.unwrap_or_default().trim_start_matches(is_of_date);
+    let by_day = || Some(format!("{} {job}", newest.day.as_ref()?).trim_end().to_owned());
+    newest.looks_like.clone().or_else(by_day)
 }
 
 /// Asks what the shoot is called. A name that differs from a known one by a slip of the hand is asked about: a shoot in two
@@ -67,13 +64,9 @@ pub fn ask_name(client: &Client, cards: &[CardDoc]) -> Result<String, Failure> {
     let last = known.iter().max_by_key(|known| &known.last_taken).and_then(|last| last.shoot.name.as_deref());
     let name = ask_for("What is the shoot called?", proposal(cards, last).as_deref(), values::shoot)?;
     let known: Vec<String> = known.into_iter().filter_map(|known| known.shoot.name).collect();
-    match meant(&name, &known) {
-        Some(known) => {
-            let situation = format!("There is a shoot called \"{}\".", quoted(known));
-            Ok(if ask(&situation, "Do these photos belong to it?")? { known.clone() } else { name })
-        }
-        None => Ok(name),
-    }
+    let Some(known) = meant(&name, &known) else { return Ok(name) };
+    let situation = format!("There is a shoot called \"{}\".", quoted(known));
+    Ok(if ask(&situation, "Do these photos belong to it?")? { known.clone() } else { name })
 }
 
 /// The known shoot that somebody seems to mean who typed `name`. Other digits are another shoot, as in dates.

@@ -77,16 +77,14 @@ pub struct IngestArgs {
 
 /// A camera, and the seconds to add to its dates.
 fn clock(text: &str) -> Result<(String, i64), String> {
-    let shift =
-        text.rsplit_once('=').filter(|(body, _)| !body.trim().is_empty()).and_then(|(body, shift)| {
-            let (sign, span) = shift
-                .strip_prefix('+')
-                .map(|span| (1, span))
-                .or(shift.strip_prefix('-').map(|span| (-1, span)))?;
-            let seconds = u32::try_from(values::duration(span).ok()?.as_secs()).ok()?;
-            Some((body.trim().to_owned(), sign * i64::from(seconds)))
-        });
-    shift.ok_or_else(|| "write the camera and what to add to its clock, such as R6=+1h or Z8=-2m30s".into())
+    let read = || {
+        let (body, shift) = text.rsplit_once('=').filter(|(body, _)| !body.trim().is_empty())?;
+        let sign = if shift.starts_with('-') { -1 } else { 1 };
+        let span = values::duration(shift.strip_prefix(['+', '-'])?).ok()?;
+        let seconds = u32::try_from(span.as_secs()).ok()?;
+        Some((body.trim().to_owned(), sign * i64::from(seconds)))
+    };
+    read().ok_or_else(|| "write the camera and what to add to its clock, such as R6=+1h or Z8=-2m30s".into())
 }
 
 /// What the node has done, and this command after it.
@@ -99,7 +97,6 @@ struct Done {
     ejected: Vec<Ejected>,
 }
 
-/// `ingest`.
 pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let IngestArgs { paths, shoot, shoot_per_folder, wait, report, .. } = args;
     let options = Options {
@@ -116,10 +113,9 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         return archive::ingest(&paths, wait, options, global);
     }
     if shoot.is_none() && !global.asks() {
-        return Err(Failure::usage(
-            "say which cards or folders to take in, and the shoot they belong to; nothing was stored",
-        )
-        .next("safelight ingest CARD --shoot NAME"));
+        let message =
+            "say which cards or folders to take in, and the shoot they belong to; nothing was stored";
+        return Err(Failure::usage(message).next("safelight ingest CARD --shoot NAME"));
     }
     let (paths, cards) = match paths.is_empty() {
         true => cards::find(&global.client()?, global)?,
@@ -143,9 +139,8 @@ fn take_in(
     global: &GlobalArgs,
 ) -> Result<Shown, Failure> {
     if let Some(Err(error)) = reports.as_ref().map(std::fs::create_dir_all) {
-        return Err(Failure::usage(format!(
-            "the folder for the report cannot be made: {error}; nothing was stored"
-        )));
+        let message = format!("the folder for the report cannot be made: {error}; nothing was stored");
+        return Err(Failure::usage(message));
     }
     let outcome = global.perform(request.clone().into())?;
     let (exit, mut ingest): (Exit, IngestDoc) = (outcome.exit, read(outcome)?);

@@ -45,11 +45,9 @@ fn text(ingest: &IngestDoc) -> String {
     let mut text = text::page(ingest);
     for card in &ingest.sources {
         text += &format!("\n{}: XXH64, bytes, path\n", plain(&card.path));
-        text.extend(
-            card.taken
-                .iter()
-                .map(|file| format!("{} {:>13}  {}\n", file.xxh64, file.bytes, plain(&file.path))),
-        );
+        for file in &card.taken {
+            text += &format!("{} {:>13}  {}\n", file.xxh64, file.bytes, plain(&file.path));
+        }
     }
     text
 }

@@ -6,19 +6,15 @@ use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
 use safelight_library::ingest::preview::IngestPreviewDoc;
 
 use crate::cli::restore::failed;
-use crate::cli::table::{Align, table};
+use crate::cli::table::{Align, table, untold};
 use crate::cli::working::copied;
 
 /// Cards and names that are told one by one; all of them are in the JSON.
 const MAX_TOLD: usize = 50;
 
 pub fn page(document: &IngestDoc) -> String {
-    let mut text = format!(
-        "{} stored in {} ({})",
-        counted(document.files_new, "new file", "new files"),
-        plain(&document.shoot),
-        bytes(document.bytes)
-    );
+    let files = counted(document.files_new, "new file", "new files");
+    let mut text = format!("{files} stored in {} ({})", plain(&document.shoot), bytes(document.bytes));
     if document.files_known > 0 {
         text.push_str(&format!("; {} in the library already", counted(document.files_known, "was", "were")));
     }
@@ -62,23 +58,18 @@ fn sources(sources: &[IngestSourceDoc]) -> String {
             Some(problem) => format!("  KEEP {path}: {}\n", plain(problem)),
             None => {
                 let second = if source.safe_to_format { "[x] safe to format" } else { "[ ] not safe yet" };
-                format!(
-                    "  {path}: {}  [x] copied and verified here  {second}\n",
-                    counted(source.files, "file", "files")
-                )
+                let files = counted(source.files, "file", "files");
+                format!("  {path}: {files}  [x] copied and verified here  {second}\n")
             }
         };
-        let alone = source.only_here.filter(|frames| *frames > 0);
-        line.extend(
-            alone.map(|frames| format!("    {} only on {path}\n", counted(frames, "frame", "frames"))),
-        );
+        let alone =
+            source.only_here.filter(|frames| *frames > 0).map(|frames| counted(frames, "frame", "frames"));
+        line.extend(alone.map(|frames| format!("    {frames} only on {path}\n")));
         line
     };
     let (keep, whole): (Vec<_>, Vec<_>) = sources.iter().partition(|source| source.problem.is_some());
     let mut text: String = keep.into_iter().chain(whole).take(MAX_TOLD).map(line).collect();
-    if sources.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", sources.len() - MAX_TOLD));
-    }
+    text.extend(untold(sources.len(), MAX_TOLD));
     text
 }
 

@@ -13,9 +13,11 @@ use safelight_library::restore::document::{FailedFileDoc, RestoreDoc};
 use safelight_library::restore::{Restore, Selection};
 use safelight_proto::vocabulary::Site;
 
+pub(super) use self::owner::note_owner;
 use super::args::GlobalArgs;
 use super::home::absolute;
 use super::output::Shown;
+use super::table::untold;
 use super::{complete, values};
 
 /// Files that are told one by one; all of them are in the JSON.
@@ -54,7 +56,6 @@ pub struct RestoreArgs {
     name_template: Option<Template>,
 }
 
-/// `restore`.
 pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let request = Restore {
         what: args.shoot.map_or(Selection::All, Selection::Shoot),
@@ -77,20 +78,12 @@ pub(super) fn hand_over(document: &RestoreDoc) -> String {
     document.hand_over.as_deref().map_or_else(String::new, |text| format!("{}\n", plain(text)))
 }
 
-/// Says in the document how the files in `to` are handed over, where that is needed.
-pub(super) fn note_owner(document: &mut serde_json::Value, to: &std::path::Path) {
-    owner::hand_over(document, to);
-}
-
 pub(super) fn came_back(document: &RestoreDoc) -> String {
-    let time = Duration::from_secs_f64(document.seconds.clamp(0.0, 1e9));
+    let seconds = Duration::from_secs_f64(document.seconds.clamp(0.0, 1e9)).as_secs_f64();
     let files = counted(document.files, "file", "files");
     let all = if document.files_failed.is_empty() { "All " } else { "" };
-    let mut text = format!(
-        "{all}{files} came back ({}) in {:.1} s, each one checked.\n",
-        bytes(document.bytes),
-        time.as_secs_f64()
-    );
+    let size = bytes(document.bytes);
+    let mut text = format!("{all}{files} came back ({size}) in {seconds:.1} s, each one checked.\n");
     if document.files_kept > 0 {
         let kept = counted(document.files_kept, "file was", "files were");
         text.push_str(&format!("{kept} there already, and left as they are.\n"));
@@ -103,11 +96,9 @@ pub(super) fn came_back(document: &RestoreDoc) -> String {
     if document.renamed.len() > MAX_TOLD {
         text.push_str(&format!("  and {} more under other names\n", document.renamed.len() - MAX_TOLD));
     }
-    let sources: Vec<_> = document
-        .sources
-        .iter()
-        .map(|source| format!("{} from {}", bytes(source.bytes), plain(&source.site)))
-        .collect();
+    let sources = document.sources.iter();
+    let sources: Vec<_> =
+        sources.map(|source| format!("{} from {}", bytes(source.bytes), plain(&source.site))).collect();
     if !sources.is_empty() {
         text.push_str(&format!("Read {}.\n", sources.join(", ")));
     }
@@ -123,8 +114,6 @@ pub(super) fn failed(files: &[FailedFileDoc], heading: impl Fn(u64) -> String) -
     for file in files.iter().take(MAX_TOLD) {
         text.push_str(&format!("  {}: {}\n", plain(&file.path), plain(&file.error)));
     }
-    if files.len() > MAX_TOLD {
-        text.push_str(&format!("  and {} more; --json lists them all\n", files.len() - MAX_TOLD));
-    }
+    text.extend(untold(files.len(), MAX_TOLD));
     text
 }

@@ -10,7 +10,7 @@ use safelight_platform::process::user_id;
 use serde_json::Value;
 
 /// Adds to the document of what came back into `to` how the files are handed over, where that is needed.
-pub fn hand_over(document: &mut Value, to: &Path) {
+pub fn note_owner(document: &mut Value, to: &Path) {
     let Some(file) = document["private_file"].as_str() else { return };
     // A folder that is closed does not show its files, and has their owner.
     let owner = fs::symlink_metadata(to.join(file)).or_else(|_| fs::metadata(to)).map(|meta| owner_of(&meta));
@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn nothing_is_said_where_all_files_had_rights() {
         let mut document = json!({"files": 1});
-        hand_over(&mut document, Path::new("/"));
+        note_owner(&mut document, Path::new("/"));
         assert_eq!(document, json!({"files": 1}));
     }
 }

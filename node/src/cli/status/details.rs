@@ -20,16 +20,13 @@ pub fn details(document: &StatusDoc) -> String {
     let mut text = format!("\nRule {}\n", plain(&document.rule));
     if !document.transfers.is_empty() {
         let begins = document.hours.as_ref().and_then(|hours| hours.begins.as_deref());
-        text.push_str(&format!(
-            "\nBeing copied\n{}",
-            transfers(&document.transfers, &document.nodes, begins)
-        ));
+        text += &format!("\nBeing copied\n{}", transfers(&document.transfers, &document.nodes, begins));
     }
     if let Some(hours) = document.hours.as_ref().filter(|hours| !hours.within && !document.work.is_empty()) {
-        text.push_str(&format!(
+        text += &format!(
             "  Copying waits for its hours ({}). Restores and photos in danger do not wait.\n",
             plain(&hours.limit)
-        ));
+        );
     }
     if !document.work.is_empty() {
         text.push_str(&format!("\nTo be done\n{}", links(&document.work)));
@@ -58,8 +55,7 @@ fn transfers(transfers: &[TransferDoc], nodes: &[NodeDoc], begins: Option<&str>)
         let left = left.or_else(waits).unwrap_or_else(|| "no estimate yet".into());
         vec![name, bytes(transfer.bytes_done), bytes(transfer.bytes_total), left]
     };
-    let rows: Vec<_> = transfers.iter().map(row).collect();
-    table(&[("with", Left), ("done", Right), ("of", Right), ("left", Left)], &rows)
+    table(&[("with", Left), ("done", Right), ("of", Right), ("left", Left)], transfers.iter().map(row))
 }
 
 /// Each place, what stands there, and whether everything survives its loss.
@@ -73,11 +69,8 @@ fn places(document: &StatusDoc) -> String {
     }
     let row = |site: &&str| {
         let nodes = document.nodes.iter().filter(|node| node.site == *site);
-        let (mut here, mut online) = (0, 0);
-        for node in nodes {
-            here += 1;
-            online += u64::from(node.state == NodeState::Online);
-        }
+        let here = nodes.clone().count() as u64;
+        let online = nodes.filter(|node| node.state == NodeState::Online).count();
         let drives = document.volumes.iter().filter(|volume| volume.site == *site).count() as u64;
         let falls = |shoot: &&shoots::ShootDoc| {
             shoot.sites.iter().any(|survival| survival.site == *site && !survival.survives)
@@ -91,6 +84,5 @@ fn places(document: &StatusDoc) -> String {
         let online = format!("{online} of {} online", counted(here, "computer", "computers"));
         vec![(*site).to_owned(), online, counted(drives, "drive", "drives"), loss]
     };
-    let rows: Vec<_> = names.iter().map(row).collect();
-    table(&[("place", Left), ("computers", Left), ("drives", Left), ("", Left)], &rows)
+    table(&[("place", Left), ("computers", Left), ("drives", Left), ("", Left)], names.iter().map(row))
 }

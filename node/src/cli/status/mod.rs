@@ -31,7 +31,6 @@ pub struct StatusArgs {
     details: bool,
 }
 
-/// `status`.
 pub fn status(args: StatusArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let page = if args.details || global.verbose > 0 { in_full } else { page };
     global.ask(Status { shoot: args.shoot }, page)
@@ -62,9 +61,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     document.warnings.iter().for_each(|warning| text.push_str(&format!("- {}\n", plain(warning))));
     text.extend(backlog::left_out(&document.not_backed_up));
     if document.trust_declared {
-        text.push_str(
-            "- This is a demonstration: places and drives are taken as declared, and prove nothing\n",
-        );
+        text += "- This is a demonstration: places and drives are taken as declared, and prove nothing\n";
     }
     text
 }

@@ -20,12 +20,11 @@ pub fn risk(risk: &RiskDoc, settled: bool) -> String {
         rows.push(line("together", risk.total));
     }
     let mut text =
-        format!("\nChance to lose any shoot within a year\n{}", table(&[("", Left), ("", Left)], &rows));
+        format!("\nChance to lose any shoot within a year\n{}", table(&[("", Left), ("", Left)], rows));
     text.extend(risk.assumptions.as_ref().map(assumptions));
     if risk.amber && settled {
-        text.push_str(
-            "  That is more than 1 in 1,000. One more place or a stricter rule helps: safelight rule show\n",
-        );
+        text +=
+            "  That is more than 1 in 1,000. One more place or a stricter rule helps: safelight rule show\n";
     }
     text
 }
@@ -45,7 +44,7 @@ pub fn change(risk: &PlanRiskDoc) -> String {
     };
     let by_cause = |risk: &RiskDoc| {
         let rows = [line(HARDWARE, risk.hardware_and_sites), line(DEPARTURE, risk.departure)];
-        table(&[("", Left), ("", Left)], &rows)
+        table(&[("", Left), ("", Left)], rows)
     };
     let then = risk.after.as_ref().filter(|risk| risk.departure > 0.0).map(by_cause).unwrap_or_default();
     format!("{sentence}\n{then}{NOT_IN_IT}\n")

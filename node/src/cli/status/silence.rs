@@ -35,19 +35,13 @@ pub fn silent(document: &StatusDoc) -> String {
         text.push_str(&format!("  and {} more\n", silent.len() - MAX_TOLD));
     }
     let safe = document.shoots.iter().filter(|shoot| shoot.verdict == Verdict::Safe);
-    let (mut all, mut weaker) = (0, 0);
-    for shoot in safe {
-        all += 1;
-        weaker += u64::from(!shoot.safe_without_silent);
-    }
+    let (all, weaker) = (safe.clone().count(), safe.filter(|shoot| !shoot.safe_without_silent).count());
     let without = if silent.len() == 1 { "it" } else { "them" };
     match (all, weaker) {
         (0, _) => {}
         (_, 0) => text.push_str(&format!("  What is safe stays safe without {without}.\n")),
         (1, _) => text.push_str(&format!("  Without {without} your shoot would not be safe.\n")),
-        (_, _) => {
-            text.push_str(&format!("  Without {without} {weaker} of {all} safe shoots would not be safe.\n"))
-        }
+        (_, _) => text += &format!("  Without {without} {weaker} of {all} safe shoots would not be safe.\n"),
     }
     text
 }

@@ -49,11 +49,8 @@ pub fn page(status: &StatusDoc) -> String {
         .value(&[("version", env!("CARGO_PKG_VERSION"))], 1);
     page.metric("safelight_all_safe", "1 while every shoot is safe and no file waits to be backed up.")
         .value(&[], u8::from(status.verdict == Verdict::Safe));
-    page.metric(
-        "safelight_files_not_backed_up",
-        "Files that were handed to this computer and are not in the library.",
-    )
-    .value(&[], status.not_backed_up.files);
+    let about = "Files that were handed to this computer and are not in the library.";
+    page.metric("safelight_files_not_backed_up", about).value(&[], status.not_backed_up.files);
     shoots(&mut page, status);
     nodes(&mut page, status);
     drives(&mut page, &status.volumes);
@@ -127,12 +124,8 @@ fn drives(page: &mut Page, drives: &[VolumeDoc]) {
         let mut metric = page.metric(name, about);
         for drive in drives {
             let node = drive.node_name.as_deref().unwrap_or(&drive.node);
-            let labels = [
-                ("drive", drive.id.as_str()),
-                ("node", node),
-                ("site", &drive.site),
-                ("media", &drive.media),
-            ];
+            let VolumeDoc { id, site, media, .. } = drive;
+            let labels = [("drive", id.as_str()), ("node", node), ("site", site), ("media", media)];
             if let Some(value) = value(drive) {
                 metric.value(&labels, value);
             }

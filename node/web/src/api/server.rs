@@ -200,10 +200,8 @@ impl Api {
         let announced =
             head.headers.get(header::CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
         if announced.is_some_and(|length: u64| length > MAX_REQUEST as u64) {
-            return Err((
-                StatusCode::PAYLOAD_TOO_LARGE,
-                ApiError::TooLarge { most_bytes: MAX_REQUEST }.into(),
-            ));
+            let too_large = ApiError::TooLarge { most_bytes: MAX_REQUEST };
+            return Err((StatusCode::PAYLOAD_TOO_LARGE, too_large.into()));
         }
         Ok((body::command(body, self.body_time).await?, self.permit()?))
     }

@@ -11,6 +11,7 @@ use safelight_commands::{Action, Command};
 use safelight_common::{DEFAULT_TIMEOUT, Exit, blocking};
 use safelight_library::ingest::Ingest;
 use safelight_platform::device::removable;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -66,12 +67,6 @@ impl Card {
     }
 }
 
-impl View {
-    pub fn of<D: DeserializeOwned>(show: impl Fn(&D, &Page) -> Markup + Send + Sync + 'static) -> Self {
-        Self::Document(Box::new(move |document, page| Some(show(&D::deserialize(document).ok()?, page))))
-    }
-}
-
 impl Task {
     pub fn new(title: impl Into<String>, back: &str, command: impl Into<Command>) -> Self {
         Self { title: title.into(), back: back.into(), command: command.into(), view: View::Back }
@@ -83,18 +78,18 @@ impl Task {
         command: A,
         show: impl Fn(&A::Document, &Page) -> Markup + Send + Sync + 'static,
     ) -> Self {
-        Self { view: View::of(show), ..Self::new(title, back, command) }
+        let view = View::Document(Box::new(move |document, page| {
+            Some(show(&A::Document::deserialize(document).ok()?, page))
+        }));
+        Self { view, ..Self::new(title, back, command) }
     }
 
     /// Begins it, and leads to the page that tells how it goes.
     pub async fn begin(self, page: &Page) -> Result<Redirect, Refusal> {
         let begun = page.dashboard.jobs.start(page, self, DEFAULT_TIMEOUT).await?;
         let is_done = begun.job.exit_within(QUICK).await == Some(Exit::Done);
-        Ok(Redirect::to(&if is_done && matches!(begun.view, View::Back) {
-            begun.way_back()
-        } else {
-            begun.url()
-        }))
+        let goes_back = is_done && matches!(begun.view, View::Back);
+        Ok(Redirect::to(&if goes_back { begun.way_back() } else { begun.url() }))
     }
 }
 

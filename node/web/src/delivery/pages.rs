@@ -61,9 +61,8 @@ pub fn password(link: &Link, was_wrong: bool) -> Markup {
 
 /// Made once for all visitors, however slowly they take it. Blocks.
 pub(super) fn gallery(guest: &Guest) -> Bytes {
-    guest.gallery.pages[usize::from(guest.may_download())]
-        .get_or_init(|| sheet(guest).into_string().into())
-        .clone()
+    let page = &guest.gallery.pages[usize::from(guest.may_download())];
+    page.get_or_init(|| sheet(guest).into_string().into()).clone()
 }
 
 fn sheet(guest: &Guest) -> Markup {

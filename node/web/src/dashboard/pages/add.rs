@@ -140,9 +140,8 @@ async fn take_in(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 
 async fn with_lights(page: &Page, request: Ingest) -> Result<Redirect, Refusal> {
     let view = View::Card(Box::new(Card::of(request.clone()).await));
-    Task { view, ..Task::new(format!("Adding photos to {}", request.shoot), "/add", request) }
-        .begin(page)
-        .await
+    let task = Task::new(format!("Adding photos to {}", request.shoot), "/add", request);
+    Task { view, ..task }.begin(page).await
 }
 
 async fn again(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
@@ -154,15 +153,12 @@ async fn again(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 
 fn eject(fields: &Fields) -> Asked {
     let path = serde_json::from_str(fields.exact("card")).map_err(|error| wrong("card", error))?;
-    Ok(Task::shown("Ejecting a card", "/add", CardEject { path }, |done: &Ejected, _| match &done.problem {
-        None => answer(
-            Tone::Quiet,
-            "You can",
-            "pull it out",
-            "Only its two lights say whether you may format it.",
-        ),
+    let about = "Only its two lights say whether you may format it.";
+    let show = move |done: &Ejected, _: &Page| match &done.problem {
+        None => answer(Tone::Quiet, "You can", "pull it out", about),
         Some(problem) => answer(Tone::Risk, "Leave it", "in the reader", sentence(problem)),
-    }))
+    };
+    Ok(Task::shown("Ejecting a card", "/add", CardEject { path }, show))
 }
 
 fn look_at_archive(fields: &Fields) -> Asked {
@@ -206,11 +202,9 @@ fn take_folders(fields: &Fields) -> Asked {
     };
     let request = ArchiveImport { paths, only: Some(only), ..ArchiveImport::default() };
     Ok(Task::shown("Adding an archive", "/shoots", request, |taken: &ArchiveTakenDoc, _| {
-        let (tone, state) = if taken.files_failed.is_empty() {
-            (Tone::Busy, "stored here")
-        } else {
-            (Tone::Risk, "stored in part")
-        };
+        let is_whole = taken.files_failed.is_empty();
+        let (tone, state) =
+            if is_whole { (Tone::Busy, "stored here") } else { (Tone::Risk, "stored in part") };
         let lead = counted(taken.shoots.len() as u64, "shoot is", "shoots are");
         html! {
             (answer(tone, &lead, state, format!("{} Keep the archive.", taken.tally)))
@@ -225,11 +219,8 @@ async fn inbox(page: &Page) -> Shown {
     Ok(list("Added at a vault, and not accepted yet", &listed.inbox, |parcel| {
         let about = format!("{} from {}", files_and_bytes(parcel.files, parcel.bytes), parcel.taken_in_by);
         let button = |label, accept| {
-            page.button(
-                label,
-                "/add/inbox",
-                &[("shoot", &parcel.id), ("from", &parcel.taken_in_by), ("accept", accept)],
-            )
+            let fields = [("shoot", parcel.id.as_str()), ("from", &parcel.taken_in_by), ("accept", accept)];
+            page.button(label, "/add/inbox", &fields)
         };
         html! { (item(parcel.shoot.as_deref().unwrap_or_default(), about)) (button("Accept", "yes")) (button("Move to the trash", "")) }
     }))

@@ -31,12 +31,10 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
         (View::Back, Some(done), _) if done.exit == Exit::Done => {
             return Ok(Redirect::to(&begun.way_back()).into_response());
         }
-        (View::Back, ..) => answer(
-            Tone::Risk,
-            "Done, but something",
-            "needs you",
-            html! { "The " a href="/" { "overview" } " says what." },
-        ),
+        (View::Back, ..) => {
+            let about = html! { "The " a href="/" { "overview" } " says what." };
+            answer(Tone::Risk, "Done, but something", "needs you", about)
+        }
     };
     // A card's lights go on changing after its job has ended.
     let (runs, is_card) = (!now.has_ended(), matches!(begun.view, View::Card(_)));

@@ -32,10 +32,9 @@ struct Sentence {
 
 pub async fn overview(page: Page) -> Shown {
     let glance = page.glance().await?;
-    let sentence = if page.is_vault() {
-        of_vault(&page, &glance.status)
-    } else {
-        with_uploads(&page, of_library(&glance))
+    let sentence = match page.is_vault() {
+        true => of_vault(&page, &glance.status),
+        false => with_uploads(&page, of_library(&glance)),
     };
     let Sentence { tone, lead, answer, about } = with_backlog(&glance.status, sentence);
     let latest: Vec<&Shoot> =

@@ -76,10 +76,8 @@ async fn what_survives(page: Page) -> Shown {
     let (readable, waiting): (Vec<&Shoot>, Vec<_>) =
         glance.shoots.iter().partition(|shoot| shoot.doc.readable_now);
     let covers = shoots::covers(&page, &readable[..readable.len().min(LATEST_SHOOTS)]).await?;
-    let size = files_and_bytes(
-        readable.iter().map(|s| s.doc.files).sum(),
-        readable.iter().map(|s| s.doc.bytes).sum(),
-    );
+    let docs = || readable.iter().map(|shoot| &shoot.doc);
+    let size = files_and_bytes(docs().map(|doc| doc.files).sum(), docs().map(|doc| doc.bytes).sum());
     let about = format!("Within reach now: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
     let silent: Vec<_> =
         glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
@@ -151,11 +149,8 @@ pub fn everything(fields: &Fields) -> Result<Restore, Refusal> {
 async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     let glance = page.glance().await?;
     // What is out of reach comes last, so that nothing waits behind it.
-    let latest = glance
-        .shoots
-        .iter()
-        .filter(|shoot| shoot.doc.readable_now)
-        .filter_map(|shoot| shoot.doc.name.clone());
+    let readable = glance.shoots.iter().filter(|shoot| shoot.doc.readable_now);
+    let latest = readable.filter_map(|shoot| shoot.doc.name.clone());
     let request =
         Restore { first: fields.all("first").into_iter().chain(latest).collect(), ..everything(&fields)? };
     restoring("Bringing every shoot back".into(), "/", request).begin(&page).await
@@ -164,10 +159,8 @@ async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 pub fn restoring(title: String, back: &str, request: Restore) -> Task {
     let folder = request.to.as_path().display().to_string();
     Task::shown(title, back, request, move |done: &RestoreDoc, _| {
-        let about = format!(
-            "{}, checked against the originals, in {folder}.",
-            files_and_bytes(done.files, done.bytes)
-        );
+        let size = files_and_bytes(done.files, done.bytes);
+        let about = format!("{size}, checked against the originals, in {folder}.");
         html! {
             @if done.files_failed.is_empty() { (answer(Tone::Safe, "Your photos are", "back", about)) } @else {
                 (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))

@@ -34,10 +34,8 @@ pub async fn shoots(page: Page) -> Shown {
         true => format!("{all}, the latest first."),
         false => format!("Found {} of {all}.", number(fitting.len() as u64)),
     };
-    page.show(
-        "Shoots",
-        html! { (heading("Shoots", about)) (filters(&page.query, &glance)) (covers) (pager) (found) },
-    )
+    let body = html! { (heading("Shoots", about)) (filters(&page.query, &glance)) (covers) (pager) (found) };
+    page.show("Shoots", body)
 }
 
 fn year(shoot: &Shoot) -> String {

@@ -23,11 +23,8 @@ const LINES_ON_A_PAGE: usize = 100;
 
 pub fn routes() -> Routes {
     let release = act(|_| {
-        Ok(Task::new(
-            "Releasing the brake",
-            "/trash",
-            ConfigSet { key: "brake".into(), value: "release".into() },
-        ))
+        let request = ConfigSet { key: "brake".into(), value: "release".into() };
+        Ok(Task::new("Releasing the brake", "/trash", request))
     });
     Router::new()
         .route("/trash", get(trash))
@@ -82,18 +79,9 @@ fn take_back(fields: &Fields) -> Asked {
 
 fn taken_back(back: &UndeletionDoc, _: &Page) -> Markup {
     let lead = counted(back.files, "file is", "files are");
-    match back.gone_files {
-        0 => answer(
-            Tone::Safe,
-            &lead,
-            "back",
-            html! { "Find them among your " a href="/shoots" { "shoots" } "." },
-        ),
-        gone => answer(
-            Tone::Risk,
-            &lead,
-            "back",
-            format!("{} gone for good.", counted(gone, "file is", "files are")),
-        ),
-    }
+    let (tone, about) = match back.gone_files {
+        0 => (Tone::Safe, html! { "Find them among your " a href="/shoots" { "shoots" } "." }),
+        gone => (Tone::Risk, html! { (counted(gone, "file is", "files are")) " gone for good." }),
+    };
+    answer(tone, &lead, "back", about)
 }

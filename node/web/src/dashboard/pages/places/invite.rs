@@ -23,12 +23,14 @@ use crate::text::qr;
 use crate::widgets::{Tone, answer, fold, heading, to_copy};
 
 pub fn routes() -> Routes {
-    Router::new().route("/places/add", get(add).merge(act(make))).route("/places/answer", act(let_in)).route(
-        "/places/call",
-        act(|fields| {
-            Ok(Task::new("Calling a computer", "/places", NodeCall { at: fields.required("address")? }))
-        }),
-    )
+    Router::new()
+        .route("/places/add", get(add).merge(act(make)))
+        .route("/places/answer", act(let_in))
+        .route("/places/call", act(call))
+}
+
+fn call(fields: &Fields) -> Asked {
+    Ok(Task::new("Calling a computer", "/places", NodeCall { at: fields.required("address")? }))
 }
 
 async fn add(mut page: Page) -> Shown {
@@ -83,14 +85,8 @@ fn choice(page: &Page) -> Markup {
 fn make(fields: &Fields) -> Asked {
     let phrase = fields.has("phrase").then(|| fields.secret("phrase"));
     let (role, attended) = if phrase.is_some() { (Role::Studio, true) } else { (Role::Vault, false) };
-    let request = MakeInvite {
-        role,
-        expires_seconds: INVITE_MILLIS / 1000,
-        phrase,
-        attended,
-        watched: false,
-        expect: None,
-    };
+    let expires_seconds = INVITE_MILLIS / 1000;
+    let request = MakeInvite { role, expires_seconds, phrase, attended, watched: false, expect: None };
     Ok(Task::new("Making an invite", "/places/add", request))
 }
 
@@ -129,9 +125,6 @@ fn let_in(fields: &Fields) -> Asked {
     let (invite, newcomer, same) =
         (fields.exact("invite").into(), fields.exact("newcomer").into(), fields.has("digits"));
     let title = if same { "Letting a studio in" } else { "Refusing a studio" };
-    Ok(Task::new(
-        title,
-        "/places",
-        InviteAnswer { invite, newcomer, same, short_code: fields.text("digits") },
-    ))
+    let request = InviteAnswer { invite, newcomer, same, short_code: fields.text("digits") };
+    Ok(Task::new(title, "/places", request))
 }

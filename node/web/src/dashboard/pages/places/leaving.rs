@@ -98,22 +98,14 @@ fn leave(fields: &Fields) -> Asked {
             (_, Some(volume), false) => VolumeLost { volume }.into(),
             _ => DeclareLost { what: LostSubject::Site(fields.required("place")?) }.into(),
         };
-    Ok(Task::new(
-        if fields.has("retire") { "Beginning to empty it" } else { "Noting the loss" },
-        "/places",
-        command,
-    ))
+    let title = if fields.has("retire") { "Beginning to empty it" } else { "Noting the loss" };
+    Ok(Task::new(title, "/places", command))
 }
 
 async fn stolen(page: Page) -> Shown {
     let node: String = page.query.required("computer")?;
-    let request = Remove {
-        node: node.clone(),
-        phrase: None,
-        preview: true,
-        strangers: Vec::new(),
-        keep_deleted: false,
-    };
+    let request =
+        Remove { node: node.clone(), phrase: None, preview: true, strangers: vec![], keep_deleted: false };
     let mut removal = page.ask(request).await?;
     // A preview's verdict is that of the library with the computer.
     removal.verdict = page.ask(Plan { event: Supposed::Lose(Target::One(by_id(node.clone()))) }).await?.after;

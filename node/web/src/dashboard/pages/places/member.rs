@@ -20,15 +20,13 @@ use crate::forms::{hidden, input};
 use crate::widgets::{Tone, answer, badge, heading};
 
 pub fn routes() -> Routes {
+    let moved = act(|fields| {
+        Ok(Task::new("Noting the move", "/places", Moved { node: fields.required("computer")? }))
+    });
     Router::new()
         .route("/places/computer/{id}", get(computer))
         .route("/places/drive/{id}", get(drive))
-        .route(
-            "/places/moved",
-            act(|fields| {
-                Ok(Task::new("Noting the move", "/places", Moved { node: fields.required("computer")? }))
-            }),
-        )
+        .route("/places/moved", moved)
         .route("/places/address", act(new_address))
         .route("/places/eject", act(eject))
 }
@@ -43,19 +41,13 @@ fn case(path: String, title: &str, about: &str) -> Markup {
 }
 
 fn retire(query: &str) -> Markup {
-    case(
-        format!("/places/plan?retire=yes&{query}"),
-        "Retire it",
-        "Its pieces move elsewhere first. You see the plan before anything happens.",
-    )
+    let about = "Its pieces move elsewhere first. You see the plan before anything happens.";
+    case(format!("/places/plan?retire=yes&{query}"), "Retire it", about)
 }
 
 fn lose(query: &str) -> Markup {
-    case(
-        format!("/places/plan?{query}"),
-        "Report it lost",
-        "Broken or burnt. What it kept is rebuilt from the others.",
-    )
+    let about = "Broken or burnt. What it kept is rebuilt from the others.";
+    case(format!("/places/plan?{query}"), "Report it lost", about)
 }
 
 async fn computer(page: Page, Path(id): Path<String>) -> Shown {
@@ -116,18 +108,14 @@ async fn drive(page: Page, Path(id): Path<String>) -> Shown {
 fn eject(fields: &Fields) -> Asked {
     let request = VolumeEject { volume: by_id(fields.required("drive")?) };
     Ok(Task::shown("Closing a drive", "/places", request, |done: &VolumeGoneDoc, _| match done.unplug {
-        true if done.verdict != Verdict::Safe => answer(
-            Tone::Risk,
-            "You can unplug it, but",
-            "keep it",
-            "Without it, not every shoot is safe. The overview says why.",
-        ),
-        true => answer(
-            Tone::Safe,
-            "You can",
-            "unplug it",
-            "Eject it in your file manager first, as with any drive.",
-        ),
+        true if done.verdict != Verdict::Safe => {
+            let about = "Without it, not every shoot is safe. The overview says why.";
+            answer(Tone::Risk, "You can unplug it, but", "keep it", about)
+        }
+        true => {
+            let about = "Eject it in your file manager first, as with any drive.";
+            answer(Tone::Safe, "You can", "unplug it", about)
+        }
         false => answer(Tone::Risk, "Leave it", "plugged in", "It is still in use. Try again in a moment."),
     }))
 }

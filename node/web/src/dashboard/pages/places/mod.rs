@@ -31,27 +31,22 @@ use crate::text::{in_url, sentence};
 use crate::widgets::{Tone, answer, badge, bar, fold, heading, item, list};
 
 pub fn routes() -> Routes {
+    let verify =
+        act(|_| Ok(Task::shown("Checking the drives", "/places", Verify { volume: None }, verified)));
+    let doctor = act(|_| Ok(Task::shown("Checking the connections", "/places", Doctor {}, diagnosed)));
     Router::new()
         .route("/places", get(places))
         .route("/places/drives", act(add_drive))
-        .route(
-            "/places/verify",
-            act(|_| Ok(Task::shown("Checking the drives", "/places", Verify { volume: None }, verified))),
-        )
-        .route(
-            "/places/doctor",
-            act(|_| Ok(Task::shown("Checking the connections", "/places", Doctor {}, diagnosed))),
-        )
+        .route("/places/verify", verify)
+        .route("/places/doctor", doctor)
         .merge(invite::routes())
         .merge(member::routes())
         .merge(leaving::routes())
 }
 
 fn computers_in_use(status: &StatusDoc) -> impl Iterator<Item = &NodeDoc> {
-    status
-        .nodes
-        .iter()
-        .filter(|node| matches!(node.state, NodeState::Online | NodeState::Away | NodeState::Unseen))
+    let is_in_use = |state| matches!(state, NodeState::Online | NodeState::Away | NodeState::Unseen);
+    status.nodes.iter().filter(move |node| is_in_use(node.state))
 }
 
 pub fn drives_in_use(status: &StatusDoc) -> impl Iterator<Item = &VolumeDoc> {
@@ -111,10 +106,8 @@ fn about_computer(page: &Page, node: &NodeDoc) -> String {
         Some(WayDoc::Relayed) => "Connected through another of your computers. ",
         None => "",
     };
-    format!(
-        "{way}{}",
-        if node.role == "studio" { "It can see the photos." } else { "It cannot see the photos." }
-    )
+    let sees = if node.role == "studio" { "It can see the photos." } else { "It cannot see the photos." };
+    format!("{way}{sees}")
 }
 
 fn about_drive(drive: &VolumeDoc) -> Markup {

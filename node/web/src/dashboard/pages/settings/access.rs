@@ -95,10 +95,7 @@ fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
 }
 
 fn add(fields: &Fields) -> Asked {
-    let request = PeopleAdd {
-        name: fields.required("name")?,
-        role: fields.value("role")?,
-        password: fields.secret("password"),
-    };
+    let (name, role) = (fields.required("name")?, fields.value("role")?);
+    let request = PeopleAdd { name, role, password: fields.secret("password") };
     Ok(Task::new(format!("Saving {}", request.name), HERE, request))
 }

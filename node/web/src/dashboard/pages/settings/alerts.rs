@@ -50,14 +50,8 @@ pub fn no_alerts(page: &Page) -> Markup {
 async fn alerts(page: Page) -> Shown {
     let ways = page.ask(NotifyList {}).await?.ways;
     let way = |kind, title, fields: Markup| {
-        fold(
-            kind,
-            title,
-            page.form(
-                HERE,
-                html! { (hidden("kind", kind)) (fields) button.button.main { "Add this alert" } },
-            ),
-        )
+        let form = html! { (hidden("kind", kind)) (fields) button.button.main { "Add this alert" } };
+        fold(kind, title, page.form(HERE, form))
     };
     let about = lack(&page)
         .unwrap_or("Safelight tells you when a shoot is at risk, a drive fails, or a card may be formatted.");
@@ -105,20 +99,18 @@ fn add(fields: &Fields) -> Asked {
             from: fields.required("from")?,
             server: fields.required("server")?,
             port: fields.required("port")?,
-            encryption: if fields.optional("port")? == Some(TLS_PORT) {
-                Encryption::Tls
-            } else {
-                Encryption::Starttls
+            encryption: match fields.optional("port")? {
+                Some(TLS_PORT) => Encryption::Tls,
+                _ => Encryption::Starttls,
             },
             user: fields.required("user")?,
             password: secret,
             certificate,
         },
-        "ping" => How::Ping {
-            url: secret,
-            every_seconds: u64::from(fields.required::<u32>("minutes")?) * 60,
-            certificate,
-        },
+        "ping" => {
+            let every_seconds = u64::from(fields.required::<u32>("minutes")?) * 60;
+            How::Ping { url: secret, every_seconds, certificate }
+        }
         "webhook" => How::Webhook { url: fields.required("address")?, key: secret, certificate },
         _ => return Err(wrong("kind", "there is no such alert")),
     };
@@ -128,11 +120,9 @@ fn add(fields: &Fields) -> Asked {
 fn tested(done: &NotifyTestDoc, _: &Page) -> Markup {
     match done.tests.iter().find(|test| !test.arrived) {
         None => answer(Tone::Safe, "The test was", "sent", "Check that it has reached you."),
-        Some(test) => answer(
-            Tone::Risk,
-            "The test",
-            "did not arrive",
-            sentence(test.reason.as_deref().unwrap_or(&test.to)),
-        ),
+        Some(test) => {
+            let why = sentence(test.reason.as_deref().unwrap_or(&test.to));
+            answer(Tone::Risk, "The test", "did not arrive", why)
+        }
     }
 }

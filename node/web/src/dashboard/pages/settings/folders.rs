@@ -80,11 +80,8 @@ fn change_landing(fields: &Fields) -> Asked {
     if let Some(folder) = fields.text("remove") {
         return Ok(Task::new("Removing a landing folder", HERE, LandingRemove { folder }));
     }
-    let request = LandingAdd {
-        folder: fields.required("name")?,
-        shoot: fields.required("shoot")?,
-        naming: fields.optional("naming_rule")?,
-    };
+    let (folder, shoot) = (fields.required("name")?, fields.required("shoot")?);
+    let request = LandingAdd { folder, shoot, naming: fields.optional("naming_rule")? };
     Ok(Task::new("Making a landing folder", HERE, request))
 }
 
@@ -114,26 +111,17 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
 
 fn change_watch(fields: &Fields) -> Asked {
     if fields.has("remove") {
-        return Ok(Task::new(
-            "Removing a watched folder",
-            HERE,
-            WatchRemove { path: fields.path("remove")? },
-        ));
+        let path = fields.path("remove")?;
+        return Ok(Task::new("Removing a watched folder", HERE, WatchRemove { path }));
     }
-    let folder = WatchedFolder {
-        path: fields.path("folder")?,
-        shoot: fields.required("shoot")?,
-        name_template: fields.optional("naming_rule")?,
-    };
+    let (path, shoot) = (fields.path("folder")?, fields.required("shoot")?);
+    let folder = WatchedFolder { path, shoot, name_template: fields.optional("naming_rule")? };
     Ok(Task::new("Adding a watched folder", HERE, WatchAdd { folder }))
 }
 
 fn change_cards(fields: &Fields) -> Asked {
-    Ok(Task::new(
-        "Changing how cards are added",
-        HERE,
-        WatchCards { cards: fields.has("on").then_some(CardWatch { shoot: None }) },
-    ))
+    let cards = fields.has("on").then_some(CardWatch { shoot: None });
+    Ok(Task::new("Changing how cards are added", HERE, WatchCards { cards }))
 }
 
 fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
@@ -164,23 +152,13 @@ fn change_naming(fields: &Fields) -> Asked {
 fn fill_working(fields: &Fields) -> Asked {
     let step =
         fields.text("shoot").map_or_else(|| fields.value("step"), |shoot| Ok(WorkingStep::Shoot(shoot)))?;
-    Ok(Task::shown(
-        "Updating the working folder",
-        HERE,
-        Working { first: Some(step) },
-        |done: &WorkingDoc, _| match done
-            .copied
-            .iter()
-            .find_map(|copy| copy.problem.as_ref())
-            .or(done.problem.as_ref())
-        {
-            Some(problem) => answer(Tone::Risk, "The working folder", "needs you", sentence(problem)),
-            None => answer(
-                Tone::Safe,
-                "The working folder is",
-                "ready",
-                format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes)),
-            ),
-        },
-    ))
+    Ok(Task::shown("Updating the working folder", HERE, Working { first: Some(step) }, filled))
+}
+
+fn filled(done: &WorkingDoc, _: &Page) -> Markup {
+    let about = format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes));
+    match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
+        Some(problem) => answer(Tone::Risk, "The working folder", "needs you", sentence(problem)),
+        None => answer(Tone::Safe, "The working folder is", "ready", about),
+    }
 }

@@ -114,10 +114,8 @@ async fn rule(page: Page) -> Shown {
         }
         @if let Some(advice) = &now.advice { (sentence(advice)) }
     };
-    page.show(
-        "Protection",
-        html! { (heading("Protection", about)) section.card.narrow { (rule_form(&page, &rule, "")) } },
-    )
+    let body = html! { (heading("Protection", about)) section.card.narrow { (rule_form(&page, &rule, "")) } };
+    page.show("Protection", body)
 }
 
 /// For one shoot, or without a name for the library.

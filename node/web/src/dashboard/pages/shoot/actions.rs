@@ -91,10 +91,8 @@ fn asking(title: &'static str, forms: fn(&Page, &Choice) -> Markup) -> MethodRou
         MethodFilter::GET.or(MethodFilter::POST),
         move |page: Page, Path(id): Path<String>, fields: Fields| async move {
             let (choice, glance) = (Choice::of(&page, &id, fields).await?, page.glance().await?);
-            let size = files_and_bytes(
-                choice.files().count() as u64,
-                choice.files().map(|file| file.entry.bytes).sum(),
-            );
+            let bytes = choice.files().map(|file| file.entry.bytes).sum();
+            let size = files_and_bytes(choice.files().count() as u64, bytes);
             let about = html! {
                 @if choice.is_all() { "All of " } @else { "Your choice from " }
                 a href=(choice.shoot.url()) { (choice.shoot.name) } ": " (size) "."
@@ -149,11 +147,8 @@ fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
 }
 
 fn restore_form(page: &Page, choice: &Choice) -> Markup {
-    choice.form(
-        page,
-        "restore",
-        html! { (recover::target(Some(&choice.shoot.name))) button.button.main { "Restore" } },
-    )
+    let body = html! { (recover::target(Some(&choice.shoot.name))) button.button.main { "Restore" } };
+    choice.form(page, "restore", body)
 }
 
 fn restore(choice: &Choice) -> Asked {
@@ -198,9 +193,6 @@ fn move_to(choice: &Choice) -> Asked {
 }
 
 fn delete(choice: &Choice) -> Asked {
-    Ok(Task::new(
-        choice.title("Deleting"),
-        "/trash",
-        Delete { shoot: choice.shoot.name.clone(), paths: choice.paths() },
-    ))
+    let request = Delete { shoot: choice.shoot.name.clone(), paths: choice.paths() };
+    Ok(Task::new(choice.title("Deleting"), "/trash", request))
 }
