@@ -157,10 +157,9 @@ pub enum HomeDiskError {
 impl Explain for HomeDiskError {
     fn next(&self) -> Option<Advice> {
         let Self::HomeFull { needed, .. } = self;
-        Some(
-            format!("free {needed} on that disk and try again, or take the card in on another computer")
-                .into(),
-        )
+        let advice =
+            format!("free {needed} on that disk and try again, or take the card in on another computer");
+        Some(advice.into())
     }
 }
 

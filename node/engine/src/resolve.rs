@@ -14,9 +14,8 @@ use crate::context::Engine;
 use crate::names;
 
 pub fn sites(names: &[String]) -> Result<Vec<Site>, Failure> {
-    let site = |name: &String| {
-        Site::new(name).ok_or_else(|| Failure::from(NameError::NotAPlace { place: name.clone() }))
-    };
+    let site =
+        |name: &String| Site::new(name).ok_or_else(|| NameError::NotAPlace { place: name.clone() }.into());
     names.iter().map(site).collect()
 }
 
@@ -61,10 +60,9 @@ pub fn named_among(node: &safelight_core::node::Node, text: &str, nodes: &BTreeS
 /// People say "friend" and mean the machine there.
 pub fn unknown_node(node: &safelight_core::node::Node, text: &str) -> Failure {
     match Site::new(text).filter(|site| node.sites().contains(site)) {
-        Some(site) => Failure::from(NameError::PlaceNotNode {
-            node: text.to_owned(),
-            option: option("--site", site.name()),
-        }),
+        Some(site) => {
+            NameError::PlaceNotNode { node: text.to_owned(), option: option("--site", site.name()) }.into()
+        }
         None => NameError::NoNode { node: text.to_owned() }.into(),
     }
 }

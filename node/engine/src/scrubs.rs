@@ -37,8 +37,7 @@ impl Scrubs {
 
     /// Somebody works with the drives, as long as the guard lives.
     pub fn busy(&self) -> Busy<'_> {
-        self.busy.fetch_add(1, Ordering::Relaxed);
-        Busy(self)
+        Busy::new(&self.busy)
     }
 
     /// Whether somebody works with the drives.
@@ -47,17 +46,24 @@ impl Scrubs {
     }
 
     pub fn turn(&self, volume: VolumeId) -> Arc<Turn> {
-        let mut turns = self.turns.lock();
-        Arc::clone(turns.entry(volume).or_default())
+        Arc::clone(self.turns.lock().entry(volume).or_default())
     }
 }
 
+/// Counts somebody as long as it lives, so who gives up waiting is counted no longer.
 #[derive(Debug)]
-pub struct Busy<'a>(&'a Scrubs);
+pub struct Busy<'a>(&'a AtomicUsize);
+
+impl<'a> Busy<'a> {
+    fn new(count: &'a AtomicUsize) -> Self {
+        count.fetch_add(1, Ordering::Relaxed);
+        Self(count)
+    }
+}
 
 impl Drop for Busy<'_> {
     fn drop(&mut self) {
-        self.0.busy.fetch_sub(1, Ordering::Relaxed);
+        self.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -82,7 +88,7 @@ pub struct Progress {
 impl Turn {
     /// Takes the turn before the round does, which stops in the middle of a shard for it.
     pub async fn take(&self) -> MutexGuard<'_, Progress> {
-        let _waiting = Waiting::new(&self.waiting);
+        let _waiting = Busy::new(&self.waiting);
         self.round.lock().await
     }
 
@@ -97,21 +103,5 @@ impl Turn {
 
     pub(crate) fn is_wanted(&self) -> bool {
         self.waiting.load(Ordering::Relaxed) > 0
-    }
-}
-
-/// Counts whoever waits; who gives up waiting is counted no longer.
-struct Waiting<'a>(&'a AtomicUsize);
-
-impl<'a> Waiting<'a> {
-    fn new(waiting: &'a AtomicUsize) -> Self {
-        waiting.fetch_add(1, Ordering::Relaxed);
-        Self(waiting)
-    }
-}
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -14,7 +14,8 @@ use safelight_core::seal::ReadingKey;
 use safelight_drive::volumes::Volumes;
 use safelight_net::meter::Meter;
 use safelight_net::pace::Pace;
-use safelight_net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent};
+use safelight_net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent, ReplyHandle};
+use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::message::{JoinRequest, Request, Response};
 use safelight_store::catalogs::{CatalogError, Catalogs};
 use safelight_store::home::Home;
@@ -185,7 +186,7 @@ pub struct Loaded {
     notice: Option<String>,
     catalogs: Catalogs,
     names: Names,
-    volumes: BTreeMap<safelight_proto::id::VolumeId, PathBuf>,
+    volumes: BTreeMap<VolumeId, PathBuf>,
     node: Node,
     first: safelight_core::event::Step,
 }
@@ -266,13 +267,10 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
             }
             NetEvent::Request { from, channel: Channel::Member, bytes, reply } => {
                 match Request::decode(&bytes) {
-                    Ok(request) => drop(tokio::spawn(asked(
-                        Arc::clone(&engine),
-                        Arc::clone(&tokens),
-                        from,
-                        request,
-                        reply,
-                    ))),
+                    Ok(request) => {
+                        let (engine, tokens) = (Arc::clone(&engine), Arc::clone(&tokens));
+                        tokio::spawn(asked(engine, tokens, from, request, reply));
+                    }
                     Err(error) => engine.net.disconnect(from, error.to_string()),
                 }
             }
@@ -293,13 +291,7 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
     }
 }
 
-async fn asked(
-    engine: Arc<Engine>,
-    tokens: Arc<Tokens>,
-    from: safelight_proto::id::NodeId,
-    request: Request,
-    reply: safelight_net::ReplyHandle,
-) {
+async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: Request, reply: ReplyHandle) {
     match errands::answer(&engine, &request).await {
         Some(answer) => reply.send(Response::encode(answer).into()),
         None => {

@@ -43,6 +43,8 @@ pub enum CarryError {
     Volume(#[from] DriveError),
 }
 
+type Result<T> = std::result::Result<T, CarryError>;
+
 impl CarryError {
     fn blame(&self) -> PullError {
         match self {
@@ -64,21 +66,15 @@ pub async fn pull(engine: Arc<Engine>, want: Want, (hash, bytes): (Hash, u64), f
         true => pulled.await,
         false => within_hours(&engine, pulled).await,
     };
-    let outcome = match pulled {
-        Ok(()) => Ok(()),
-        Err(error) => {
-            tracing::debug!(%hash, %from, "a shard did not come: {error}");
-            Err(error.blame())
-        }
-    };
+    let outcome = pulled.map_err(|error| {
+        tracing::debug!(%hash, %from, "a shard did not come: {error}");
+        error.blame()
+    });
     engine.core.tell(Event::Pulled { want, outcome }).await;
 }
 
 /// Breaks off when the node's hours end; what has come until then stays, and the rest is asked for when they begin.
-async fn within_hours(
-    engine: &Engine,
-    work: impl Future<Output = Result<(), CarryError>>,
-) -> Result<(), CarryError> {
+async fn within_hours(engine: &Engine, work: impl Future<Output = Result<()>>) -> Result<()> {
     tokio::select! {
         done = work => done,
         () = engine.gate.closed() => Err(CarryError::Peer("it waits for this node's hours".into())),
@@ -91,7 +87,7 @@ async fn try_pull(
     (hash, bytes): (Hash, u64),
     from: NodeId,
     urgent: bool,
-) -> Result<(), CarryError> {
+) -> Result<()> {
     let volume = engine.volumes.get(&want.volume).ok_or(DriveError::Refused("the drive is not there"))?;
     // It may lie here already, from before a crash that came between the disk and the ledger.
     if volume.adopt(hash).await.is_ok() {
@@ -124,13 +120,7 @@ async fn try_pull(
 }
 
 /// From one volume of this node to another.
-async fn copy(
-    engine: &Engine,
-    to: &FsVolume,
-    hash: Hash,
-    bytes: u64,
-    groups: &Groups,
-) -> Result<Received, CarryError> {
+async fn copy(engine: &Engine, to: &FsVolume, hash: Hash, bytes: u64, groups: &Groups) -> Result<Received> {
     let source = holder(engine, &hash).ok_or_else(|| CarryError::Peer("no volume here has it".into()))?;
     let (mut reader, mut writer) = tokio::io::duplex(PIPE);
     let send = async move {
@@ -153,7 +143,7 @@ pub async fn open_shard(
     (hash, bytes): (Hash, u64),
     groups: &Groups,
     urgent: bool,
-) -> Result<impl AsyncRead + Send + Unpin + use<>, CarryError> {
+) -> Result<impl AsyncRead + Send + Unpin + use<>> {
     let stream = net.open_stream(node).await.map_err(|error| CarryError::Peer(error.to_string()))?;
     let mut stream = stream.with_progress_timeout();
     let request = ShardRequest { hash, groups: groups.ranges().to_vec(), urgent };
@@ -182,7 +172,7 @@ async fn try_serve(
     engine: &Arc<Engine>,
     from: NodeId,
     stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
-) -> Result<(), CarryError> {
+) -> Result<()> {
     let request = read_frame(stream).await?;
     let request = ShardRequest::decode(&request).map_err(|error| {
         engine.net.disconnect(from, error.to_string());
@@ -205,7 +195,7 @@ async fn send(
     from: NodeId,
     stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
     request: ShardRequest,
-) -> Result<(), CarryError> {
+) -> Result<()> {
     let hash = request.hash;
     let Some((volume, bytes)) = held(engine, &hash).await else {
         write_frame(stream, &message::encode_shard_reply(&Err("it is not here".into()))).await?;
@@ -279,15 +269,10 @@ pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
 /// The open volume that the ledger says holds `hash`, with the shard's length.
 async fn held(engine: &Engine, hash: &Hash) -> Option<(Arc<FsVolume>, u64)> {
     let hash = *hash;
-    let (volume, bytes) = engine
-        .core
-        .ask(move |node| {
-            node.ledger()
-                .iter()
-                .find_map(|(volume, shards)| shards.get(&hash).map(|shard| (*volume, shard.bytes)))
-        })
-        .await
-        .ok()??;
+    let held = engine.core.ask(move |node| {
+        node.ledger().iter().find_map(|(volume, shards)| Some((*volume, shards.get(&hash)?.bytes)))
+    });
+    let (volume, bytes) = held.await.ok()??;
     Some((engine.volumes.get(&volume)?, bytes))
 }
 

@@ -117,15 +117,8 @@ pub async fn make_durable(
     let mut by_volume: BTreeMap<VolumeId, OnVolume> = BTreeMap::new();
     for (index, Draft { volume, draft }) in drafts {
         let Some(made) = finished.iter().find(|shard| shard.id.index == index) else { continue };
-        let hash = made.tree.hash();
-        let shard = Shard {
-            hash,
-            bytes: made.tree.len(),
-            roll: plan.roll,
-            coding: plan.coding,
-            index,
-            staged: false,
-        };
+        let (hash, bytes) = (made.tree.hash(), made.tree.len());
+        let shard = Shard { hash, bytes, roll: plan.roll, coding: plan.coding, index, staged: false };
         let slot = by_volume.entry(volume.id()).or_insert_with(|| (volume, Vec::new(), Vec::new()));
         slot.1.push(shard);
         slot.2.push((draft, hash));

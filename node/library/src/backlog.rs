@@ -153,9 +153,8 @@ impl Backlog {
         {
             let mut state = self.state.lock();
             for (inlet, mut gaps) in state.inlets.clone() {
-                for (_, gap) in
-                    gaps.iter_mut().filter(|(path, gap)| !gap.is_left_out && chosen(Path::new(path)))
-                {
+                let counted = gaps.iter_mut().filter(|(_, gap)| !gap.is_left_out);
+                for (_, gap) in counted.filter(|(path, _)| chosen(Path::new(path))) {
                     gap.is_left_out = true;
                     files += gap.files;
                 }
@@ -185,9 +184,8 @@ impl State {
         for (path, gap) in &mut gaps {
             let old = before.remove(path);
             // The owner's choice holds for the trouble that they were shown, and for no other.
-            gap.is_left_out |= old
-                .as_ref()
-                .is_some_and(|old| old.is_left_out && old.reason == gap.reason && old.files >= gap.files);
+            let left_out = old.as_ref().filter(|old| old.is_left_out);
+            gap.is_left_out |= left_out.is_some_and(|old| old.reason == gap.reason && old.files >= gap.files);
             changed.extend((old.as_ref() != Some(gap)).then(|| path.clone()));
         }
         changed.extend(before.into_keys());

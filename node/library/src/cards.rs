@@ -138,14 +138,8 @@ fn card(folder: &Path, reporter: &Reporter) -> Option<(CardDoc, Vec<PathBuf>)> {
     let newest: BTreeSet<_> = newest.into_values().flatten().collect();
     let day =
         newest.last().map(|(time, _)| Local.timestamp_nanos(nanoseconds(*time)).date_naive().to_string());
-    let card = CardDoc {
-        path: folder.to_owned().into(),
-        files,
-        bytes,
-        day,
-        cameras: BTreeSet::new(),
-        looks_like: None,
-    };
+    let path = folder.to_owned().into();
+    let card = CardDoc { path, files, bytes, day, cameras: BTreeSet::new(), looks_like: None };
     Some((card, newest.into_iter().map(|(_, path)| path).collect()))
 }
 

@@ -55,9 +55,7 @@ pub async fn wait_for_catalogs(
                 reporter.notice("waiting for a list of files that is still on its way here");
                 tokio::time::sleep(CATALOG_PAUSE).await;
             }
-            Err(error) => {
-                return Err(Failure::caused(error, |reason| ListsError::Incomplete { reason }));
-            }
+            Err(error) => return Err(Failure::caused(error, |reason| ListsError::Incomplete { reason })),
         }
     }
 }
@@ -114,10 +112,7 @@ pub enum ListsError {
 
 impl Explain for ListsError {
     fn next(&self) -> Option<Advice> {
-        Some(match self {
-            Self::Incomplete { .. } => {
-                advice!("`{}` says who does not answer; `restore` works without the list", Step::Status)
-            }
-        })
+        let Self::Incomplete { .. } = self;
+        Some(advice!("`{}` says who does not answer; `restore` works without the list", Step::Status))
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use safelight_common::units::counted;
 use safelight_common::{Advice, Failure, RawPath, Step, advice, blocking};
 use safelight_store::Store;
@@ -125,30 +125,26 @@ impl WatchTarget {
 /// What is known of all that is watched while the node runs.
 #[derive(Default)]
 pub struct Watches {
-    courses: Mutex<BTreeMap<WatchTarget, WatchState>>,
+    pub(crate) courses: Mutex<BTreeMap<WatchTarget, WatchState>>,
     changing: tokio::sync::Mutex<()>,
     /// Rung when something else is to be watched.
     pub bell: Notify,
 }
 
 impl Watches {
-    pub(crate) fn courses(&self) -> MutexGuard<'_, BTreeMap<WatchTarget, WatchState>> {
-        self.courses.lock()
-    }
-
     pub(crate) fn course(&self, subject: &WatchTarget) -> WatchState {
-        self.courses().get(subject).cloned().unwrap_or_default()
+        self.courses.lock().get(subject).cloned().unwrap_or_default()
     }
 
     /// Notes how many files are still missing in the working folder.
     pub fn note_missing(&self, files: u64) {
-        self.courses().entry(WatchTarget::Working).or_default().missing = files;
+        self.courses.lock().entry(WatchTarget::Working).or_default().missing = files;
     }
 
     /// One sentence for each thing that is wrong. They may name files.
     pub fn warnings(&self) -> Vec<Advice> {
         let mut warnings = Vec::new();
-        for (subject, course) in self.courses().iter() {
+        for (subject, course) in self.courses.lock().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
                 WatchTarget::Folder(folder) => {
                     format!("the watched folder {}: {why}", folder.display()).into()
@@ -171,7 +167,7 @@ impl Watches {
     }
 
     pub(crate) fn note(&self, subject: WatchTarget, news: WatchState) {
-        let mut courses = self.courses();
+        let mut courses = self.courses.lock();
         let course = courses.entry(subject).or_default();
         *course = WatchState { taken: course.taken + news.taken, ..news };
     }

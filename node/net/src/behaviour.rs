@@ -79,21 +79,6 @@ pub(super) fn swarm(
     (patience, watch, signs): (Patience, &Watch, &HeardPeers),
 ) -> Result<Swarm<Behaviour>, Box<dyn Error + Send + Sync>> {
     let (transport, relay_client) = transport(keypair, watch, signs)?;
-    let behaviour = behaviour(keypair, library, members, finds_neighbours, patience, relay_client)?;
-    let config = swarm::Config::with_tokio_executor()
-        .with_idle_connection_timeout(limits::STRANGER_IDLE)
-        .with_max_negotiating_inbound_streams(limits::NEGOTIATING_STREAMS);
-    Ok(Swarm::new(transport, behaviour, keypair.public().to_peer_id(), config))
-}
-
-fn behaviour(
-    keypair: &Keypair,
-    library: LibraryId,
-    members: Members,
-    finds_neighbours: bool,
-    patience: Patience,
-    relay_client: relay::client::Behaviour,
-) -> Result<Behaviour, Box<dyn Error + Send + Sync>> {
     let limits = connection_limits::ConnectionLimits::default()
         .with_max_pending_incoming(Some(limits::PENDING_INBOUND))
         .with_max_pending_outgoing(Some(limits::PENDING_OUTBOUND))
@@ -122,7 +107,7 @@ fn behaviour(
         streams: libp2p_stream::Behaviour::new(),
         hole_punching: dcutr::Behaviour::new(own),
     };
-    Ok(Behaviour {
+    let behaviour = Behaviour {
         limits: connection_limits::Behaviour::new(limits),
         door: GateBehaviour::new(members.clone()),
         identify: identify::Behaviour::new(identify),
@@ -133,7 +118,11 @@ fn behaviour(
         relay_client,
         relay: crate::relay::Server::new(own, members.clone()),
         gate: Gate::new(members, protocols),
-    })
+    };
+    let config = swarm::Config::with_tokio_executor()
+        .with_idle_connection_timeout(limits::STRANGER_IDLE)
+        .with_max_negotiating_inbound_streams(limits::NEGOTIATING_STREAMS);
+    Ok(Swarm::new(transport, behaviour, own, config))
 }
 
 fn frames(
@@ -159,11 +148,8 @@ fn gossip(library: LibraryId) -> Result<Gossip, Box<dyn Error + Send + Sync>> {
         .flood_publish(true)
         .build()?;
     let only_ours = gossipsub::WhitelistSubscriptionFilter([topic.hash()].into());
-    let mut gossip = gossipsub::Behaviour::new_with_subscription_filter(
-        MessageAuthenticity::Anonymous,
-        config,
-        only_ours,
-    )?;
+    let anonymous = MessageAuthenticity::Anonymous;
+    let mut gossip = Gossip::new_with_subscription_filter(anonymous, config, only_ours)?;
     gossip.subscribe(&topic)?;
     Ok(gossip)
 }

@@ -168,18 +168,10 @@ impl Dialer {
         }
     }
 
-    /// A dial failed; `connection` is none when the swarm did not even take it.
-    pub fn on_failed(
-        &mut self,
-        node: NodeId,
-        connection: Option<ConnectionId>,
-        error: DialError,
-        now: Instant,
-    ) {
+    /// A dial failed; `dial` is none when the swarm did not even take it.
+    pub fn on_failed(&mut self, node: NodeId, dial: Option<ConnectionId>, error: DialError, now: Instant) {
         let Some(attempt) = self.attempts.get_mut(&node) else { return };
-        if let Some(connection) = connection
-            && !attempt.under_way.remove(&connection)
-        {
+        if dial.is_some_and(|dial| !attempt.under_way.remove(&dial)) {
             return;
         }
         attempt.failures.push(error);
@@ -194,14 +186,9 @@ impl Dialer {
 
     /// What to dial now. `connected` nodes are not dialled.
     pub fn due(&mut self, now: Instant, connected: impl Fn(&NodeId) -> bool) -> Vec<Dial> {
-        let wanted: Vec<(NodeId, Vec<Address>)> = self
-            .kept
-            .iter()
-            .filter(|(node, kept)| {
-                kept.next_try <= now && !connected(node) && !self.attempts.contains_key(node)
-            })
-            .map(|(node, kept)| (*node, self.places_of(*node, kept)))
-            .collect();
+        let is_away = |node: &NodeId| !connected(node) && !self.attempts.contains_key(node);
+        let due = self.kept.iter().filter(|(node, kept)| kept.next_try <= now && is_away(node));
+        let wanted: Vec<_> = due.map(|(node, kept)| (*node, self.places_of(*node, kept))).collect();
         for (node, addresses) in wanted {
             self.reach(node, &addresses, None, now);
         }
@@ -242,11 +229,8 @@ impl Dialer {
                         });
                     }
                     attempt.next_way = now + limits::DIAL_HEAD_START;
-                    dials.push(Dial {
-                        node: *node,
-                        places,
-                        from_listening_port: way.dials_from_listening_port(),
-                    });
+                    let from_listening_port = way.dials_from_listening_port();
+                    dials.push(Dial { node: *node, places, from_listening_port });
                 }
                 None if attempt.under_way.is_empty() => hopeless.push(*node),
                 None => {}

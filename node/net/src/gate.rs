@@ -12,7 +12,7 @@ use std::task::{Context, Poll};
 use either::Either;
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
-use libp2p::swarm::behaviour::{ConnectionClosed, ConnectionEstablished};
+use libp2p::swarm::behaviour::{ConnectionClosed, DialFailure, ListenFailure};
 use libp2p::swarm::handler::ConnectionEvent;
 use libp2p::swarm::{
     ConnectionDenied, ConnectionHandler, ConnectionHandlerEvent, ConnectionId, FromSwarm, NetworkBehaviour,
@@ -201,8 +201,10 @@ impl<B: NetworkBehaviour> NetworkBehaviour for Gate<B> {
     fn on_swarm_event(&mut self, event: FromSwarm) {
         match event {
             FromSwarm::ConnectionEstablished(mut established) => {
-                self.on_established(&mut established);
                 if self.granted.contains(&established.connection_id) {
+                    let open = self.open.entry(established.peer_id).or_default();
+                    established.other_established = open.len();
+                    open.insert(established.connection_id);
                     self.inner.on_swarm_event(FromSwarm::ConnectionEstablished(established));
                 }
             }
@@ -213,12 +215,9 @@ impl<B: NetworkBehaviour> NetworkBehaviour for Gate<B> {
                 }
             }
             FromSwarm::AddressChange(change) if !self.granted.contains(&change.connection_id) => {}
-            FromSwarm::ListenFailure(failure) => {
-                self.granted.remove(&failure.connection_id);
-                self.inner.on_swarm_event(event);
-            }
-            FromSwarm::DialFailure(failure) => {
-                self.granted.remove(&failure.connection_id);
+            FromSwarm::ListenFailure(ListenFailure { connection_id, .. })
+            | FromSwarm::DialFailure(DialFailure { connection_id, .. }) => {
+                self.granted.remove(&connection_id);
                 self.inner.on_swarm_event(event);
             }
             _ => self.inner.on_swarm_event(event),
@@ -253,14 +252,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for Gate<B> {
 }
 
 impl<B> Gate<B> {
-    fn on_established(&mut self, event: &mut ConnectionEstablished<'_>) {
-        if self.granted.contains(&event.connection_id) {
-            let open = self.open.entry(event.peer_id).or_default();
-            event.other_established = open.len();
-            open.insert(event.connection_id);
-        }
-    }
-
     fn on_closed(&mut self, event: &mut ConnectionClosed<'_>) {
         event.remaining_established = 0;
         if let Some(open) = self.open.get_mut(&event.peer_id) {

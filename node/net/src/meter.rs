@@ -99,20 +99,16 @@ impl Meter {
         gauges.iter().map(|(peer, gauges)| (*peer, speed(gauges))).collect()
     }
 
-    fn gauge(&self, peer: NodeId, note: impl FnOnce(&mut Gauges)) {
-        note(self.gauges.lock().entry(peer).or_default());
-    }
-
     /// Notes bytes that came from `peer`.
     pub fn taken(&self, peer: NodeId, bytes: u64) {
         let now = Instant::now();
-        self.gauge(peer, |gauges| gauges.down.note(bytes, now));
+        self.gauges.lock().entry(peer).or_default().down.note(bytes, now);
     }
 
     /// Notes bytes of a shard that went to `peer`.
     pub fn sent(&self, peer: NodeId, shard: Hash, bytes: u64) {
         let now = Instant::now();
-        self.gauge(peer, |gauges| gauges.up.note(bytes, now));
+        self.gauges.lock().entry(peer).or_default().up.note(bytes, now);
         let mut lines = self.lines.lock();
         let line = lines.entry(peer).or_insert_with(|| Line::new(now));
         if now - line.last > PAUSE {
@@ -133,15 +129,12 @@ impl Meter {
     pub fn read(&self) -> BTreeMap<NodeId, Sent> {
         let now = Instant::now();
         let lines = self.lines.lock();
-        lines
-            .iter()
-            .filter(|(_, line)| now - line.last <= PAUSE)
-            .map(|(peer, line)| {
-                let seconds = (now - line.began).as_secs_f64().max(0.5);
-                let rate = line.bytes as f64 / seconds;
-                (*peer, Sent { bytes: line.bytes, rate, shards: line.shards.iter().copied().collect() })
-            })
-            .collect()
+        let sent = lines.iter().filter(|(_, line)| now - line.last <= PAUSE).map(|(peer, line)| {
+            let seconds = (now - line.began).as_secs_f64().max(0.5);
+            let rate = line.bytes as f64 / seconds;
+            (*peer, Sent { bytes: line.bytes, rate, shards: line.shards.iter().copied().collect() })
+        });
+        sent.collect()
     }
 }
 

@@ -22,11 +22,8 @@ impl Outbox {
         }
         let bytes = payload(&event);
         if self.waiting.len() >= PENDING_EVENTS || self.bytes + bytes > PENDING_EVENT_BYTES {
-            tracing::warn!(
-                waiting = self.waiting.len(),
-                bytes = self.bytes,
-                "the node is busy, dropping {event:?}"
-            );
+            let (waiting, bytes) = (self.waiting.len(), self.bytes);
+            tracing::warn!(waiting, bytes, "the node is busy, dropping {event:?}");
             return;
         }
         self.bytes += bytes;

@@ -101,12 +101,8 @@ impl Peers {
         let is_dead = |link: &Link| {
             link.since <= since && !link.closing && link.agent.as_ref().is_some_and(|other| *other != agent)
         };
-        let dead: Vec<ConnectionId> = peer
-            .links
-            .iter()
-            .filter(|(other, link)| **other != id && is_dead(link))
-            .map(|(id, _)| *id)
-            .collect();
+        let dead = peer.links.iter().filter(|(other, link)| **other != id && is_dead(link));
+        let dead: Vec<ConnectionId> = dead.map(|(id, _)| *id).collect();
         if let Some(link) = peer.links.get_mut(&id) {
             link.agent = Some(agent);
         }
@@ -127,10 +123,8 @@ impl Peers {
     /// When the next connection after this one through another member began, where nothing but such ones lead to the node.
     pub fn relayed_anew_since(&self, node: &NodeId, link: &Link) -> Option<Instant> {
         let links = self.nodes.get(node)?.links.values();
-        links
-            .filter(|other| other.open && other.address.is_relayed() && other.since > link.since)
-            .map(|other| other.since)
-            .min()
+        let relayed = links.filter(|other| other.open && other.address.is_relayed());
+        relayed.map(|other| other.since).filter(|since| *since > link.since).min()
     }
 
     /// Whether `link` to a relay may carry connections to other nodes: those that were made before there was a newer link to it.

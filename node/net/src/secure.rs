@@ -28,7 +28,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
-    ClientConfig, DigitallySignedStruct, DistinguishedName, ServerConfig, SignatureScheme,
+    ClientConfig, DigitallySignedStruct as Signed, DistinguishedName, ServerConfig, SignatureScheme,
     SupportedCipherSuite,
 };
 
@@ -187,6 +187,9 @@ fn refused(error: impl ToString) -> rustls::Error {
 #[derive(Debug)]
 struct Certificates;
 
+/// Whether the signature of a handshake is right.
+type Verified = Result<HandshakeSignatureValid, rustls::Error>;
+
 impl Certificates {
     fn check(&self, first: &CertificateDer<'_>, others: &[CertificateDer<'_>]) -> Result<(), rustls::Error> {
         match others {
@@ -195,13 +198,8 @@ impl Certificates {
         }
     }
 
-    fn check_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        let certificate = certificate::parse(certificate).map_err(refused)?;
+    fn check_signature(&self, message: &[u8], by: &CertificateDer<'_>, signed: &Signed) -> Verified {
+        let certificate = certificate::parse(by).map_err(refused)?;
         certificate.verify_signature(signed.scheme, message, signed.signature()).map_err(refused)?;
         Ok(HandshakeSignatureValid::assertion())
     }
@@ -222,22 +220,12 @@ impl ServerCertVerifier for Certificates {
         self.check(first, others).map(|()| ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _message: &[u8],
-        _certificate: &CertificateDer<'_>,
-        _signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+    fn verify_tls12_signature(&self, _: &[u8], _: &CertificateDer<'_>, _: &Signed) -> Verified {
         Err(refused("TLS 1.2 is too old"))
     }
 
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.check_signature(message, certificate, signed)
+    fn verify_tls13_signature(&self, message: &[u8], by: &CertificateDer<'_>, signed: &Signed) -> Verified {
+        self.check_signature(message, by, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -259,22 +247,12 @@ impl ClientCertVerifier for Certificates {
         self.check(first, others).map(|()| ClientCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _message: &[u8],
-        _certificate: &CertificateDer<'_>,
-        _signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+    fn verify_tls12_signature(&self, _: &[u8], _: &CertificateDer<'_>, _: &Signed) -> Verified {
         Err(refused("TLS 1.2 is too old"))
     }
 
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.check_signature(message, certificate, signed)
+    fn verify_tls13_signature(&self, message: &[u8], by: &CertificateDer<'_>, signed: &Signed) -> Verified {
+        self.check_signature(message, by, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -93,6 +93,8 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgra
     }
 }
 
+type Opened = Result<yamux::Stream, yamux::Error>;
+
 /// A connection that ends at once when it is closed, and all of its streams with it.
 pub struct Watched<C>(yamux::Muxer<WatchedStream<C>>);
 
@@ -100,17 +102,11 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> StreamMuxer for Watched
     type Substream = yamux::Stream;
     type Error = yamux::Error;
 
-    fn poll_inbound(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<Self::Substream, Self::Error>> {
+    fn poll_inbound(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Opened> {
         Pin::new(&mut self.0).poll_inbound(cx)
     }
 
-    fn poll_outbound(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<Self::Substream, Self::Error>> {
+    fn poll_outbound(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Opened> {
         Pin::new(&mut self.0).poll_outbound(cx)
     }
 

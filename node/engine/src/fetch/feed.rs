@@ -99,18 +99,9 @@ impl Spans {
         Groups::from_ranges(self.units.iter().map(groups))
     }
 
-    /// The units.
-    fn numbers(&self) -> impl Iterator<Item = u64> {
-        self.units.iter().cloned().flatten()
-    }
-
-    fn batch_units(&self) -> u64 {
-        (BATCH.min(BATCHES / u64::from(self.geometry.k)) / u64::from(self.geometry.unit)).max(1)
-    }
-
     /// The units in batches.
     fn batches(&self) -> impl Iterator<Item = Range<u64>> {
-        let most = self.batch_units();
+        let most = (BATCH.min(BATCHES / u64::from(self.geometry.k)) / u64::from(self.geometry.unit)).max(1);
         self.units.iter().flat_map(move |range| {
             range.clone().step_by(most as usize).map(move |start| start..(start + most).min(range.end))
         })
@@ -201,7 +192,7 @@ impl Feed {
 
     /// Reads all units, for nothing but to know that they can be read. Blocks; `stop` is asked while waiting.
     pub fn drain(&mut self, spans: &Spans, stop: &dyn Fn() -> bool) -> Result<(), Fault> {
-        spans.numbers().try_for_each(|number| self.advance(number, stop))
+        spans.units.iter().cloned().flatten().try_for_each(|number| self.advance(number, stop))
     }
 
     fn receive(&self, stop: &dyn Fn() -> bool) -> Batch {

@@ -13,7 +13,7 @@ use safelight_proto::vocabulary::Site;
 use safelight_store::home::Home;
 use safelight_store::keys::place::Places;
 use safelight_store::{Identity, Store};
-use zeroize::Zeroize;
+use zeroize::ZeroizeOnDrop;
 
 use super::error::NewNodeError;
 
@@ -52,20 +52,15 @@ impl NodePlan {
 }
 
 /// The keys of a new node.
+#[derive(ZeroizeOnDrop)]
 pub struct Keys {
     /// Seed of its own key.
     pub secret: [u8; 32],
     /// The library it belongs to.
+    #[zeroize(skip)]
     pub library: LibraryId,
     /// The reading key, for a studio.
     pub reading_key: Option<[u8; 32]>,
-}
-
-impl Drop for Keys {
-    fn drop(&mut self) {
-        self.secret.zeroize();
-        self.reading_key.zeroize();
-    }
 }
 
 /// Makes the home and its volumes; `hints` are addresses to find other members at. The home is complete when this

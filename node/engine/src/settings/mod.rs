@@ -44,13 +44,10 @@ pub async fn tell_grace(engine: &Engine) -> Result<(), Failure> {
         return Ok(());
     }
     let (said, own) = engine.core.ask(|node| (node.manifest().grace(), node.grace())).await?;
-    match said {
-        Some(_) => Ok(()),
-        None => {
-            engine.core.tell(Event::Say(vec![Body::Grace(own)])).await;
-            Ok(())
-        }
+    if said.is_none() {
+        engine.core.tell(Event::Say(vec![Body::Grace(own)])).await;
     }
+    Ok(())
 }
 
 /// Puts all settings to work.
@@ -91,10 +88,8 @@ pub fn working_folder(store: &Store) -> Option<PathBuf> {
 
 /// Maximum age of the shoots that are fetched into the working folder; zero for none.
 pub fn keep_local(store: &Store) -> Duration {
-    working_folder(store)
-        .and(store.setting(KEEP_LOCAL))
-        .and_then(|value| parse_span(&value).ok())
-        .unwrap_or_default()
+    let set = working_folder(store).and(store.setting(KEEP_LOCAL));
+    set.and_then(|value| parse_span(&value).ok()).unwrap_or_default()
 }
 
 /// Age at which a drive should be replaced.

@@ -29,14 +29,8 @@ pub async fn tick(engine: Arc<Engine>) {
 
 /// Tells everyone this node's name and addresses, when that is news.
 pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
-    let addresses: Vec<String> = engine
-        .net
-        .addresses()
-        .iter()
-        .map(ToString::to_string)
-        .filter(|address| address.len() <= limit::ADDRESS_BYTES)
-        .take(limit::ADDRESSES)
-        .collect();
+    let all = engine.net.addresses().into_iter().map(|address| address.to_string());
+    let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let info = NodeInfo { name: engine.name.clone(), addresses, ways, phrase_checked, process: None };
     let body = Body::Node(info.clone());

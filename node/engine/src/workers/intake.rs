@@ -86,19 +86,12 @@ async fn find(engine: &Engine, id: VolumeId) -> Result<Vec<Shard>, DriveError> {
 fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {
     let topology = node.topology();
     let wanted = |file: &Uncounted| {
-        let Uncounted { hash, bytes, id } = file;
+        let Uncounted { hash, bytes, ref id } = *file;
         let (roll, _) = node.manifest().roll(&id.roll)?;
         let coding = node.manifest().coding(&id.roll, &id.coding)?;
-        let is_it = coding.shards.get(usize::from(id.index)) == Some(hash) && !node.is_dead(&id.roll);
+        let is_it = coding.shards.get(usize::from(id.index)) == Some(&hash) && !node.is_dead(&id.roll);
         let readable = evaluate_roll(&topology, &node.rule_of(roll), &node.roll_view(roll)).readable;
-        let shard = Shard {
-            hash: *hash,
-            bytes: *bytes,
-            roll: id.roll,
-            coding: id.coding,
-            index: id.index,
-            staged: false,
-        };
+        let shard = Shard { hash, bytes, roll: id.roll, coding: id.coding, index: id.index, staged: false };
         is_it.then_some((readable, shard))
     };
     let mut chosen: Vec<(bool, Shard)> = found.iter().filter_map(wanted).collect();
@@ -119,14 +112,12 @@ pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Repor
             () = tokio::time::sleep(LOOK) => {}
         }
         if let Some(course) = intake.course() {
+            let (done, all) = (course.shards_done, course.shards);
             reporter.progress(Progress {
                 phase: "reading what the drive brings along".into(),
                 bytes_done: course.bytes_done,
                 bytes_total: Some(course.bytes),
-                note: Some(format!(
-                    "{} of {} pieces; it goes on when you leave",
-                    course.shards_done, course.shards
-                )),
+                note: Some(format!("{done} of {all} pieces; it goes on when you leave")),
                 ..Progress::default()
             });
         }

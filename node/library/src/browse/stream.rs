@@ -59,11 +59,9 @@ pub fn joined(library: &Arc<Library>, slices: impl Iterator<Item = Slice> + Send
         size: FIRST_WINDOW,
         since: Instant::now(),
     });
-    stream::try_unfold(
-        course,
-        |mut course| async move { Ok(course.chunk().await?.map(|chunk| (chunk, course))) },
-    )
-    .boxed()
+    let next =
+        |mut course: Box<Course>| async move { Ok(course.chunk().await?.map(|chunk| (chunk, course))) };
+    stream::try_unfold(course, next).boxed()
 }
 
 type Reading = AbortOnDropHandle<Result<Window, Failure>>;

@@ -63,11 +63,8 @@ impl PendingMove {
         if node.is_behind() || !handovers.iter().all(|(new, old)| node.can_take_over(new, old)) {
             return None;
         }
-        let pieces = self
-            .pieces
-            .iter()
-            .filter(|_| !handovers.is_empty())
-            .map(|piece| trash_whole_roll(RollId(*piece)));
+        let pieces = self.pieces.iter().filter(|_| !handovers.is_empty());
+        let pieces = pieces.map(|piece| trash_whole_roll(RollId(*piece)));
         Some(manifest.deleting(&leaving.0).into_iter().map(Body::Trash).chain(pieces).collect())
     }
 }

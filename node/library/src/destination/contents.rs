@@ -31,7 +31,7 @@ impl Contents {
         }
         let hash = blake3::Hasher::new().update_reader(&mut *file)?.finalize().into();
         if identity(file)? == before {
-            self.enter(before, hash);
+            self.0.lock().insert(before, hash);
         }
         Ok(hash)
     }
@@ -39,12 +39,8 @@ impl Contents {
     /// Notes a file that was just written.
     pub fn note(&self, file: &File, hash: Hash) {
         if let Ok(identity) = identity(file) {
-            self.enter(identity, hash);
+            self.0.lock().insert(identity, hash);
         }
-    }
-
-    fn enter(&self, identity: Identity, hash: Hash) {
-        self.0.lock().insert(identity, hash);
     }
 }
 

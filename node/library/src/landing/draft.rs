@@ -115,7 +115,7 @@ impl Draft {
 
     /// Adds bytes.
     pub async fn write(mut self, piece: &[u8]) -> Result<Self, Failure> {
-        self.landing.state().last_heard = Some(Instant::now());
+        self.landing.state.lock().last_heard = Some(Instant::now());
         self.buffer.extend_from_slice(piece);
         if self.length.is_some_and(|length| self.written + self.buffer.len() as u64 > length) {
             return Err(ReceiveError::LongerThanSaid.into());

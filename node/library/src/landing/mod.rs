@@ -18,7 +18,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use safelight_common::units::counted;
 use safelight_common::{Advice, Failure, blocking};
 use safelight_proto::id::RollId;
@@ -39,7 +39,7 @@ pub struct Landing {
     pub(crate) store: Arc<Store>,
     room: Arc<Room>,
     receiving: Arc<Semaphore>,
-    state: Mutex<State>,
+    pub(crate) state: Mutex<State>,
     /// Held from looking at rows until they are changed.
     changing: Arc<tokio::sync::Mutex<()>>,
     /// Rung when the worker may have something to do.
@@ -108,12 +108,12 @@ impl Landing {
         let waits = |Staged { arrival, .. }: &&Staged| {
             matches!(arrival.stage, Stage::Whole | Stage::Unnamed) && wanted(&arrival.route)
         };
-        self.state().arrivals.values().filter(waits).count() as u64
+        self.state.lock().arrivals.values().filter(waits).count() as u64
     }
 
     /// What keeps files from the library, or kept some lately. It may name files.
     pub fn trouble(&self) -> Option<String> {
-        let state = self.state();
+        let state = self.state.lock();
         let failed = state.arrivals.values().find_map(|staged| staged.failed.as_ref());
         let failed = failed.map(|(why, _)| format!("received files cannot be stored, and wait: {why}"));
         let mishap = state.mishap.clone().filter(|(at, _)| at.elapsed() < TOLD_FOR).map(|(_, what)| what);
@@ -133,12 +133,8 @@ impl Landing {
         waiting.into_iter().chain(self.trouble()).map(Advice::from).collect()
     }
 
-    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
-    }
-
     pub(crate) fn arrival(&self, id: u128) -> Option<Arrival> {
-        self.state().arrivals.get(&id).map(|staged| staged.arrival.clone())
+        self.state.lock().arrivals.get(&id).map(|staged| staged.arrival.clone())
     }
 
     /// Does `work` while nobody else changes anything, and to its end even if the sender goes away.
@@ -163,7 +159,7 @@ impl Landing {
         for change in changes {
             match change {
                 Change::Keep(id, arrival) => {
-                    let arrivals = &mut self.state().arrivals;
+                    let arrivals = &mut self.state.lock().arrivals;
                     match arrivals.get_mut(&id) {
                         Some(staged) => staged.arrival = *arrival,
                         None => drop(arrivals.insert(id, Staged::new(*arrival, &self.room))),
@@ -171,7 +167,7 @@ impl Landing {
                 }
                 Change::Forget(id) => {
                     self.unlink(id);
-                    self.state().arrivals.remove(&id);
+                    self.state.lock().arrivals.remove(&id);
                 }
                 Change::List(..) | Change::Unlist(_) => {}
             }

@@ -54,7 +54,7 @@ impl Landing {
     /// An upload that this person began.
     pub fn upload(&self, id: u128, by: &str) -> Result<Arrival, Failure> {
         let finished =
-            || self.state().finished.iter().find(|known| known.0 == id).map(|known| known.1.clone());
+            || self.state.lock().finished.iter().find(|known| known.0 == id).map(|known| known.1.clone());
         let is_theirs =
             |arrival: &Arrival| matches!(&arrival.route.origin, Origin::Browser { person } if person == by);
         Ok(self.arrival(id).or_else(finished).filter(is_theirs).ok_or(ReceiveError::NoUpload)?)
@@ -118,7 +118,7 @@ impl Landing {
         self.arrival(id).ok_or(ReceiveError::NoUpload)?;
         draft.keep(arrival.clone(), Vec::new())?;
         if arrival.stage == Stage::Whole {
-            let finished = &mut self.state().finished;
+            let finished = &mut self.state.lock().finished;
             finished.push_front((id, arrival.clone()));
             finished.truncate(MAX_FINISHED);
         }
@@ -127,7 +127,8 @@ impl Landing {
 
     /// Ends the request that writes to an upload, if one does.
     fn interrupt(&self, id: u128) -> Arc<Turn> {
-        let turn = self.state().arrivals.get(&id).map(|staged| Arc::clone(&staged.turn)).unwrap_or_default();
+        let turn =
+            self.state.lock().arrivals.get(&id).map(|staged| Arc::clone(&staged.turn)).unwrap_or_default();
         turn.wanted.send_replace(());
         turn
     }

@@ -116,63 +116,26 @@ pub enum PublishError {
     Closed,
 }
 
+/// To whoever waits for an answer.
+pub type Answer = oneshot::Sender<Result<Bytes, RequestError>>;
+
 /// A request to the network task. The queue is unbounded because only this process fills
 /// it, and what answers a peer (replies, verdicts) is bounded by the events it answers.
 pub enum Command {
-    Dial {
-        addresses: Vec<Address>,
-        done: oneshot::Sender<Result<NodeId, DialError>>,
-    },
-    Keep {
-        node: NodeId,
-        addresses: Vec<Address>,
-    },
-    Forget {
-        node: NodeId,
-    },
-    Announce {
-        endpoints: Vec<Endpoint>,
-    },
-    Missed {
-        done: oneshot::Sender<BTreeMap<NodeId, String>>,
-    },
-    Learn {
-        addresses: Vec<Address>,
-    },
-    Call {
-        endpoint: Endpoint,
-        done: oneshot::Sender<Result<NodeId, DialError>>,
-    },
-    Request {
-        node: NodeId,
-        channel: Channel,
-        bytes: Bytes,
-        done: oneshot::Sender<Result<Bytes, RequestError>>,
-    },
-    Reply {
-        channel: Channel,
-        slot: ResponseChannel<Incoming>,
-        bytes: Bytes,
-    },
-    Publish {
-        bytes: Bytes,
-        done: oneshot::Sender<Result<(), PublishError>>,
-    },
-    Verdict {
-        message: MessageId,
-        source: PeerId,
-        acceptance: MessageAcceptance,
-    },
-    SetMembers {
-        members: BTreeSet<NodeId>,
-    },
-    Disconnect {
-        node: NodeId,
-        reason: String,
-    },
-    Shutdown {
-        done: oneshot::Sender<()>,
-    },
+    Dial { addresses: Vec<Address>, done: oneshot::Sender<Result<NodeId, DialError>> },
+    Keep { node: NodeId, addresses: Vec<Address> },
+    Forget { node: NodeId },
+    Announce { endpoints: Vec<Endpoint> },
+    Missed { done: oneshot::Sender<BTreeMap<NodeId, String>> },
+    Learn { addresses: Vec<Address> },
+    Call { endpoint: Endpoint, done: oneshot::Sender<Result<NodeId, DialError>> },
+    Request { node: NodeId, channel: Channel, bytes: Bytes, done: Answer },
+    Reply { channel: Channel, slot: ResponseChannel<Incoming>, bytes: Bytes },
+    Publish { bytes: Bytes, done: oneshot::Sender<Result<(), PublishError>> },
+    Verdict { message: MessageId, source: PeerId, acceptance: MessageAcceptance },
+    SetMembers { members: BTreeSet<NodeId> },
+    Disconnect { node: NodeId, reason: String },
+    Shutdown { done: oneshot::Sender<()> },
 }
 
 /// What the network task lets everyone see.

@@ -86,15 +86,12 @@ impl ShardStream {
 }
 
 impl AsyncRead for ShardStream {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let this = self.get_mut();
         let before = buf.filled().len();
-        let polled = Pin::new(&mut self.inner).poll_read(cx, buf);
+        let polled = Pin::new(&mut this.inner).poll_read(cx, buf);
         if buf.filled().len() > before {
-            self.sign.heard();
+            this.sign.heard();
         }
         polled
     }
@@ -165,10 +162,8 @@ impl<S> Progress<S> {
             // The other direction may have moved since this one began to wait.
             let until = *moved + timeout;
             if until <= Instant::now() {
-                return Poll::Ready(Err(io::Error::new(
-                    io::ErrorKind::TimedOut,
-                    "the transfer stands still",
-                )));
+                let why = "the transfer stands still";
+                return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, why)));
             }
             sleep.as_mut().reset(until);
         }
@@ -285,11 +280,8 @@ pub(crate) async fn accept(
         places.retain(|node, places| {
             places.available_permits() < limits::SHARD_STREAMS_PER_PEER || members.borrow().contains(node)
         });
-        let places = places
-            .entry(node)
-            .or_insert_with(|| Arc::new(Semaphore::new(limits::SHARD_STREAMS_PER_PEER)))
-            .clone();
-        let place = places.try_acquire_owned().ok();
+        let new = || Arc::new(Semaphore::new(limits::SHARD_STREAMS_PER_PEER));
+        let place = Arc::clone(places.entry(node).or_insert_with(new)).try_acquire_owned().ok();
         tokio::spawn(admit(node, stream, place, signs.of(&node), events.clone()));
     }
 }

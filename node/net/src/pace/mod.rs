@@ -38,8 +38,7 @@ struct State {
 impl Bucket {
     /// Sets the rate; nothing for no limit.
     pub fn set(&self, bytes_a_second: Option<u64>) {
-        let mut state = self.0.lock();
-        *state = State { bytes_a_second, paid: None };
+        *self.0.lock() = State { bytes_a_second, paid: None };
     }
 
     /// Takes note of bytes that pass, and says until when to wait before the next.

@@ -21,16 +21,14 @@ impl Task {
         let now = Instant::now();
         match command {
             Command::Dial { addresses, done } => self.dial(&addresses, done),
-            Command::Keep { node, addresses } if node != self.node => {
-                self.dialer.keep(node, addresses, self.peers.contains(&node), now);
+            Command::Keep { node, .. } if node == self.node => {}
+            Command::Keep { node, addresses } => {
+                self.dialer.keep(node, addresses, self.peers.contains(&node), now)
             }
-            Command::Keep { .. } => {}
             Command::Forget { node } => self.dialer.forget(&node),
             Command::Announce { endpoints } => self.announce(&endpoints),
             Command::Call { endpoint, done } => self.call(endpoint.places(DEFAULT_PORT).to_vec(), done),
-            Command::Missed { done } => {
-                let _ = done.send(self.dialer.missed());
-            }
+            Command::Missed { done } => drop(done.send(self.dialer.missed())),
             Command::Learn { addresses } => {
                 for address in addresses {
                     self.dialer.learn(address.node(), [address.place().clone()], now);
@@ -45,9 +43,7 @@ impl Task {
                     let _ = self.exchange(channel).send_response(slot, Ok(bytes));
                 }
             }
-            Command::Publish { bytes, done } => {
-                let _ = done.send(self.publish(bytes));
-            }
+            Command::Publish { bytes, done } => drop(done.send(self.publish(bytes))),
             Command::Verdict { message, source, acceptance } => {
                 let rejected = matches!(acceptance, MessageAcceptance::Reject);
                 let gossip = &mut self.swarm.behaviour_mut().gate.inner().gossip;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use libp2p::core::ConnectedPoint;
 use libp2p::multiaddr::Protocol;
-use libp2p::request_response::{self, OutboundFailure, OutboundRequestId};
+use libp2p::request_response::{Event, Message, OutboundFailure, OutboundRequestId};
 use libp2p::swarm::{ConnectionId, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, mdns, ping, relay};
 use tokio::time::Instant;
@@ -71,7 +71,7 @@ impl Task {
                 self.on_listened(&[address]);
             }
             SwarmEvent::ListenerClosed { listener_id, addresses, reason } => {
-                if self.on_place_ended(listener_id, now) || addresses.iter().all(is_relayed) {
+                if self.reachability.places.on_ended(listener_id, now) || addresses.iter().all(is_relayed) {
                     tracing::debug!(?addresses, ?reason, "a place at another member ended");
                 } else {
                     tracing::warn!(?addresses, ?reason, "a listener closed");
@@ -149,7 +149,7 @@ impl Task {
         tracing::debug!(address = ?link.address, direction = ?link.direction, member = link.open, "connected");
         link.sign.heard();
         if link.open && link.direction == Direction::Outbound && link.address.is_relayed() {
-            self.on_detour(node, now);
+            self.reachability.detours.begin(node, now);
         }
         self.peers.add(node, id, link);
         // First seen by all, then told to who dialled.
@@ -158,13 +158,7 @@ impl Task {
         self.on_call_answered(id, node);
     }
 
-    fn on_exchange(
-        &mut self,
-        channel: Channel,
-        event: request_response::Event<Incoming, Incoming>,
-        now: Instant,
-    ) {
-        use request_response::{Event, Message};
+    fn on_exchange(&mut self, channel: Channel, event: Event<Incoming, Incoming>, now: Instant) {
         let (Event::Message { peer, .. }
         | Event::OutboundFailure { peer, .. }
         | Event::InboundFailure { peer, .. }
@@ -247,10 +241,8 @@ impl Task {
         }
         self.connected.send_replace(self.peers.view());
         let is_loopback = |place: &Multiaddr| ip_of(place).is_some_and(|ip| ip.is_loopback());
-        let here = self
-            .peers
-            .links()
-            .any(|(_, _, link_id, link)| link_id == id && is_loopback(link.address.place()));
+        let here =
+            self.peers.links().any(|(.., other, link)| other == id && is_loopback(link.address.place()));
         if self.members.contains(&peer) {
             self.learn_from(node, peer, id, &info, now);
         }

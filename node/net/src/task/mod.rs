@@ -12,7 +12,6 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures::StreamExt;
 use libp2p::identity::Keypair;
 use libp2p::request_response::{self, InboundRequestId, OutboundRequestId};
@@ -20,7 +19,7 @@ use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{self, ConnectionId};
 use libp2p::{PeerId, Swarm};
 use safelight_proto::id::{LibraryId, NodeId};
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
@@ -33,7 +32,7 @@ use crate::dialer::{Dial, Dialer};
 use crate::gate::Members;
 use crate::handle::event::{Channel, NetEvent};
 use crate::handle::stream::{self, Streams};
-use crate::handle::{Command, DialError, NetHandle, RequestError, Views};
+use crate::handle::{Answer, Command, DialError, NetHandle, Views};
 use crate::limits::{self, Patience};
 use crate::listen::{Listening, listen};
 use crate::outbox::Outbox;
@@ -140,9 +139,6 @@ struct Task {
     member_set: watch::Sender<Arc<BTreeSet<NodeId>>>,
     acceptor: JoinHandle<()>,
 }
-
-/// To whoever waits for an answer.
-type Answer = oneshot::Sender<Result<Bytes, RequestError>>;
 
 /// Requests that wait for an answer.
 #[derive(Default)]
@@ -259,21 +255,15 @@ impl Task {
 
     fn on_wake(&mut self) {
         let now = Instant::now();
-        let overdue: Vec<_> = self
-            .peers
-            .links()
-            .filter_map(|(node, join, id, link)| {
-                let (when, reason) = self.overdue(node, join, link)?;
-                (when <= now).then_some((node, id, reason))
-            })
-            .collect();
-        for (node, id, reason) in overdue {
+        let overdue = self.peers.links().filter_map(|(node, join, id, link)| {
+            let (when, reason) = self.overdue(node, join, link)?;
+            (when <= now).then_some((node, id, reason))
+        });
+        for (node, id, reason) in overdue.collect::<Vec<_>>() {
             self.peers.on_closing(node, id);
             match (reason, peer_id(&node)) {
                 (Some(reason), Ok(peer)) => self.drop_connection(peer, id, reason),
-                _ => {
-                    self.swarm.close_connection(id);
-                }
+                _ => drop(self.swarm.close_connection(id)),
             }
         }
         for dial in self.dialer.due(now, |node| self.peers.contains(node)) {

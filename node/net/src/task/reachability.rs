@@ -4,7 +4,6 @@
 use std::collections::{BTreeSet, HashMap};
 use std::num::NonZeroU16;
 
-use libp2p::core::transport::ListenerId;
 use libp2p::multiaddr::Protocol;
 use libp2p::request_response::{Event, Message, OutboundRequestId, ResponseChannel};
 use libp2p::swarm::ConnectionId;
@@ -41,8 +40,8 @@ pub(super) struct Reachability {
     trying: Option<(OutboundRequestId, Multiaddr, NodeId)>,
     /// Addresses of others that are tried from here, by the connection that does it.
     pub(super) visits: HashMap<ConnectionId, (PeerId, ResponseChannel<Incoming>)>,
-    places: Reservations,
-    detours: Detours,
+    pub(super) places: Reservations,
+    pub(super) detours: Detours,
     /// Asked for a port, unless this node keeps to itself.
     pub router: Option<Router>,
 }
@@ -192,19 +191,12 @@ impl Task {
         }
     }
 
-    /// A connection from here leads through another member.
-    pub(super) fn on_detour(&mut self, node: NodeId, now: Instant) {
-        self.reachability.detours.begin(node, now);
-    }
-
     /// Makes a connection through another member anew: with each one both sides try to open a direct way.
     fn connect_anew(&mut self, node: NodeId) {
         let mut links = self.peers.links().filter(|(other, .., link)| *other == node && link.open);
         let relayed = links.all(|(.., link)| link.address.is_relayed());
-        let way = self
-            .peers
-            .links()
-            .find(|(other, .., link)| *other == node && link.direction == Direction::Outbound);
+        let mut links = self.peers.links();
+        let way = links.find(|(other, .., link)| *other == node && link.direction == Direction::Outbound);
         let (true, Some((.., link)), Ok(peer)) = (relayed, way, peer_id(&node)) else {
             return self.reachability.detours.end(&node);
         };
@@ -335,10 +327,5 @@ impl Task {
         self.reachability.witnesses.remove(node);
         self.reachability.detours.end(node);
         self.on_addresses_changed();
-    }
-
-    /// A listener ended: a place at another member is asked for again.
-    pub(super) fn on_place_ended(&mut self, listener: ListenerId, now: Instant) -> bool {
-        self.reachability.places.on_ended(listener, now)
     }
 }

@@ -1,9 +1,9 @@
 //! The rows of the [backlog](crate::backlog).
 
-use redb::{ReadableTable, TableDefinition, TableError};
+use redb::TableDefinition;
 use serde::{Deserialize, Serialize};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, collect, optional};
 
 /// A [`Gap`] by its [`Inlet`] and path; the former two as JSON.
 const BACKLOG: TableDefinition<(&str, &str), &str> = TableDefinition::new("backlog");
@@ -41,18 +41,12 @@ pub struct Gap {
 impl Store {
     pub fn gaps(&self) -> Result<Vec<(Inlet, String, Gap)>> {
         self.db.read(|read| {
-            let table = match read.open_table(BACKLOG) {
-                Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),
-                other => other?,
-            };
+            let Some(table) = optional(read, BACKLOG)? else { return Ok(Vec::new()) };
             let damaged = |_| StoreError::Damaged("list of files that are not backed up");
-            let rows = table.iter()?.map(|row| {
-                let (key, gap) = row?;
-                let (inlet, path) = key.value();
+            collect(&table, |(inlet, path), gap| {
                 let inlet = serde_json::from_str(inlet).map_err(damaged)?;
-                Ok((inlet, path.to_owned(), serde_json::from_str(gap.value()).map_err(damaged)?))
-            });
-            rows.collect()
+                Ok((inlet, path.to_owned(), serde_json::from_str(gap).map_err(damaged)?))
+            })
         })
     }
 

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use redb::{ReadableTable, TableDefinition, TableError, WriteTransaction};
+use redb::{ReadableTable, TableDefinition, WriteTransaction};
 use safelight_proto::id::{Hash, RollId};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, collect, optional};
 
 /// `length u64 BE | head 16 | file hash 32 | roll 32 | place in the catalog u32 BE`, and nothing: the key says all.
 const FILES: TableDefinition<&[u8; 92], ()> = TableDefinition::new("files");
@@ -102,16 +102,8 @@ impl Store {
     /// Bytes of all files of each catalog in the index.
     pub fn sizes(&self) -> Result<BTreeMap<Hash, u64>> {
         self.db.read(|read| {
-            let table = match read.open_table(SIZES) {
-                // A home from before there was such a table.
-                Err(TableError::TableDoesNotExist(_)) => return Ok(BTreeMap::new()),
-                other => other?,
-            };
-            let rows = table.iter()?.map(|row| {
-                let (catalog, bytes) = row?;
-                Ok((Hash(*catalog.value()), bytes.value()))
-            });
-            rows.collect()
+            let Some(table) = optional(read, SIZES)? else { return Ok(BTreeMap::new()) };
+            collect(&table, |catalog, bytes| Ok((Hash(*catalog), bytes)))
         })
     }
 

@@ -123,10 +123,7 @@ impl Store {
 
     /// Remembers where a node is found now, beside what it says itself; `remembered` are all such addresses.
     pub fn set_hints(&self, remembered: &[String]) -> Result<()> {
-        self.db.write(|write| {
-            write.open_table(META)?.insert("hints", remembered.join("\n").as_bytes())?;
-            Ok(())
-        })
+        self.db.write(|write| mark(write, "hints", remembered.join("\n").as_bytes()))
     }
 
     /// All that is remembered of where other nodes are found.

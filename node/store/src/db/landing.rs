@@ -6,7 +6,7 @@ use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata, TableDefinitio
 use safelight_proto::id::Hash;
 use serde::{Deserialize, Serialize};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, collect};
 
 /// As JSON, by their ids.
 const ARRIVALS: TableDefinition<u128, &[u8]> = TableDefinition::new("arrivals");
@@ -107,13 +107,9 @@ impl Store {
 
     pub fn arrivals(&self) -> Result<Vec<(u128, Arrival)>> {
         self.read_landing(|read| {
+            let damaged = |_| StoreError::Damaged("note of a received file");
             let table = read.open_table(ARRIVALS)?;
-            let rows = table.iter()?.map(|row| {
-                let (id, json) = row?;
-                let arrival = serde_json::from_slice(json.value());
-                Ok((id.value(), arrival.map_err(|_| StoreError::Damaged("note of a received file"))?))
-            });
-            rows.collect()
+            collect(&table, |id, json| Ok((id, serde_json::from_slice(json).map_err(damaged)?)))
         })
     }
 

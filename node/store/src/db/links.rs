@@ -3,11 +3,11 @@
 use std::cell::Cell;
 use std::collections::HashSet;
 
-use redb::{Key, ReadOnlyTable, ReadTransaction, ReadableTable, TableDefinition, TableError, Value};
+use redb::{ReadableTable, TableDefinition};
 use safelight_proto::id::Hash;
 use serde::{Deserialize, Serialize};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, optional};
 
 /// By id, as JSON.
 const LINKS: TableDefinition<&str, &[u8]> = TableDefinition::new("links");
@@ -46,21 +46,21 @@ impl Store {
     /// All, also those that have expired.
     pub fn links(&self) -> Result<Vec<Link>> {
         self.db.read(|read| {
-            let Some(table) = table(read, LINKS)? else { return Ok(Vec::new()) };
+            let Some(table) = optional(read, LINKS)? else { return Ok(Vec::new()) };
             table.iter()?.map(|row| decode(row?.1.value())).collect()
         })
     }
 
     pub fn link(&self, id: &str) -> Result<Option<Link>> {
         self.db.read(|read| {
-            let Some(table) = table(read, LINKS)? else { return Ok(None) };
+            let Some(table) = optional(read, LINKS)? else { return Ok(None) };
             table.get(id)?.map(|row| decode(row.value())).transpose()
         })
     }
 
     pub fn link_files(&self, id: &str) -> Result<HashSet<FileMark>> {
         self.db.read(|read| {
-            let Some(table) = table(read, LINK_FILES)? else { return Ok(HashSet::new()) };
+            let Some(table) = optional(read, LINK_FILES)? else { return Ok(HashSet::new()) };
             let row = table.get(id)?;
             Ok(row.iter().flat_map(|row| row.value().as_chunks().0).copied().collect())
         })
@@ -105,7 +105,7 @@ impl Store {
     /// The CRC-32 that was noted for a file.
     pub fn crc(&self, file: &Hash) -> Result<Option<u32>> {
         self.db.read(|read| {
-            let Some(table) = table(read, CRCS)? else { return Ok(None) };
+            let Some(table) = optional(read, CRCS)? else { return Ok(None) };
             Ok(table.get(&file.0)?.map(|row| row.value()))
         })
     }
@@ -115,17 +115,6 @@ impl Store {
             let mut table = write.open_table(CRCS)?;
             Ok(crcs.iter().try_for_each(|(file, crc)| table.insert(&file.0, crc).map(drop))?)
         })
-    }
-}
-
-/// A table is made with its first row.
-fn table<K: Key, V: Value>(
-    read: &ReadTransaction,
-    definition: TableDefinition<K, V>,
-) -> Result<Option<ReadOnlyTable<K, V>>> {
-    match read.open_table(definition) {
-        Err(TableError::TableDoesNotExist(_)) => Ok(None),
-        other => Ok(Some(other?)),
     }
 }
 

@@ -20,7 +20,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use redb::{ReadableTable, TableDefinition, WriteTransaction};
+use redb::{
+    Key, ReadOnlyTable, ReadTransaction, ReadableTable, TableDefinition, TableError, Value, WriteTransaction,
+};
 use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_platform::fs::reserve::{self, Reserve};
@@ -105,13 +107,7 @@ macro_rules! from_redb {
         }
     )*};
 }
-from_redb!(
-    redb::DatabaseError,
-    redb::TransactionError,
-    redb::TableError,
-    redb::StorageError,
-    redb::CommitError
-);
+from_redb!(redb::DatabaseError, redb::TransactionError, TableError, redb::StorageError, redb::CommitError);
 
 type Result<T> = std::result::Result<T, StoreError>;
 
@@ -173,11 +169,7 @@ impl Store {
         let reserve = Arc::new(Reserve::of(path));
         let db = Database::open(path, Arc::clone(&reserve))?;
         let settings = db.read(|read| {
-            let table = read.open_table(SETTINGS)?;
-            let text = |(key, value): (redb::AccessGuard<'_, &str>, redb::AccessGuard<'_, &str>)| {
-                (key.value().to_owned(), value.value().to_owned())
-            };
-            table.iter()?.map(|row| Ok(text(row?))).collect::<Result<BTreeMap<String, String>>>()
+            collect(&read.open_table(SETTINGS)?, |key, value| Ok((key.to_owned(), value.to_owned())))
         })?;
         let store = Self { db, home: home_of(path).to_owned(), reserve, settings: RwLock::new(settings) };
         match store.version()? {
@@ -209,10 +201,7 @@ impl Store {
 
     /// All records. They were verified before they were written.
     pub fn records(&self) -> Result<Vec<Record>> {
-        self.db.read(|read| {
-            let table = read.open_table(RECORDS)?;
-            table.iter()?.map(|row| Ok(Record::trusted(row?.1.value())?)).collect()
-        })
+        self.db.read(|read| collect(&read.open_table(RECORDS)?, |_, bytes| Ok(Record::trusted(bytes)?)))
     }
 
     /// The bytes of those of `ids` that are there, in their order, up to `most` bytes in all but at least one.
@@ -238,14 +227,7 @@ impl Store {
     /// The node's volumes and where they were when they were added.
     pub fn volumes(&self) -> Result<BTreeMap<VolumeId, PathBuf>> {
         let path = |bytes: &[u8]| PathBuf::from(safelight_platform::path::from_bytes(bytes));
-        self.db.read(|read| {
-            let table = read.open_table(VOLUMES)?;
-            let rows = table.iter()?.map(|row| {
-                let (id, bytes) = row?;
-                Ok((VolumeId(*id.value()), path(bytes.value())))
-            });
-            rows.collect()
-        })
+        self.db.read(|read| collect(&read.open_table(VOLUMES)?, |id, at| Ok((VolumeId(*id), path(at)))))
     }
 
     /// Adds a volume, durably, or notes that it is at another place now.
@@ -259,12 +241,11 @@ impl Store {
     /// What the ledger says lies on `volume`.
     pub fn shards(&self, volume: &VolumeId) -> Result<Vec<Shard>> {
         self.db.read(|read| {
-            let rows = read.open_table(LEDGER)?.range((&volume.0, &[0; 32])..=(&volume.0, &[0xff; 32]))?.map(
-                |row| {
-                    let (key, value) = row?;
-                    ShardRow::decode(Hash(*key.value().1), value.value())
-                },
-            );
+            let all = (&volume.0, &[0; 32])..=(&volume.0, &[0xff; 32]);
+            let rows = read.open_table(LEDGER)?.range(all)?.map(|row| {
+                let (key, value) = row?;
+                ShardRow::decode(Hash(*key.value().1), value.value())
+            });
             rows.collect()
         })
     }
@@ -272,12 +253,7 @@ impl Store {
     /// The invites that this node gave out. A studio's authority is not among what is kept.
     pub fn invites(&self) -> Result<BTreeMap<Hash, InviteState>> {
         self.db.read(|read| {
-            let table = read.open_table(INVITES)?;
-            let rows = table.iter()?.map(|row| {
-                let (key, value) = row?;
-                Ok((Hash(*key.value()), InviteRow::decode(value.value())?))
-            });
-            rows.collect()
+            collect(&read.open_table(INVITES)?, |hash, row| Ok((Hash(*hash), InviteRow::decode(row)?)))
         })
     }
 
@@ -292,8 +268,7 @@ impl Store {
             write.open_table(SETTINGS)?.insert(key, value)?;
             Ok(())
         })?;
-        let mut settings = self.settings.write();
-        settings.insert(key.to_owned(), value.to_owned());
+        self.settings.write().insert(key.to_owned(), value.to_owned());
         Ok(())
     }
 
@@ -315,6 +290,25 @@ impl Store {
         }
         Ok(steps.iter().map(|_| Committed::after_fsync()).collect())
     }
+}
+
+/// A table that may be missing: it is made with its first row, or the home is from before there was such a table.
+fn optional<K: Key, V: Value>(
+    read: &ReadTransaction,
+    table: TableDefinition<K, V>,
+) -> Result<Option<ReadOnlyTable<K, V>>> {
+    match read.open_table(table) {
+        Err(TableError::TableDoesNotExist(_)) => Ok(None),
+        other => Ok(Some(other?)),
+    }
+}
+
+/// What `each` makes of the key and value of every row.
+fn collect<K: Key + 'static, V: Value + 'static, T, C: FromIterator<T>>(
+    table: &ReadOnlyTable<K, V>,
+    each: impl for<'a> Fn(K::SelfType<'a>, V::SelfType<'a>) -> Result<T>,
+) -> Result<C> {
+    table.iter()?.map(|row| row.map(|(key, value)| each(key.value(), value.value()))?).collect()
 }
 
 /// The folder of the database at `path`.

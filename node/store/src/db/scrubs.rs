@@ -1,9 +1,9 @@
 //! How far the scrub of each volume is, so that a restart goes on where it was.
 
-use redb::{TableDefinition, TableError, WriteTransaction};
+use redb::{TableDefinition, WriteTransaction};
 use safelight_proto::id::{Hash, VolumeId};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, optional};
 
 /// `started, ended, shards, bytes, bad: u64 BE each | last hash 32, if any`, by volume.
 const SCRUBS: TableDefinition<&[u8; 16], &[u8]> = TableDefinition::new("scrubs");
@@ -35,10 +35,7 @@ impl Round {
     fn decode(row: &[u8]) -> Result<Self> {
         let damaged = || StoreError::Damaged("scrub row");
         let (numbers, last) = row.split_at_checked(5 * 8).ok_or_else(damaged)?;
-        let number = |at: usize| {
-            let bytes = numbers[at * 8..].first_chunk().copied().unwrap_or_default();
-            u64::from_be_bytes(bytes)
-        };
+        let number = |at: usize| u64::from_be_bytes(numbers.as_chunks().0[at]);
         let last = if last.is_empty() { None } else { Some(Hash::from_slice(last)?) };
         Ok(Self {
             started: number(0),
@@ -60,11 +57,7 @@ impl Store {
     /// How far the scrub of `volume` is; nothing when it never began.
     pub fn scrub(&self, volume: &VolumeId) -> Result<Option<Round>> {
         self.db.read(|read| {
-            let table = match read.open_table(SCRUBS) {
-                // A home from before there was such a table.
-                Err(TableError::TableDoesNotExist(_)) => return Ok(None),
-                other => other?,
-            };
+            let Some(table) = optional(read, SCRUBS)? else { return Ok(None) };
             table.get(&volume.0)?.map(|row| Round::decode(row.value())).transpose()
         })
     }

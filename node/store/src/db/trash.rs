@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, WriteTransaction};
+use redb::{ReadTransaction, TableDefinition, WriteTransaction};
 use safelight_core::event::{Brake, Heard, MassDeletion, Memory, Write};
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
 
-use super::{Result, Store, StoreError};
+use super::{Result, Store, StoreError, collect, optional};
 
 /// By roll: how long the node had run when it first saw that the roll may go, milliseconds.
 const DEAD: TableDefinition<&[u8; 32], u64> = TableDefinition::new("dead");
@@ -101,7 +101,7 @@ impl Store {
 
 fn memory_of(read: &ReadTransaction) -> Result<Memory> {
     let mut memory = Memory::default();
-    if let Some(care) = since_then(read.open_table(CARE))? {
+    if let Some(care) = optional(read, CARE)? {
         if let Some(row) = care.get(RUNNING)? {
             memory.running = number(row.value())?;
         }
@@ -109,77 +109,42 @@ fn memory_of(read: &ReadTransaction) -> Result<Memory> {
             memory.brake = brake_of(row.value())?;
         }
     }
-    if let Some(dead) = since_then(read.open_table(DEAD))? {
-        for row in dead.iter()? {
-            let (roll, since) = row?;
-            memory.dead.insert(RollId(*roll.value()), since.value());
-        }
+    if let Some(dead) = optional(read, DEAD)? {
+        memory.dead = collect(&dead, |roll, since| Ok((RollId(*roll), since)))?;
     }
-    if let Some(sparse) = since_then(read.open_table(SPARSE))? {
-        for row in sparse.iter()? {
-            let (roll, row) = row?;
-            let (since, mark) = row.value();
-            memory.sparse.insert(RollId(*roll.value()), (Hash(*mark), since));
-        }
+    if let Some(sparse) = optional(read, SPARSE)? {
+        memory.sparse = collect(&sparse, |roll, (since, mark)| Ok((RollId(*roll), (Hash(*mark), since))))?;
     }
-    if let Some(met) = since_then(read.open_table(MET))? {
-        for row in met.iter()? {
-            let (node, since) = row?;
-            memory.met.insert(NodeId(*node.value()), since.value());
-        }
+    if let Some(met) = optional(read, MET)? {
+        memory.met = collect(&met, |node, since| Ok((NodeId(*node), since)))?;
     }
-    match since_then(read.open_table(HEARD))? {
+    memory.heard = match optional(read, HEARD)? {
         Some(heard) => {
-            for row in heard.iter()? {
-                let (node, row) = row?;
-                let (running, wall, near) = row.value();
-                memory.heard.insert(NodeId(*node.value()), Heard { running, wall, near });
-            }
+            collect(&heard, |node, (running, wall, near)| Ok((NodeId(*node), Heard { running, wall, near })))?
         }
         // Whoever is known has answered, as far as can be told.
         None => {
             let heard = Heard { running: memory.running, wall: 0, near: true };
-            memory.heard = memory.met.keys().map(|node| (*node, heard)).collect();
+            memory.met.keys().map(|node| (*node, heard)).collect()
         }
+    };
+    if let Some(weakened) = optional(read, WEAKENED)? {
+        memory.weakened = collect(&weakened, |roll, since| Ok((RollId(*roll), since)))?;
     }
-    if let Some(weakened) = since_then(read.open_table(WEAKENED))? {
-        for row in weakened.iter()? {
-            let (roll, since) = row?;
-            memory.weakened.insert(RollId(*roll.value()), since.value());
-        }
-    }
-    if let Some(rules) = since_then(read.open_table(FORMER_RULES))? {
-        for row in rules.iter()? {
-            let (shoot, row) = row?;
-            let shoot = <[u8; 16]>::try_from(shoot.value()).ok().map(ShootId);
-            let (rule, ended) = row.value();
+    if let Some(rules) = optional(read, FORMER_RULES)? {
+        memory.former_rules = collect(&rules, |shoot, (rule, ended)| {
             let rule = rule.parse().map_err(|_| StoreError::Damaged("former rule"))?;
-            memory.former_rules.insert(shoot, (rule, ended));
-        }
+            Ok((<[u8; 16]>::try_from(shoot).ok().map(ShootId), (rule, ended)))
+        })?;
     }
     memory.surplus = shards_of(read, SURPLUS)?;
     memory.promised = shards_of(read, PROMISED)?;
     Ok(memory)
 }
 
-/// A table that a home from before there was such a thing does not have.
-fn since_then<T>(table: std::result::Result<T, TableError>) -> Result<Option<T>> {
-    match table {
-        Ok(table) => Ok(Some(table)),
-        Err(TableError::TableDoesNotExist(_)) => Ok(None),
-        Err(error) => Err(error.into()),
-    }
-}
-
 fn shards_of(read: &ReadTransaction, table: Shards) -> Result<BTreeMap<(VolumeId, Hash), u64>> {
-    let Some(table) = since_then(read.open_table(table))? else { return Ok(BTreeMap::new()) };
-    let mut shards = BTreeMap::new();
-    for row in table.iter()? {
-        let (place, time) = row?;
-        let (volume, hash) = place.value();
-        shards.insert((VolumeId(*volume), Hash(*hash)), time.value());
-    }
-    Ok(shards)
+    let Some(table) = optional(read, table)? else { return Ok(BTreeMap::new()) };
+    collect(&table, |(volume, hash), time| Ok(((VolumeId(*volume), Hash(*hash)), time)))
 }
 
 /// `released u64 BE`, and while it holds `files | bytes | of files | of bytes`, each u64 BE.
@@ -190,12 +155,10 @@ fn brake_row(brake: &Brake) -> Vec<u8> {
 
 fn brake_of(row: &[u8]) -> Result<Brake> {
     let numbers = row.chunks(8).map(number).collect::<Result<Vec<u64>>>()?;
-    match numbers.as_slice() {
-        [released] => Ok(Brake { held: None, released: *released }),
+    match numbers[..] {
+        [released] => Ok(Brake { held: None, released }),
         [released, files, bytes, of_files, of_bytes] => {
-            let held =
-                MassDeletion { files: *files, bytes: *bytes, of_files: *of_files, of_bytes: *of_bytes };
-            Ok(Brake { held: Some(held), released: *released })
+            Ok(Brake { held: Some(MassDeletion { files, bytes, of_files, of_bytes }), released })
         }
         _ => Err(StoreError::Damaged("brake")),
     }

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use redb::{ReadableTable, TableDefinition, TableError};
+use redb::{ReadableTable, TableDefinition};
 use safelight_common::Content;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 
-use super::{Result, Store};
+use super::{Result, Store, optional};
 
 /// Length, head, hash, times, presence with flags, shoot, name.
 type Columns<'a> = (u64, &'a [u8; 16], &'a [u8; 32], (i64, i64), u8, &'a str, &'a [u8]);
@@ -62,10 +62,7 @@ impl Store {
 
     fn folder_files(&self, table: &str, wanted: impl Fn(&WorkingFile) -> bool) -> Result<Vec<WorkingFile>> {
         self.db.read(|read| {
-            let table = match read.open_table(Table::new(table)) {
-                Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),
-                other => other?,
-            };
+            let Some(table) = optional(read, Table::new(table))? else { return Ok(Vec::new()) };
             let mut files = Vec::new();
             for row in table.iter()? {
                 let (path, columns) = row?;

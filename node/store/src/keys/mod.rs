@@ -27,7 +27,7 @@ use ed25519_dalek::SigningKey;
 use safelight_platform::fs::{access, dir, durable};
 use safelight_platform::keyring;
 use safelight_proto::id::NodeId;
-use zeroize::{Zeroize, Zeroizing};
+use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 const MAGIC: &[u8; 14] = b"SAFELIGHT KEYS";
 const VERSION: u8 = 1;
@@ -86,19 +86,12 @@ fn refusal(path: &Path, error: &io::Error) -> String {
     }
 }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, ZeroizeOnDrop)]
 pub struct Keys {
     /// Seed of the node's own key.
     pub secret: [u8; 32],
     /// The library's reading key, on a studio.
     pub reading_key: Option<[u8; 32]>,
-}
-
-impl Drop for Keys {
-    fn drop(&mut self) {
-        self.secret.zeroize();
-        self.reading_key.zeroize();
-    }
 }
 
 impl Keys {

@@ -79,10 +79,8 @@ impl Places {
     /// The same, sealed by the keyring.
     pub fn keep_sealed(&self, keys: &Keys) -> Result<Option<PathBuf>, KeysError> {
         let plain = keys.encode();
-        let mut files = self
-            .folders
-            .iter()
-            .flat_map(|folder| std::fs::read(folder.join(keys.node().to_string())).map(Zeroizing::new));
+        let name = keys.node().to_string();
+        let mut files = self.folders.iter().flat_map(|at| std::fs::read(at.join(&name)).map(Zeroizing::new));
         let sealed = files.find(|file| keyring::open(file).is_ok_and(|opened| opened == plain));
         self.keep_as(keys, &sealed.map_or_else(|| keyring::seal(&plain), Ok).map_err(KeysError::Keyring)?)
     }
@@ -157,10 +155,7 @@ fn is_one(one: &Path, other: &Path) -> bool {
 /// `$XDG_STATE_HOME/safelight/keys`, or what stands for it.
 fn own_folder() -> Option<PathBuf> {
     let told = env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
-    let own = || {
-        env::home_dir()
-            .filter(|home| home.is_absolute() && home.is_dir())
-            .map(|home| home.join(".local/state"))
-    };
+    let is_usable = |home: &PathBuf| home.is_absolute() && home.is_dir();
+    let own = || env::home_dir().filter(is_usable).map(|home| home.join(".local/state"));
     Some(told.or_else(own)?.join("safelight").join(FOLDER))
 }

@@ -62,10 +62,8 @@ pub async fn run(engine: Arc<Engine>, trust_declared: bool) {
         tokio::time::sleep(ROUND).await;
         for id in engine.volumes.ids() {
             if looks.get(&id).is_none_or(AbortOnDropHandle::is_finished) {
-                looks.insert(
-                    id,
-                    AbortOnDropHandle::new(tokio::spawn(look(Arc::clone(&engine), id, trust_declared))),
-                );
+                let looking = tokio::spawn(look(Arc::clone(&engine), id, trust_declared));
+                looks.insert(id, AbortOnDropHandle::new(looking));
             }
         }
     }

@@ -69,7 +69,7 @@ pub(super) async fn volume(
         free: usage.room.min(capacity),
         site,
         device: volume.device().identity(drive.as_ref()),
-        host: bounded(host()),
+        host: host().chars().take(limit::DEVICE_BYTES / 4).collect(),
         trust_declared,
         since: marker.made,
         absent: 0,
@@ -92,8 +92,7 @@ pub(super) async fn volume(
         }
         _ => true,
     };
-    let volume = marker.volume;
-    let mine = engine.core.ask(move |node| node.may_claim(&volume)).await?;
+    let mine = engine.core.ask(move |node| node.may_claim(&id)).await?;
     if !news && !mine {
         return Ok(());
     }
@@ -107,8 +106,4 @@ fn host() -> String {
         [] => String::new(),
         identity => HEXLOWER.encode(&blake3::derive_key("safelight host identity v1", identity)[..8]),
     }
-}
-
-fn bounded(text: String) -> String {
-    text.chars().take(limit::DEVICE_BYTES / 4).collect()
 }

@@ -34,6 +34,8 @@ const AHEAD: usize = 64;
 /// A rest is cut into pieces of this length, to hear when it is over.
 const NAP: Duration = Duration::from_millis(100);
 
+type Result<T, E = StoreError> = std::result::Result<T, E>;
+
 /// Scrubs every open volume until the node stops: each by itself, one shard at a time.
 pub async fn run(engine: Arc<Engine>) {
     let mut tasks = JoinSet::new();
@@ -65,13 +67,10 @@ async fn keep_volume(engine: Arc<Engine>, volume: VolumeId) {
         sat: 0,
     };
     while engine.volumes.get(&volume).is_some() {
-        let wait = match advance(&engine, volume, &turn, &mut course).await {
-            Ok(wait) => wait,
-            Err(error) => {
-                tracing::warn!(%volume, "the scrub cannot go on: {error}");
-                AGAIN
-            }
-        };
+        let wait = advance(&engine, volume, &turn, &mut course).await.unwrap_or_else(|error| {
+            tracing::warn!(%volume, "the scrub cannot go on: {error}");
+            AGAIN
+        });
         if !wait.is_zero() {
             // A period that was changed is looked at at once.
             let _ = tokio::time::timeout(wait.min(WAIT_MOST), period.changed()).await;
@@ -103,7 +102,7 @@ async fn advance(
     volume: VolumeId,
     turn: &Arc<Turn>,
     course: &mut ScrubProgress,
-) -> Result<Duration, StoreError> {
+) -> Result<Duration> {
     let mut progress = turn.round.lock().await;
     load(engine, volume, &mut progress).await?;
     let (now, period) = (wall_millis(), *engine.scrubs.period.borrow());
@@ -169,11 +168,7 @@ async fn advance(
 }
 
 /// Reads what the store knows of the round, once.
-pub(super) async fn load(
-    engine: &Arc<Engine>,
-    volume: VolumeId,
-    progress: &mut Progress,
-) -> Result<(), StoreError> {
+pub(super) async fn load(engine: &Arc<Engine>, volume: VolumeId, progress: &mut Progress) -> Result<()> {
     if !progress.loaded {
         let store = Arc::clone(&engine.store);
         progress.round = blocking(move || store.scrub(&volume)).await?;
@@ -188,7 +183,7 @@ async fn begin(
     progress: &mut Progress,
     round: Round,
     now: u64,
-) -> Result<Duration, StoreError> {
+) -> Result<Duration> {
     let round = Round { started: now, ..round };
     save(engine, volume, &round).await?;
     progress.round = Some(round);
@@ -196,12 +191,7 @@ async fn begin(
 }
 
 /// Writes a round that came to its end, and tells everyone.
-pub async fn finish(
-    engine: &Arc<Engine>,
-    volume: VolumeId,
-    round: &Round,
-    unread: u64,
-) -> Result<(), StoreError> {
+pub async fn finish(engine: &Arc<Engine>, volume: VolumeId, round: &Round, unread: u64) -> Result<()> {
     save(engine, volume, round).await?;
     if round.shards > 0 && unread == 0 {
         tracing::info!(%volume, shards = round.shards, bad = round.bad, "every shard was verified");
@@ -211,7 +201,7 @@ pub async fn finish(
     Ok(())
 }
 
-async fn save(engine: &Arc<Engine>, volume: VolumeId, round: &Round) -> Result<(), StoreError> {
+async fn save(engine: &Arc<Engine>, volume: VolumeId, round: &Round) -> Result<()> {
     let (store, round) = (Arc::clone(&engine.store), *round);
     blocking(move || store.set_scrub(&volume, &round)).await
 }

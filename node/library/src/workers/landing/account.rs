@@ -51,7 +51,7 @@ pub(super) async fn report(library: &Library) {
         };
         Some((path, gap))
     };
-    let gaps = library.landing.state().arrivals.values().filter_map(gap).collect();
+    let gaps = library.landing.state.lock().arrivals.values().filter_map(gap).collect();
     library.backlog.report(vec![(Inlet::Uploads, gaps)]).await;
 }
 
@@ -107,7 +107,7 @@ impl Landing {
     /// What became of the files that the landing folders list. Blocks.
     pub fn tally(&self) -> Result<FileTally, Failure> {
         Ok(self.store.fold_dropped(|tally: &mut FileTally, _, file| {
-            let fate = match self.state().arrivals.get(&file.id) {
+            let fate = match self.state.lock().arrivals.get(&file.id) {
                 Some(staged) if staged.failed.is_some() => Fate::Failed,
                 Some(staged) if staged.arrival.stage != Stage::Clutter => Fate::Waiting,
                 _ if file.bytes == 0 => Fate::LeftOut("empty"),

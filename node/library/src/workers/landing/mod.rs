@@ -58,13 +58,13 @@ pub async fn run(library: Arc<Library>) {
 async fn take_all_in(library: &Arc<Library>) {
     let landing = &library.landing;
     loop {
-        while landing.state().arrivals.is_empty() {
+        while landing.state.lock().arrivals.is_empty() {
             landing.bell.notified().await;
         }
         if let Err(failure) = landing.alone(|landing| landing.expire(wall_millis())).await {
             tracing::debug!(%failure, "expired uploads stay for now");
         }
-        let batch = landing.state().due(wall_millis());
+        let batch = landing.state.lock().due(wall_millis());
         match batch {
             Some(batch) => take_in(library, Arc::new(batch)).await,
             None => tokio::time::sleep(ROUND).await,
@@ -193,7 +193,7 @@ impl Landing {
     }
 
     fn postpone(&self, id: u128, why: &str, again: Instant) {
-        if let Some(staged) = self.state().arrivals.get_mut(&id) {
+        if let Some(staged) = self.state.lock().arrivals.get_mut(&id) {
             staged.failed = Some((why.to_owned(), again));
         }
     }
@@ -210,7 +210,7 @@ impl Landing {
     }
 
     pub(crate) fn note_mishap(&self, what: String) {
-        self.state().mishap = Some((Instant::now(), what));
+        self.state.lock().mishap = Some((Instant::now(), what));
     }
 
     /// Removes old clutter, and uploads that nobody finishes. Whole files never expire.
@@ -220,8 +220,13 @@ impl Landing {
             Stage::Clutter => age(arrival, now_ms) >= CLUTTER_KEPT,
             Stage::Whole | Stage::Unnamed => false,
         };
-        let old: Vec<_> =
-            self.state().arrivals.iter().filter(|(_, staged)| is_old(staged)).map(|(id, _)| *id).collect();
+        let old: Vec<_> = self
+            .state
+            .lock()
+            .arrivals
+            .iter()
+            .filter_map(|(id, staged)| is_old(staged).then_some(*id))
+            .collect();
         let changes = old.into_iter().map(|id| self.discard(id)).collect::<Result<Vec<_>, _>>()?;
         self.apply(changes.into_iter().flatten().collect())
     }

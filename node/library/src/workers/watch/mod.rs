@@ -69,7 +69,8 @@ pub async fn run(library: Arc<Library>) {
         running.retain(|(job, _)| jobs.contains(job));
         library
             .watches
-            .courses()
+            .courses
+            .lock()
             .retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
         let folders = jobs.iter().filter(|job| matches!(job, Job::Folder(_) | Job::Working(_)));
         let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
