@@ -172,7 +172,7 @@ fn document(
 }
 
 /// The shoot that somebody wants to look at, and its files.
-pub async fn listing_of(
+pub(crate) async fn listing_of(
     engine: &Arc<Engine>,
     text: &str,
     reporter: &Reporter,

@@ -42,7 +42,7 @@ impl Action for Retire {
     }
 }
 
-pub async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {
+pub(crate) async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {
     if engine.core.ask(move |node| node.manifest().is_retired(&what)).await? != retired {
         engine.core.settle(Event::Say(vec![Body::Retired(Retired { what, retired })])).await?;
     }

@@ -64,7 +64,7 @@ pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
     StatusDoc { verdict: stored.verdict.max(not_backed_up.verdict()), not_backed_up, ..stored }
 }
 
-pub async fn snapshot_of_stored(
+pub(crate) async fn snapshot_of_stored(
     app: &Arc<App>,
     choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
 ) -> Result<StatusDoc, Failure> {

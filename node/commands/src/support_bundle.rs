@@ -61,7 +61,7 @@ impl Action for SupportBundle {
             ways: ways.collect(),
             status: without_names(status).map_err(broke)?,
             log: telemetry::recent(),
-            ..BundleDoc::new()
+            ..BundleDoc::empty()
         };
         bundle.hide(&names);
         Ok(Outcome::done(bundle))
@@ -91,7 +91,7 @@ pub struct BundleDoc {
 
 impl BundleDoc {
     /// One that says nothing of the library.
-    pub fn new() -> Self {
+    pub fn empty() -> Self {
         Self {
             contents: CONTENTS.map(str::to_owned).into(),
             made: rfc3339(wall_millis()),
@@ -153,7 +153,7 @@ mod tests {
         let mut bundle = BundleDoc {
             status: json!({"warnings": ["Smith wedding and Smith wait"], "volumes": [{"path": "/mnt/Smith"}], "n": 1}),
             log: vec!["Smith: full".into()],
-            ..BundleDoc::new()
+            ..BundleDoc::empty()
         };
         bundle.hide(&["Smith".into(), "Smith wedding".into(), " ".into()]);
         assert_eq!(

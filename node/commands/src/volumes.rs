@@ -38,7 +38,7 @@ pub struct VolumesDoc {
 }
 
 /// The volume that a person means: by the folder that it is in on this machine, or by the first digits of its id.
-pub fn find_volume(
+pub(crate) fn find_volume(
     node: &Node,
     here: &BTreeMap<VolumeId, (PathBuf, State)>,
     name: &VolumeName,
@@ -54,7 +54,7 @@ pub fn find_volume(
 
 /// Every volume that a person may mean by a name that was resolved: the one in that folder on this machine, else all whose id
 /// begins so.
-pub fn volumes_named(
+pub(crate) fn volumes_named(
     node: &Node,
     here: &BTreeMap<VolumeId, (PathBuf, State)>,
     name: &VolumeName,

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 
 /// Where less is free, `status` warns. Shards leave twice as much free on their disk, so a small machine whose one disk is
 /// full of them is neither warned of nor stopped.
-pub const LOW: u64 = 1_000_000_000;
+pub(crate) const LOW: u64 = 1_000_000_000;
 /// On a small disk it is this part of it.
-pub const LOW_PART: u64 = 100;
+pub(crate) const LOW_PART: u64 = 100;
 /// Where less is free, nothing is taken in.
 const FULL: u64 = LOW / 2;
 /// On a small disk it is this part of it.

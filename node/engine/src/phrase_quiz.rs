@@ -96,7 +96,7 @@ pub fn sets(store: &Store) -> Vec<WordSet> {
 }
 
 /// When the phrase was last checked here, milliseconds since 1970; zero for never.
-pub fn checked_here(store: &Store) -> u64 {
+pub(crate) fn checked_here(store: &Store) -> u64 {
     store.setting(CHECKED_KEY).and_then(|at| at.parse().ok()).unwrap_or_default()
 }
 

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The catalogs of these rolls that are here.
-pub async fn local_catalogs_by_id(
+pub(crate) async fn local_catalogs_by_id(
     engine: &Arc<Engine>,
     ids: BTreeSet<RollId>,
 ) -> Result<BTreeMap<RollId, Catalog>, Failure> {
@@ -99,7 +99,8 @@ pub async fn measure_deleted(engine: &Arc<Engine>) -> Result<(), Failure> {
             worker.names.read(roll.roll, mark, entries.map(|entry| entry.bytes).sum());
         }
     };
-    Ok(blocking(work).await)
+    let _: () = blocking(work).await;
+    Ok(())
 }
 
 /// Why the files of a shoot cannot be listed.

@@ -163,7 +163,7 @@ pub fn shoots_of(
 }
 
 /// The rolls of the shoot of this name, deleted ones too. Costs far less than [`all_shoots`].
-pub fn rolls_named<'a>(
+pub(crate) fn rolls_named<'a>(
     node: &'a Node,
     engine: &'a Engine,
     name: &str,
@@ -174,13 +174,13 @@ pub fn rolls_named<'a>(
 }
 
 /// The ids of the shoot of this name: several, where nodes met it apart.
-pub fn ids_named(node: &Node, engine: &Engine, name: &str) -> BTreeSet<ShootId> {
+pub(crate) fn ids_named(node: &Node, engine: &Engine, name: &str) -> BTreeSet<ShootId> {
     let shown = rolls_named(node, engine, name).filter(|roll| node.manifest().is_shown(roll));
     shown.map(|roll| roll.shoot).collect()
 }
 
 /// Of several ids with rules of their own the strictest holds: protection is never lowered by a coincidence of names.
-pub fn strictest(node: &Node, ids: &BTreeSet<ShootId>) -> Rule {
+pub(crate) fn strictest(node: &Node, ids: &BTreeSet<ShootId>) -> Rule {
     let rules = ids.iter().map(|id| node.manifest().rule(Some(*id)));
     rules.reduce(Rule::stricter).unwrap_or_default()
 }

@@ -91,7 +91,7 @@ pub fn walk(paths: &[PathBuf]) -> impl Iterator<Item = Entry> {
 }
 
 /// The same without some folders, which the caller accounts for.
-pub fn walk_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = Entry> {
+pub(crate) fn walk_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = Entry> {
     paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except))
 }
 

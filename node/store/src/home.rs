@@ -52,7 +52,6 @@ const MAX_PID: u64 = 20;
 /// Why a folder cannot be used as a home.
 #[derive(Debug, thiserror::Error, Serialize, JsonSchema)]
 #[serde(tag = "code", rename_all = "kebab-case")]
-#[expect(clippy::enum_variant_names, reason = "the names are the codes that programs read: home-missing")]
 pub enum HomeError {
     /// There is no such folder.
     #[error("there is no library in {}", .dir.display())]

@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 use super::send::tls;
 
 /// Most ways of one node.
-pub const MAX_WAYS: usize = safelight_proto::limit::WAYS;
+pub(crate) const MAX_WAYS: usize = safelight_proto::limit::WAYS;
 /// Longest text of a setting or secret, in bytes; a certificate may be longer.
 const MAX_TEXT: usize = 4096;
 const MAX_CERTIFICATE: usize = 64 << 10;

@@ -79,7 +79,7 @@ fn lines_of(node: &Node, shoot: &ShootView) -> Vec<ParcelDoc> {
 }
 
 /// What there is to decide about what vaults took in, one sentence for each of them where it is pressing.
-pub fn pressing(node: &Node) -> Vec<Advice> {
+pub(crate) fn pressing(node: &Node) -> Vec<Advice> {
     let sentence = |(by, Backlog { waiting, .. }): (NodeId, Backlog)| {
         let site = node.manifest().members().ever(&by).map(|member| format!(" at {}", member.site));
         let who = node.name_of(&by) + &site.unwrap_or_default();

@@ -35,6 +35,7 @@ pub struct ShardReader {
 
 impl ShardReader {
     /// Bytes of the shard.
+    #[expect(clippy::len_without_is_empty, reason = "a shard has a header at least")]
     pub fn len(&self) -> u64 {
         self.len
     }

@@ -252,7 +252,7 @@ struct Run<'a> {
 
 impl<'a> Run<'a> {
     fn new(file: &'a File) -> Self {
-        Self { file, start: 0, block: Block::new(), len: 0 }
+        Self { file, start: 0, block: Block::zeroed(), len: 0 }
     }
 
     /// Whether so many bytes of that place can be added before a write.

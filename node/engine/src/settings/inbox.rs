@@ -11,7 +11,7 @@ pub(super) const QUARTER: &str = "quarter";
 
 /// What a volume of that capacity keeps, in bytes; never zero, which would say nothing. What was `told` stands while it is
 /// about right: on a drive that others use, too, the room changes all the time, and each word makes all nodes look again.
-pub fn taken_by(store: &Store, capacity: u64, told: u64) -> u64 {
+pub(crate) fn taken_by(store: &Store, capacity: u64, told: u64) -> u64 {
     let set = store.setting(KEY).and_then(|value| limit(&value).ok()).flatten();
     set.unwrap_or_else(|| quarter_of(capacity, told))
 }

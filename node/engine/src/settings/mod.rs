@@ -39,7 +39,7 @@ pub fn help() -> String {
 }
 
 /// Says how long silent nodes are waited for, where no studio has said it yet: all nodes judge by it.
-pub async fn tell_grace(engine: &Engine) -> Result<(), Failure> {
+pub(crate) async fn tell_grace(engine: &Engine) -> Result<(), Failure> {
     if engine.reading_key.is_none() {
         return Ok(());
     }
@@ -99,7 +99,7 @@ pub fn volume_age(store: &Store) -> Duration {
 }
 
 /// How often people are asked for the recovery phrase; zero for never.
-pub fn phrase_period(store: &Store) -> Duration {
+pub(crate) fn phrase_period(store: &Store) -> Duration {
     let set = store.setting(PHRASE_PERIOD).and_then(|value| parse_span(&value).ok());
     set.or_else(|| parse_span(PHRASE_PERIOD_DEFAULT).ok()).unwrap_or(MAX_SPAN)
 }

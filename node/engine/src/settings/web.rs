@@ -12,13 +12,13 @@ use super::list::{NONE, OFF, ON};
 
 pub const LISTEN: &str = "web.listen";
 pub const NAME: &str = "web.name";
-pub const CERTIFICATE: &str = "web.certificate";
+pub(crate) const CERTIFICATE: &str = "web.certificate";
 pub const KEY: &str = "web.key";
-pub const ACME: &str = "web.acme";
-pub const ACME_TRUST: &str = "web.acme.trust";
+pub(crate) const ACME: &str = "web.acme";
+pub(crate) const ACME_TRUST: &str = "web.acme.trust";
 pub const GATEWAY: &str = "web.gateway";
 pub const GATEWAY_LISTEN: &str = "gateway.listen";
-pub const GATEWAY_ADDRESS: &str = "gateway.address";
+pub(crate) const GATEWAY_ADDRESS: &str = "gateway.address";
 /// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
 const SETUP_HOST: &str = "web.setup-host";
 

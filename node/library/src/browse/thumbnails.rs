@@ -18,7 +18,7 @@ use crate::restore::target::Target;
 use crate::restore::work::Work;
 
 /// Thumbnails are written, fetched and kept in stretches of about this length.
-pub const SHEET_BYTES: u64 = 4 << 20;
+pub(crate) const SHEET_BYTES: u64 = 4 << 20;
 const NAME_START: &str = "thumbnails-";
 /// The thumbnails of these files.
 pub fn sheets<'a>(files: impl Iterator<Item = Listed<'a>>) -> Vec<Sheet> {
@@ -33,14 +33,14 @@ pub fn sheets<'a>(files: impl Iterator<Item = Listed<'a>>) -> Vec<Sheet> {
 }
 
 /// Where the thumbnail of a file lies.
-pub fn place_of(file: &Listed<'_>) -> Option<(RollId, Range<u64>)> {
+pub(crate) fn place_of(file: &Listed<'_>) -> Option<(RollId, Range<u64>)> {
     let (roll, at) =
         file.places.iter().find_map(|place| Some((place.roll, place.entry.details.thumbnail?)))?;
     Some((at.roll.unwrap_or(roll), at.range()))
 }
 
 /// The roll whose thumbnails are kept under this name.
-pub fn roll_of(name: &str) -> Option<RollId> {
+pub(crate) fn roll_of(name: &str) -> Option<RollId> {
     name.strip_prefix(NAME_START)?.split_once('-')?.0.parse().ok()
 }
 

@@ -20,7 +20,7 @@ pub fn trash_whole_roll(roll: RollId) -> Body {
 }
 
 /// Accepts a vault's roll, because this studio takes in a file that it lists. False if it was refused a moment ago.
-pub async fn accept_roll(engine: &Engine, roll: RollId) -> Result<bool, Failure> {
+pub(crate) async fn accept_roll(engine: &Engine, roll: RollId) -> Result<bool, Failure> {
     let _one = CHANGE_LOCK.lock().await;
     let asked = engine.core.ask(move |node| {
         let (list, _) = node.manifest().roll(&roll).filter(|(list, _)| !node.manifest().is_trashed(list))?;

@@ -285,7 +285,7 @@ fn equal(contents: &Contents, folder: &Dir, name: &OsStr, wanted: &Wanted) -> Op
     Some(same_size && contents.hash(&mut file).is_ok_and(|hash| hash == wanted.hash))
 }
 
-pub fn random_name() -> String {
+pub(crate) fn random_name() -> String {
     let mut bytes = [0; 8];
     // Uniqueness is enforced by `O_EXCL`; without randomness a collision is an error, not a loss.
     if getrandom::fill(&mut bytes).is_err() {

@@ -16,7 +16,7 @@ use crate::spelling;
 /// The word that makes this program that child.
 pub const CHILD: &str = "--examine-photos";
 
-pub fn examiner() -> Examiner {
+pub(crate) fn examiner() -> Examiner {
     // Still this very program after an update has replaced its file.
     Examiner::new(OWN_PROGRAM.into(), vec![CHILD.into()])
 }

@@ -51,7 +51,7 @@ pub async fn abandon(library: &Library, cards: OpenCards) {
 }
 
 /// The cards were read to their end. Their failed files remain, in place of what earlier tries left.
-pub async fn conclude(library: &Library, cards: OpenCards, taken: &Tally, shoot: &str) {
+pub(crate) async fn conclude(library: &Library, cards: OpenCards, taken: &Tally, shoot: &str) {
     let (failed, mut news) = (gaps_of(&taken.failed, shoot), BTreeMap::<Inlet, Gaps>::new());
     for (card, inlet) in &cards {
         let card = card.display().to_string();

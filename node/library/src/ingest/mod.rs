@@ -196,7 +196,7 @@ pub async fn ingest_except(
 }
 
 /// Takes in some files of a folder, for the node's own sake: nobody is shown how far it is.
-pub async fn ingest_files(
+pub(crate) async fn ingest_files(
     library: &Arc<Library>,
     folder: &Path,
     shoot: &str,
@@ -342,7 +342,7 @@ pub fn new_rng() -> Result<ChaCha20Rng, Failure> {
     Ok(ChaCha20Rng::from_seed(random()?))
 }
 
-pub fn random_array<const N: usize>(random: &mut ChaCha20Rng) -> [u8; N] {
+pub(crate) fn random_array<const N: usize>(random: &mut ChaCha20Rng) -> [u8; N] {
     use rand_chacha::rand_core::Rng;
     let mut bytes = [0; N];
     random.fill_bytes(&mut bytes);

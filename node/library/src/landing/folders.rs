@@ -18,7 +18,7 @@ use crate::listing::kind::Kind;
 use crate::naming::template::Template;
 
 /// Longest path below a landing folder, and most names in it.
-pub const MAX_PATH_BYTES: usize = 1024;
+pub(crate) const MAX_PATH_BYTES: usize = 1024;
 const MAX_DEPTH: usize = 32;
 /// Most files and folders in all landing folders together.
 const MAX_LISTED: u64 = 1_000_000;

@@ -29,12 +29,12 @@ pub enum Custody {
 pub type Availability = fn(&Node, &RollId) -> bool;
 
 /// Enough pieces are on drives that answer now, and it is no parcel that may still be refused.
-pub fn is_readable(node: &Node, roll: &RollId) -> bool {
+pub(crate) fn is_readable(node: &Node, roll: &RollId) -> bool {
     node.is_readable_now(roll) && node.manifest().unaccepted_from(roll).is_none()
 }
 
 /// Enough pieces are on drives that nobody has given up.
-pub fn is_recoverable(node: &Node, roll: &RollId) -> bool {
+pub(crate) fn is_recoverable(node: &Node, roll: &RollId) -> bool {
     !node.is_beyond_repair(roll)
 }
 

@@ -83,7 +83,7 @@ impl Rules {
 }
 
 /// What is set for the camera of a photo: by its serial number, else by the longest part of its name.
-pub fn of_camera<'a, T>(by_camera: &'a BTreeMap<String, T>, photo: &Details) -> Option<&'a T> {
+pub(crate) fn of_camera<'a, T>(by_camera: &'a BTreeMap<String, T>, photo: &Details) -> Option<&'a T> {
     let named = by_camera.iter().filter(|(camera, _)| contains_loosely(&photo.camera, camera));
     by_camera.get(&photo.serial).or_else(|| named.max_by_key(|(camera, _)| camera.len()).map(|(_, set)| set))
 }
@@ -111,6 +111,6 @@ impl Stems {
 }
 
 /// The same for names that differ in case alone.
-pub fn caseless(name: &[u8]) -> String {
+pub(crate) fn caseless(name: &[u8]) -> String {
     String::from_utf8_lossy(name).to_lowercase()
 }

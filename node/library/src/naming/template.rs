@@ -15,7 +15,7 @@ use crate::destination::names::tame_name;
 use crate::listing::date::Date;
 
 /// A folder for each year, and in it one for each day and shoot.
-pub const DEFAULT: &str = "{date:%Y}/{date:%Y-%m-%d} {shoot}/{stem}{ext}";
+pub(crate) const DEFAULT: &str = "{date:%Y}/{date:%Y-%m-%d} {shoot}/{stem}{ext}";
 /// All that may stand in braces.
 pub const TOKENS: &str = "date, sub, seq, shoot, client, photographer, camera, serial, stem, ext, card";
 const MAX_TEMPLATE_BYTES: usize = 512;

@@ -44,7 +44,7 @@ pub struct WantedFile {
 
 /// The files of a shoot that are to come back, in the order in which they lie in their rolls. `folder` stands before every
 /// name.
-pub fn wanted_files<'a>(
+pub(crate) fn wanted_files<'a>(
     files: impl Iterator<Item = Listed<'a>>,
     folder: Option<&str>,
     filter: &mut Filter,
@@ -62,7 +62,7 @@ pub fn wanted_files<'a>(
 }
 
 /// The same for all `files` of a shoot, named by a template where one was asked for. The filter goes by the library's names.
-pub fn named_files<'a>(
+pub(crate) fn named_files<'a>(
     files: impl Iterator<Item = Listed<'a>>,
     (shoot, template): (&str, Option<&Template>),
     folder: Option<&str>,
@@ -75,7 +75,7 @@ pub fn named_files<'a>(
 }
 
 /// A file that is rebuilt for its own sake: from where its catalog says, and from nowhere else.
-pub fn whole_file(roll: RollId, entry: &Entry, folder: &str) -> WantedFile {
+pub(crate) fn whole_file(roll: RollId, entry: &Entry, folder: &str) -> WantedFile {
     wanted_file(roll, entry, (&entry.path, entry.path_bytes()), Some(folder))
 }
 
@@ -103,7 +103,7 @@ pub fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
     entry.extents.iter().map(part).collect()
 }
 
-pub fn system_time(nanos: i64) -> Option<SystemTime> {
+pub(crate) fn system_time(nanos: i64) -> Option<SystemTime> {
     let distance = Duration::from_nanos(nanos.unsigned_abs());
     match nanos < 0 {
         true => SystemTime::UNIX_EPOCH.checked_sub(distance),

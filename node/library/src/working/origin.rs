@@ -186,7 +186,7 @@ pub fn folders(path: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> + Clone {
     (0..path.len()).rev().filter(|at| path[*at] == b'/').map(|at| &path[..at])
 }
 
-pub fn last_name(path: &[u8]) -> &[u8] {
+pub(crate) fn last_name(path: &[u8]) -> &[u8] {
     path.rsplit(|byte| *byte == b'/').next().unwrap_or_default()
 }
 
@@ -201,7 +201,7 @@ fn is_named_after(folder: &[u8], shoot: &str) -> bool {
 }
 
 /// Such a folder holds shoots, and is none.
-pub fn is_year_or_month(folder: &[u8]) -> bool {
+pub(crate) fn is_year_or_month(folder: &[u8]) -> bool {
     let name = last_name(folder);
     name.len() <= "2026-11".len() && name.iter().all(|byte| byte.is_ascii_digit() || b"-_ ".contains(byte))
 }

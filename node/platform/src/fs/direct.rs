@@ -35,7 +35,7 @@ pub struct Block {
 
 impl Block {
     /// A block of zeros.
-    pub fn new() -> Self {
+    pub fn zeroed() -> Self {
         Self::for_file(BLOCK as u64)
     }
 
@@ -144,7 +144,7 @@ pub fn read_start(path: &Path) -> io::Result<()> {
     let file = File::open(path)?;
     drop_cache(&file)?;
     bypass_cache(&file, true)?;
-    let mut block = Block::new();
+    let mut block = Block::zeroed();
     match file.read_at(&mut block[..ALIGN], 0) {
         Err(error) if refused(&error) => {
             bypass_cache(&file, false)?;
@@ -208,7 +208,7 @@ impl Writer {
     /// A writer at the beginning of an empty file, which waits for its drive as long as that `goes_on`.
     pub fn new(file: File, goes_on: StillInUse) -> io::Result<Self> {
         bypass_cache(&file, true)?;
-        Ok(Self { file: Arc::new(file), block: Block::new(), filled: 0, at: 0, behind: None, goes_on })
+        Ok(Self { file: Arc::new(file), block: Block::zeroed(), filled: 0, at: 0, behind: None, goes_on })
     }
 
     /// Appends bytes. What goes wrong with earlier ones may be told here.
@@ -231,7 +231,7 @@ impl Writer {
             behind.end()?;
         }
         let (file, filled, at) = (Arc::clone(&self.file), self.filled, self.at);
-        let last = std::mem::replace(&mut self.block, Block::new());
+        let last = std::mem::replace(&mut self.block, Block::zeroed());
         let finish = move || write_at(&file, &last[..filled], at).and_then(|()| file.sync_all());
         wait_for(&self.goes_on, finish)?
     }
@@ -271,7 +271,7 @@ impl BlockWriter {
     fn start(file: Arc<File>, goes_on: StillInUse) -> io::Result<Self> {
         let ((full, incoming), (used, empty)) = (channel(), channel());
         // The second block: one is filled while the other is written.
-        used.send(Block::new()).map_err(|_| ended())?;
+        used.send(Block::zeroed()).map_err(|_| ended())?;
         let work = move || write_blocks(&file, &incoming, used);
         let thread = std::thread::Builder::new().name("shard-write".into()).spawn(work)?;
         Ok(Self { full: Some(full), empty, thread: Some(thread), goes_on })
@@ -357,7 +357,7 @@ mod tests {
 
     #[test]
     fn memory_is_aligned() {
-        let blocks: Vec<Block> = (0..8).map(|_| Block::new()).collect();
+        let blocks: Vec<Block> = (0..8).map(|_| Block::zeroed()).collect();
         for block in blocks {
             assert_eq!((block.as_ptr() as usize % ALIGN, block.len()), (0, BLOCK));
         }
@@ -406,7 +406,7 @@ mod tests {
             let path = dir.path().join("file");
             let file = File::create(&path).unwrap();
             let direct = bypass_cache(&file, true).unwrap();
-            let mut block = Block::new();
+            let mut block = Block::zeroed();
             block.copy_from_slice(&content(BLOCK));
             write_at(&file, &block[..ALIGN + 5], BLOCK as u64).unwrap();
             assert_eq!(is_direct(&file).unwrap(), direct);

@@ -41,7 +41,7 @@ use crate::http::line::Line;
 pub const DEFAULT_PORT: u16 = 3211;
 
 /// Commands performed at once; one more is refused.
-pub const MAX_COMMANDS: usize = 32;
+pub(crate) const MAX_COMMANDS: usize = 32;
 
 /// Pause between two progress lines: five a second at most.
 const REPORT_PAUSE: Duration = Duration::from_millis(200);

@@ -102,7 +102,7 @@ pub async fn serve(network: Arc<Network>, router: Router, stop: CancellationToke
 }
 
 /// Serves `router` under any name, with a certificate that lasts as long as this process. Gives its fingerprint, and the work.
-pub fn serve_setup(
+pub(crate) fn serve_setup(
     listener: TcpListener,
     router: Router,
     stop: CancellationToken,
