@@ -7,9 +7,6 @@
 //! seed ─▶ story (cluster, deeds, faults) ─▶ world (cores, drives, lines) ─▶ checkers ─▶ outcome
 //! ```
 
-/// A world with its judges.
-pub mod simulation;
-
 /// Planted bugs.
 pub mod mutant;
 

@@ -99,7 +99,7 @@ pub async fn measure_deleted(engine: &Arc<Engine>) -> Result<(), Failure> {
             worker.names.read(roll.roll, mark, entries.map(|entry| entry.bytes).sum());
         }
     };
-    let _: () = blocking(work).await;
+    blocking(work).await;
     Ok(())
 }
 

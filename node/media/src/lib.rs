@@ -6,7 +6,6 @@
 mod child;
 mod date;
 mod examiner;
-mod findings;
 mod formats;
 #[doc(hidden)]
 pub mod fuzzing;

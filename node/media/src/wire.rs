@@ -10,7 +10,7 @@ use prost::Message;
 use safelight_platform::path::from_bytes;
 
 use crate::date::{LOCAL_MS_RANGE, OFFSET_MINUTES_MAX};
-use crate::findings::{PREVIEW_BYTES_MAX, tidy};
+use crate::formats::findings::{PREVIEW_BYTES_MAX, tidy};
 use crate::{Examined, THUMBNAIL_BYTES_MAX, Taken, Want};
 
 const FRAME_BYTES_MAX: usize = THUMBNAIL_BYTES_MAX;

@@ -7,7 +7,7 @@ use safelight_core::world::machine::EPOCH;
 use safelight_proto::id::RecordId;
 use safelight_proto::record::{Hlc, Key};
 
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 /// What was said so lately need not have come everywhere, milliseconds.
 const LATELY: u64 = 60_000;

@@ -10,7 +10,7 @@ use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::vocabulary::{Role, Rule};
 
 use super::{Drive, counted, lying, view};
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     /// Members whose machines run, as the first of them sees it.

@@ -8,8 +8,8 @@ use safelight_core::world::book::Wish;
 use safelight_proto::id::RollId;
 
 use super::{standing, view};
+use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
-use crate::simulation::Simulation;
 
 /// What must be so at a moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -6,6 +6,7 @@ mod end;
 pub mod expect;
 mod freed;
 mod moves;
+pub mod simulation;
 mod theft;
 mod told;
 mod verdict;

@@ -12,7 +12,7 @@ use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Role;
 
 use super::Checkers;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 /// Of what there was the thief may delete one roll in so many: so little gets through, slowly, and people know it.
 const LET_GO: usize = 10;

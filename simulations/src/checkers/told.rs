@@ -18,8 +18,8 @@ use safelight_proto::id::RollId;
 use safelight_proto::vocabulary::{Role, Rule};
 
 use super::{tolerance, view};
+use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
-use crate::simulation::Simulation;
 
 const MINUTE: u64 = 60 * SECOND;
 /// A wrong word that is said for longer than this is reported. A line that ended is noticed within a minute. That a drive is

@@ -7,8 +7,8 @@ use safelight_core::world::machine::Running;
 use safelight_proto::id::{RollId, VolumeId};
 
 use super::{LAG, tolerance};
+use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
-use crate::simulation::Simulation;
 
 impl Simulation {
     /// Holds what every settled node says of some rolls against what is so.

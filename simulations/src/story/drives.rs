@@ -11,7 +11,7 @@ use safelight_proto::vocabulary::Site;
 use super::What;
 use super::faults::Sequel;
 use super::script::Aftermath;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     pub(super) fn lose_drive(&mut self, silently: bool, dice: &mut Dice) -> Option<Sequel> {

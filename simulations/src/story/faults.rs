@@ -14,7 +14,7 @@ use safelight_proto::vocabulary::{Role, Site};
 
 use super::script::{Aftermath, Deed};
 use super::{Fault, Load, What};
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 const YEAR: i64 = 365 * DAY as i64;
 

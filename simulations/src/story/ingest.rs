@@ -14,7 +14,7 @@ use safelight_proto::record::{Body, Coding, Layout, Roll};
 use safelight_proto::shard::{Geometry, StreamShape, padded};
 
 use super::Load;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 /// Where a roll goes.
 struct Placement {

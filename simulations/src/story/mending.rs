@@ -11,7 +11,7 @@ use safelight_core::world::machine::{Machine, Power};
 use safelight_proto::id::{Hash, RollId, VolumeId};
 use safelight_proto::record::{Body, Leaver, Retired, Trash};
 
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     /// Everything that a thief or a ransomware deleted is taken back. Whoever does it sees what is in the trash: also what was

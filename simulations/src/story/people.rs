@@ -19,7 +19,7 @@ use safelight_proto::record::{
 use safelight_proto::vocabulary::{Media, Role, Site};
 
 use super::Place;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     /// A machine with its drives, switched off, with no home yet.

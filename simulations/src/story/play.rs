@@ -10,8 +10,8 @@ use super::faults::Sequel;
 use super::{Act, Fault, Story, What};
 use crate::caught::caught;
 use crate::checkers::Violation;
+use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
-use crate::simulation::Simulation;
 
 /// A fault that cannot strike is tried again so often, each time a while later.
 const TRIES: u32 = 3;

@@ -18,7 +18,7 @@ use super::faults::Sequel;
 use super::script::Deed;
 use super::thief::Trick;
 use super::{Place, What};
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 const MINUTE: u64 = 60 * SECOND;
 /// Nothing happens for so long before somebody looks what is back.

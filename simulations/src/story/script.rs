@@ -14,7 +14,7 @@ use super::faults::Sequel;
 use super::thief::Trick;
 use super::{Load, What};
 use crate::checkers::expect::Check;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 /// See the module's documentation. A machine is told by its number among the story's places.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -20,7 +20,7 @@ use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 use super::What;
 use super::faults::Sequel;
 use super::script::Deed;
-use crate::simulation::Simulation;
+use crate::checkers::simulation::Simulation;
 
 /// What a thief can say.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

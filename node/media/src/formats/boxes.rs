@@ -3,7 +3,7 @@
 use std::iter;
 
 use super::{cr3, heif, movie};
-use crate::findings::Findings;
+use crate::formats::findings::Findings;
 use crate::span::Span;
 
 /// Within one parent.

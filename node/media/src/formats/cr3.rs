@@ -3,7 +3,7 @@
 use super::boxes::{all, find};
 use super::tiff::Directory;
 use super::{exif, jpeg};
-use crate::findings::{Findings, fill};
+use crate::formats::findings::{Findings, fill};
 use crate::span::Span;
 
 const METADATA_UUID: u128 = 0x85c0b687_820f_11e0_8111_f4ce462b6a48;

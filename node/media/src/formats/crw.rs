@@ -2,7 +2,7 @@
 
 use super::orientation_of_turn;
 use crate::date;
-use crate::findings::{Findings, size, text};
+use crate::formats::findings::{Findings, size, text};
 use crate::span::Span;
 
 const HEAPS_MAX: usize = 32;

@@ -4,7 +4,7 @@ use std::iter;
 
 use super::tiff::{self, Directory};
 use super::{jpeg, maker_note};
-use crate::findings::{Findings, Picture, PictureData, fill, size};
+use crate::formats::findings::{Findings, Picture, PictureData, fill, size};
 use crate::span::Span;
 use crate::{Taken, date};
 

@@ -1,6 +1,6 @@
 //! Enough of H.264 to find a stream's headers and the size of its pictures.
 
-use crate::findings::size;
+use crate::formats::findings::size;
 
 pub const SUPPLEMENT: u8 = 6;
 pub const SEQUENCE_PARAMETERS: u8 = 7;

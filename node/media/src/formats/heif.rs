@@ -7,7 +7,7 @@ use heic_rs::props::{self, ItemProps};
 use heic_rs::{Mirror, Transform, transform};
 
 use super::{boxes, exif};
-use crate::findings::{Findings, Picture, PictureData, fill};
+use crate::formats::findings::{Findings, Picture, PictureData, fill};
 use crate::span::Span;
 
 const META_BYTES_MAX: u64 = 4 << 20;

@@ -4,7 +4,7 @@ use std::iter;
 
 use super::exif;
 use super::tiff::Directory;
-use crate::findings::{Findings, PREVIEW_BYTES_MAX, Picture, PictureData, fill, size};
+use crate::formats::findings::{Findings, PREVIEW_BYTES_MAX, Picture, PictureData, fill, size};
 use crate::span::Span;
 
 /// Segments, and stray bytes between them.

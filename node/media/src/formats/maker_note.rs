@@ -2,7 +2,7 @@
 
 use super::exif;
 use super::tiff::{self, Directory};
-use crate::findings::{Findings, fill};
+use crate::formats::findings::{Findings, fill};
 use crate::span::Span;
 
 pub fn read<'a>(note: Span<'a>, shot: &Directory<'a>, found: &mut Findings<'a>) -> Option<()> {

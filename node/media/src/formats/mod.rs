@@ -6,6 +6,7 @@ mod boxes;
 mod cr3;
 mod crw;
 mod exif;
+pub mod findings;
 mod h264;
 pub mod heif;
 pub mod jpeg;
@@ -18,7 +19,7 @@ mod riff;
 pub mod tiff;
 mod xmp;
 
-use crate::findings::Findings;
+use crate::formats::findings::Findings;
 use crate::span::Span;
 
 const MAGIC_BYTES: u64 = 512;

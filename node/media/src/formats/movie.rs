@@ -2,7 +2,7 @@
 
 use super::boxes::{all, children, find};
 use super::{orientation_of_turn, xmp};
-use crate::findings::{Findings, fill, size, text};
+use crate::formats::findings::{Findings, fill, size, text};
 use crate::span::Span;
 use crate::{Taken, date};
 

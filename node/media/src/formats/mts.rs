@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::h264;
-use crate::findings::{Findings, fill, tidy};
+use crate::formats::findings::{Findings, fill, tidy};
 use crate::span::Span;
 use crate::{Taken, date};
 

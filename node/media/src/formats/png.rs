@@ -1,7 +1,7 @@
 //! The chunks of a PNG.
 
 use super::exif;
-use crate::findings::{Findings, Picture, PictureData, fill, size};
+use crate::formats::findings::{Findings, Picture, PictureData, fill, size};
 use crate::span::Span;
 
 /// Metadata may follow the pixels, which often come in chunks of 8 KiB.

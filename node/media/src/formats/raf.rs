@@ -1,7 +1,7 @@
 //! Fujifilm's RAF: a header that points to a JPEG with the EXIF, and to records about the sensor.
 
 use super::jpeg;
-use crate::findings::{Findings, size};
+use crate::formats::findings::{Findings, size};
 use crate::span::Span;
 
 const JPEG_POINTER_AT: u64 = 84;

@@ -3,7 +3,7 @@
 use chrono::NaiveDateTime;
 
 use super::exif;
-use crate::findings::{Findings, fill, size, text};
+use crate::formats::findings::{Findings, fill, size, text};
 use crate::span::Span;
 use crate::{Taken, date};
 

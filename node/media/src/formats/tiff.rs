@@ -1,6 +1,6 @@
 //! TIFF's directories of tagged values, which EXIF, maker notes and most RAW formats are built from.
 
-use crate::findings;
+use crate::formats::findings;
 use crate::span::{Endian, Span};
 
 const ENTRY_BYTES: usize = 12;

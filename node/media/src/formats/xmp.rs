@@ -1,7 +1,7 @@
 //! XMP inside a file, for what its EXIF lacks. Properties are found by their usual names, without an XML parser.
 
 use crate::date;
-use crate::findings::{Findings, fill, tidy};
+use crate::formats::findings::{Findings, fill, tidy};
 
 const XMP_BYTES_MAX: u64 = 256 << 10;
 

@@ -10,7 +10,7 @@ mod strips;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::THUMBNAIL_BYTES_MAX;
-use crate::findings::{Findings, Picture, PictureData};
+use crate::formats::findings::{Findings, Picture, PictureData};
 
 const LONGER_SIDE_PIXELS: u32 = 320;
 /// The second is for pictures that are mostly noise.
