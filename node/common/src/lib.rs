@@ -40,6 +40,6 @@ pub use crate::outcome::{Exit, Outcome};
 pub use crate::places::Places;
 pub use crate::random::{Token, random};
 pub use crate::reporter::{DEFAULT_TIMEOUT, Progress, Report, Reporter, Reports};
-pub use crate::runtime::blocking;
+pub use crate::runtime::{blocking, catch_panic};
 pub use crate::typed::{PhraseText, RawPath, VolumeName};
 pub use crate::verdict::Verdict;

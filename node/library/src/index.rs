@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::blocking;
+use safelight_common::{blocking, catch_panic};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
@@ -59,7 +59,7 @@ pub async fn run(engine: Arc<Engine>) {
             let worker = Arc::clone(&engine);
             let hash = roll.catalog_hash;
             // A catalog that is not here yet is met again in the next round.
-            if blocking(move || index(&worker, &roll)).await {
+            if let Ok(true) = catch_panic("indexing", blocking(move || index(&worker, &roll))).await {
                 done.insert(hash);
             }
         }

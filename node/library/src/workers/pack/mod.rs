@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, blocking};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, blocking, catch_panic};
 use safelight_core::event::{Event, Measure};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
@@ -66,7 +66,7 @@ pub async fn run(engine: Arc<Engine>) {
         let Some((old, left_out)) = due else { continue };
         let roll = old.roll;
         tracing::info!(%roll, deleted = left_out.len(), "a roll is packed anew, without what was deleted");
-        match pack(&engine, old, left_out).await {
+        match catch_panic("packing", pack(&engine, old, left_out)).await.flatten() {
             Ok(new) => {
                 tracing::info!(%roll, %new, "a roll was packed anew; it goes once the new one is safe")
             }
