@@ -41,13 +41,14 @@ pub enum Block {
 }
 
 /// Recovery instructions, for the pages and for the command line.
-pub const INSTRUCTIONS: [Block; 12] = [
+pub const INSTRUCTIONS: [Block; 14] = [
     Block::Heading("If the studio is gone and other computers still run"),
     Block::Text(WHAT_MUST_SURVIVE),
     Block::Text(
-        "Open Safelight on a new computer and choose “Recover a library”. Give it the words\n\
-         and one of the addresses. Or write the 24 words into a file, phrase.txt, and run\n\
-         this. Leave out --peer ADDRESS if a computer is in the same home or office:",
+        "Install Safelight on a new computer, open it and choose “Recover a library”. Give\n\
+         it the words and one of the addresses. Or write the 24 words into a file named\n\
+         phrase.txt and run the command below. Leave out --peer ADDRESS if a computer is\n\
+         in the same home or office.",
     ),
     Block::Command(
         "safelight recover --phrase-file phrase.txt --peer ADDRESS \\\n    \
@@ -56,9 +57,11 @@ pub const INSTRUCTIONS: [Block; 12] = [
     Block::Text(
         "The photos come back into the last folder, one folder for each shoot, and every\n\
          file is checked against what it was when you took it in. Then start Safelight to\n\
-         keep the library protected, and say which place is gone, so that repairs begin:",
+         keep the library protected, and leave it running:",
     ),
-    Block::Command("safelight run\nsafelight lost --site PLACE"),
+    Block::Command("safelight run"),
+    Block::Text("In a second terminal, name the place that is gone, so that repairs begin:"),
+    Block::Command("safelight lost --site PLACE-THAT-IS-GONE"),
     Block::Heading("If no computer runs any more, but drives are left"),
     Block::Text(
         "Every drive has plain files that explain themselves. Any set of drives that held\n\

@@ -60,7 +60,7 @@ async fn kit(page: Page, fields: Fields) -> Shown {
             @for block in INSTRUCTIONS { @match block {
                 Block::Heading(text) => h2 { (text) },
                 Block::Text(text) => p { (text) },
-                Block::Command(text) => @for line in text.replace("\\\n", "").lines() { p { code { (line) } } },
+                Block::Command(text) => p { code { (text.replace("\\\n", "")) } },
             } }
         }
     };
