@@ -13,7 +13,7 @@ pub const YEAR: f64 = 8766.0;
 const LENGTH: u64 = 4_000_000_000;
 const ROOM: u64 = 1 << 50;
 
-/// Chances per year, and how losses are made up for. The defaults are those of the durability research.
+/// Chances per year, and how losses are made up for. The defaults are those of `DURABILITY.md`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Assumptions {
     /// A drive dies.

@@ -9,7 +9,7 @@
 //! sweeps because repairs are so much faster than failures.
 //!
 //! That is the chance in any year of many. In the *first* year, which begins with nothing broken, it is smaller by what
-//! repairs that reach beyond its ends take away; the durability research tells that one. It comes from the same chain by
+//! repairs that reach beyond its ends take away; the reference figures are for that year. It comes from the same chain by
 //! uniformisation: the chain is looked at at random moments so frequent that at most one thing happens between two.
 
 use std::collections::BTreeMap;

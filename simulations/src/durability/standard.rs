@@ -1,18 +1,18 @@
-//! The cases that everybody can compare with: the table of the durability research, and sites with one drive each.
+//! The cases that everybody can compare with: the reference table, and sites with one drive each.
 
 use safelight_proto::vocabulary::Media;
 
 use super::case::{Assumptions, Case, Drive, Place};
 
-/// A row of the research's table, and what it says with sites that are lost with 0.3 % and with 5 % a year.
+/// A row of the reference table, and what it says with sites that are lost with 0.3 % and with 5 % a year.
 pub struct Anchor {
     /// The layout.
     pub case: Case,
-    /// What was found by the research's own Markov model.
+    /// What was found by a separate Markov model.
     pub expected: [f64; 2],
 }
 
-/// The research's table: 10 TB, no bad sectors, no departures.
+/// The reference table: 10 TB, no bad sectors, no departures.
 pub fn anchors() -> Vec<Anchor> {
     let plain = Assumptions { unreadable: 0.0, departure: 0.0, ..Assumptions::default() };
     let fixed = Assumptions { drive_repair_days: Some(21.0), site_repair_days: Some(45.0), ..plain };

@@ -1,4 +1,4 @@
-//! The three ways to the figure against each other and against the research; files, report and drawing.
+//! The three ways to the figure against each other and against the reference; files, report and drawing.
 
 use std::path::Path;
 
@@ -12,11 +12,11 @@ fn within(got: f64, expected: f64, part: f64, what: &str) {
     assert!((got / expected - 1.0).abs() <= part, "{what}: {got:e}, expected {expected:e}");
 }
 
-/// The research printed two digits.
+/// The reference has two digits.
 const ROUNDED: f64 = 0.035;
 
 #[test]
-fn the_chain_finds_the_table_of_the_research() {
+fn the_chain_finds_the_reference_table() {
     for anchor in anchors() {
         for (site, expected) in [0.003, 0.05].into_iter().zip(anchor.expected) {
             let mut case = anchor.case.clone();
@@ -33,7 +33,7 @@ fn the_chain_finds_the_table_of_the_research() {
 }
 
 #[test]
-fn the_chain_finds_the_effects_that_the_research_tells() {
+fn the_chain_finds_the_effects_of_the_reference() {
     let coded = anchors().swap_remove(1).case;
     let with = |change: &dyn Fn(&mut Assumptions)| {
         let mut case = coded.clone();
@@ -58,7 +58,7 @@ fn the_chain_finds_the_effects_that_the_research_tells() {
 }
 
 #[test]
-fn the_quick_check_of_the_research_is_near() {
+fn the_quick_check_of_the_reference_is_near() {
     // P = n·C(n-1, m)·λ·(λT)^m·8766, for n independent drives at sites that never fail.
     let mut case =
         Case::alike("RS(2+1)", 2, 3, &[1], Assumptions { unreadable: 0.0, ..Assumptions::default() });

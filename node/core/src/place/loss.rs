@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn agrees_with_the_markov_model_of_the_research() {
+    fn agrees_with_the_reference_markov_model() {
         let rows: [(u8, usize, &[u8], f64, f64); 6] = [
             (2, 3, &[1], 0.003, 1.4e-4),
             (4, 3, &[1, 1], 0.003, 7.9e-5),

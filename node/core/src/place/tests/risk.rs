@@ -212,7 +212,7 @@ fn a_sector_that_cannot_be_read_is_the_last_straw() {
         ("cloud", "cloud"),
         ("cloud", "ssd"),
     ]);
-    // 10 TB over 20 Mbit/s, sites that stay: 7.9e-5 by the research's model; with monthly scrubs 1.2e-4 for any shoot,
+    // 10 TB over 20 Mbit/s, sites that stay: 7.9e-5 by the reference model; with monthly scrubs 1.2e-4 for any shoot,
     // unscrubbed for a year 5.5e-4.
     let ten =
         LossRates { departure: 0.0, drive_repair_days: 15.5, site_repair_days: 43.0, ..LossRates::default() };
