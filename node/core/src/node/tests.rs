@@ -2,8 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use safelight_proto::id::LibraryId;
-use safelight_proto::id::{CodingId, ShootId};
+use safelight_proto::id::{CodingId, LibraryId, ShootId};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof, Request};
 use safelight_proto::record::{
     self, Admit, Body, Coding, Delegate, Founding, Hlc, Key, Layout, Lost, NodeInfo, Roll, RuleInfo,
@@ -11,9 +10,8 @@ use safelight_proto::record::{
 };
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
+use super::state::testing::{AUTHORITY, id, key, library, volume, volume_info};
 use super::*;
-use ed25519_dalek::SigningKey;
-
 use crate::event::{Committed, Confirmed, Effect, Judgement, Memory, Remake, Token};
 use crate::world::machine::Machine;
 use crate::world::{self, Observer};
@@ -40,27 +38,10 @@ mod trash;
 mod twin;
 mod verdict;
 
-const AUTHORITY: u8 = 200;
 const SECRET: [u8; 16] = [42; 16];
-
-fn key(n: u8) -> SigningKey {
-    SigningKey::from_bytes(&[n; 32])
-}
-
-fn id(n: u8) -> NodeId {
-    NodeId(key(n).verifying_key().to_bytes())
-}
-
-fn library() -> LibraryId {
-    LibraryId(*blake3::hash(&id(AUTHORITY).0).as_bytes())
-}
 
 fn site(name: &str) -> Site {
     Site::new(name).expect("a fine name")
-}
-
-fn volume(n: u8) -> VolumeId {
-    VolumeId([n; 16])
 }
 
 /// What a node asked its shell for that nobody sees from outside.
@@ -278,24 +259,6 @@ fn founding(studio: u8) -> Vec<Record> {
         say(Body::Admit(Admit { node: id(studio), role: Role::Studio, site: site("studio") })),
         say(Body::Delegate(Delegate { node: id(studio) })),
     ]
-}
-
-fn volume_info(n: u8, media: Media) -> Body {
-    Body::Volume(VolumeInfo {
-        volume: volume(n),
-        media,
-        capacity: 1 << 40,
-        free: 1 << 40,
-        site: None,
-        device: String::new(),
-        host: String::new(),
-        trust_declared: true,
-        since: 0,
-        absent: 0,
-        refuses: 0,
-        inbox: 0,
-        waits: 0,
-    })
 }
 
 /// Node `n` says that its volume `v` is away since `absent`.

@@ -15,18 +15,22 @@ use crate::time::Now;
 /// The node under test. Each member has the key and the volume of its number.
 pub(crate) const STUDIO: u8 = 1;
 pub(crate) const VAULT: u8 = 2;
-const AUTHORITY: u8 = 200;
+pub(crate) const AUTHORITY: u8 = 200;
 
 pub(crate) const ROLL: RollId = RollId([7; 32]);
 pub(crate) const CODING: CodingId = CodingId([7; 16]);
 pub(crate) const CATALOG: Hash = Hash([7; 32]);
 
-fn key(member: u8) -> SigningKey {
+pub(crate) fn key(member: u8) -> SigningKey {
     SigningKey::from_bytes(&[member; 32])
 }
 
 pub(crate) fn id(member: u8) -> NodeId {
     NodeId(key(member).verifying_key().to_bytes())
+}
+
+pub(crate) fn library() -> LibraryId {
+    LibraryId(*blake3::hash(&id(AUTHORITY).0).as_bytes())
 }
 
 pub(crate) fn volume(member: u8) -> VolumeId {
@@ -45,8 +49,7 @@ pub(crate) struct Fixture {
 
 impl Fixture {
     pub(crate) fn new(settings: Settings) -> Self {
-        let library = LibraryId(*blake3::hash(&id(AUTHORITY).0).as_bytes());
-        let identity = Identity { key: key(STUDIO), library, reading_key: None };
+        let identity = Identity { key: key(STUDIO), library: library(), reading_key: None };
         let mut fixture = Self { state: State::new(identity, [], [0; 32]) };
         fixture.pass(0);
         fixture.change(|state| state.configure(settings));
@@ -54,7 +57,7 @@ impl Fixture {
         for (member, role, site) in [(STUDIO, Role::Studio, "studio"), (VAULT, Role::Vault, "friend")] {
             let site = Site::new(site).expect("a valid name");
             fixture.receive(AUTHORITY, Body::Admit(Admit { node: id(member), role, site }));
-            fixture.receive(member, volume_record(member));
+            fixture.receive(member, volume_info(member, Media::Hdd));
         }
         fixture.change(|state| state.open_volume(volume(STUDIO), vec![]));
         fixture
@@ -122,10 +125,10 @@ impl Fixture {
     }
 }
 
-fn volume_record(member: u8) -> Body {
+pub(crate) fn volume_info(member: u8, media: Media) -> Body {
     Body::Volume(VolumeInfo {
         volume: volume(member),
-        media: Media::Hdd,
+        media,
         capacity: 1 << 40,
         free: 1 << 40,
         site: None,
