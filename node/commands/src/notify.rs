@@ -40,9 +40,9 @@ impl Action for NotifyAdd {
             adder.notifier.add(self.name.as_deref(), self.how, target)
         });
         let way = added.await.map_err(|error| match error {
-            AddError::TooMany => NotifyError::TooManyWays { most: MAX_WAYS },
-            AddError::Name(reason) => NotifyError::NotAWay { reason },
-            AddError::Disk(error) => NotifyError::NotKept { reason: error.to_string() },
+            AddError::TooMany => NotifyError::TooManyWays { most: MAX_WAYS }.into(),
+            AddError::Name(reason) => NotifyError::NotAWay { reason }.into(),
+            AddError::Disk(error) => Failure::caused(error, |reason| NotifyError::NotKept { reason }),
         })?;
         Ok(Outcome::done(list(app, |state| state.way.name == way.name)))
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::failure::Cause;
 use safelight_common::{Failure, Outcome, RawPath, Reporter, Wanted, blocking};
 use safelight_library::browse::thumbnails::sheets;
 use safelight_library::destination::RestoreTarget;
@@ -101,6 +102,6 @@ async fn write(
     Ok(())
 }
 
-fn unwritten(error: impl ToString) -> Failure {
-    RestoringError::Target { reason: error.to_string() }.into()
+fn unwritten(error: impl Into<Cause>) -> Failure {
+    Failure::caused(error, |reason| RestoringError::Target { reason })
 }

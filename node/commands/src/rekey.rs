@@ -35,7 +35,7 @@ pub struct RekeyDoc {
 /// Gives the studio of `home`, which must not run, a new key by the word of `phrase`.
 pub fn rekey(home: &Home, phrase: &RecoveryPhrase) -> Result<RekeyDoc, Failure> {
     let _lock = home.lock().map_err(|error| match error {
-        HomeError::HomeInUse { .. } => Failure::from(RekeyError::IsRunning { reason: error.to_string() }),
+        HomeError::HomeInUse { .. } => Failure::caused(error, |reason| RekeyError::IsRunning { reason }),
         other => other.into(),
     })?;
     let store = Store::open(&home.database())?;

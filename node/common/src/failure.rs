@@ -35,6 +35,9 @@ pub struct Failure {
     pub source: Option<Arc<dyn Error + Send + Sync>>,
 }
 
+/// Any error that a [`Failure`] can keep as its source.
+pub type Cause = Box<dyn Error + Send + Sync>;
+
 /// An error with a stable code, an exit code and a next step.
 pub trait Explain: Error + Serialize + Send + Sync + 'static {
     /// The command or step to try next.
@@ -70,10 +73,7 @@ impl Failure {
     }
 
     /// Wraps the text of `cause` in an error of some area, and keeps `cause` as the source.
-    pub fn caused<E: Explain>(
-        cause: impl Into<Box<dyn Error + Send + Sync>>,
-        wrap: impl FnOnce(String) -> E,
-    ) -> Self {
+    pub fn caused<E: Explain>(cause: impl Into<Cause>, wrap: impl FnOnce(String) -> E) -> Self {
         let cause = cause.into();
         let failure = wrap(cause.to_string()).into();
         Self { source: Some(cause.into()), ..failure }

@@ -142,9 +142,9 @@ impl Action for InviteWait {
             if let Some((name, site)) = state.rival.as_ref().filter(|_| !told) {
                 told = true;
                 reporter.notice(format!(
-                "Careful: {name} at {site} came with the same code, and was refused. Somebody else has the code; \
-                 say yes only if the short codes are the same."
-            ));
+                    "Careful: {name} at {site} came with the same code, and was refused. Somebody else has the \
+                     code; say yes only if the short codes are the same."
+                ));
             }
             if let Some(ending) = state.ending(wall_millis()) {
                 return Err(ended(ending, state.newcomer.as_ref()));

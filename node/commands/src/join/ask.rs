@@ -184,7 +184,8 @@ pub(super) async fn ask<T>(
         match net.request(member, Channel::Join, question.clone(), ANSWER).await {
             Ok(answer) => {
                 let reply = JoinReply::decode(&answer);
-                let reply = reply.map_err(|error| JoinError::Unexpected { what: error.to_string() })?;
+                let reply =
+                    reply.map_err(|error| Failure::caused(error, |what| JoinError::Unexpected { what }))?;
                 return Ok((reply, found));
             }
             Err(error) if error.may_pass() && Instant::now() < deadline && !reporter.is_cancelled() => {

@@ -126,12 +126,12 @@ fn newcomer(text: &str) -> Result<Newcomer, Failure> {
             }
         };
     }
-    let failed = |error: String| Failure::from(PlanError::Unreadable { path: path.clone(), reason: error });
-    if Marker::read(&arg.path).map_err(|error| failed(error.to_string()))?.is_some() {
+    let failed = |reason| PlanError::Unreadable { path: path.clone(), reason };
+    if Marker::read(&arg.path).map_err(|error| Failure::caused(error, failed))?.is_some() {
         return Err(PlanError::IsADriveAlready { path }.into());
     }
-    let device = Device::of(&arg.path).map_err(|error| failed(error.to_string()))?;
-    let space = Space::of(&arg.path).map_err(|error| failed(error.to_string()))?;
+    let device = Device::of(&arg.path).map_err(|error| Failure::caused(error, failed))?;
+    let space = Space::of(&arg.path).map_err(|error| Failure::caused(error, failed))?;
     Ok(Newcomer {
         media: arg.media.or(device.media).unwrap_or(Media::Hdd),
         free: arg.capacity.map_or(space.free, |capacity| capacity.min(space.free)),

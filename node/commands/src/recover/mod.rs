@@ -267,7 +267,7 @@ async fn restore_all(
     reporter: &Reporter,
 ) -> Result<RestoreDoc, Failure> {
     let unusable = |reason| RecoverError::Target { path: to.display().to_string(), reason };
-    let to = std::path::absolute(to).map_err(|error| unusable(error.to_string()))?;
+    let to = std::path::absolute(to).map_err(|error| Failure::caused(error, unusable))?;
     let request = Restore { name_template, ..Restore::all(to.into()) };
     restore::restore_files(engine, request, reporter).await
 }

@@ -83,8 +83,10 @@ fn check_drive(volume: &VolumeArg, before: &[VolumeArg]) -> Result<(), Failure> 
     let Some(Some(drive)) = &volume.drive else { return Ok(()) };
     let path = std::path::absolute(&volume.path).unwrap_or_else(|_| volume.path.clone());
     let before = before.iter().map(|other| (other.path.clone(), other.drive.clone().flatten()));
-    naming::check(&path, drive, before)
-        .map_err(|error| refused(error.to_string()).next("give both the same name, or leave drive= out"))
+    naming::check(&path, drive, before).map_err(|error| {
+        Failure::caused(error, |what| NewNodeError::Folder { what })
+            .next("give both the same name, or leave drive= out")
+    })
 }
 
 /// Whether files can be written below `path`, which may have to be made.
@@ -144,7 +146,11 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
     if !path.exists() {
         return Ok(());
     }
-    let Some(marker) = Marker::read(path).map_err(|error| refused(error.to_string()))? else { return Ok(()) };
+    let Some(marker) =
+        Marker::read(path).map_err(|error| Failure::caused(error, |what| NewNodeError::Folder { what }))?
+    else {
+        return Ok(());
+    };
     let inside = path.join("safelight");
     let is_shard = |entry: io::Result<fs::DirEntry>| !entry.is_ok_and(|entry| is_clutter(&entry.file_name()));
     let has_shards = || fs::read_dir(inside.join("shards")).is_ok_and(|mut shards| shards.any(is_shard));

@@ -82,7 +82,7 @@ impl Stream {
         }
         let sealer = RollSealer::new(roll, plan.stripe_len());
         let writer = Writer::start(coder, drafts)
-            .map_err(|error| Fault::Stop(NodeError::System { reason: error.to_string() }.into()))?;
+            .map_err(|error| Fault::Stop(Failure::caused(error, |reason| NodeError::System { reason })))?;
         Ok(Self { plan, placement, sealer, writer: Some(writer) })
     }
 

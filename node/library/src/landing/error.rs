@@ -65,6 +65,6 @@ impl Explain for ReceiveError {
 pub(super) fn unwritten(error: io::Error) -> Failure {
     match is_full(&error) {
         true => ReceiveError::NoRoomToReceive.into(),
-        false => ReceiveError::CannotReceive { reason: error.to_string() }.into(),
+        false => Failure::caused(error, |reason| ReceiveError::CannotReceive { reason }),
     }
 }

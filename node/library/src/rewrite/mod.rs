@@ -36,11 +36,11 @@ pub async fn store_list(
     }
     let size = Size {
         data: 0,
-        catalog: list.to_plain(0).map_err(|error| unstored(error.to_string()))?.len() as u64,
+        catalog: list.to_plain(0).map_err(|error| Failure::caused(error, unstored))?.len() as u64,
     };
     let ground =
         PlacementContext::now(engine, shoot.rule, &BTreeSet::new()).await?.beside(engine, shoot.id).await?;
-    let placement = ground.place(size, 0).map_err(|error| unstored(error.to_string()))?;
+    let placement = ground.place(size, 0).map_err(|error| Failure::caused(error, unstored))?;
     let (engine, shoot, runtime) = (Arc::clone(engine), shoot.clone(), Handle::current());
     blocking(move || {
         let mut written =

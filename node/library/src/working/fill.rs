@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
+use safelight_common::failure::Cause;
 use safelight_common::units::bytes;
 use safelight_common::{Content, Failure, Reporter, blocking};
 use safelight_engine::Engine;
@@ -324,6 +325,6 @@ impl Job {
     }
 }
 
-pub fn unwritable(error: impl ToString) -> Failure {
-    WorkingError::FolderUnwritable { reason: error.to_string() }.into()
+pub fn unwritable(error: impl Into<Cause>) -> Failure {
+    Failure::caused(error, |reason| WorkingError::FolderUnwritable { reason })
 }

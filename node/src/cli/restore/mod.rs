@@ -3,7 +3,6 @@
 mod owner;
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use safelight_common::Failure;
@@ -79,7 +78,7 @@ pub(super) fn hand_over(document: &RestoreDoc) -> String {
 }
 
 pub(super) fn came_back(document: &RestoreDoc) -> String {
-    let seconds = Duration::from_secs_f64(document.seconds.clamp(0.0, 1e9)).as_secs_f64();
+    let seconds = document.seconds;
     let files = counted(document.files, "file", "files");
     let all = if document.files_failed.is_empty() { "All " } else { "" };
     let size = bytes(document.bytes);
