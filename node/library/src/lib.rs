@@ -25,6 +25,7 @@ pub mod listing;
 pub mod lookup;
 pub mod naming;
 pub mod pending;
+pub mod remedy;
 pub mod restore;
 pub mod rewrite;
 pub mod risk;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Failure, Reporter, Verdict};
+use safelight_common::{Advice, Failure, Reporter, Verdict};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Risks, RollView, library_verdict};
@@ -17,6 +17,7 @@ use safelight_proto::vocabulary::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::remedy::advise;
 use crate::risk::{self, RiskDoc};
 use crate::spelling::{contains_loosely, is_same};
 
@@ -47,7 +48,7 @@ pub struct ShootDoc {
     /// Why it is not safe, with a counterexample; null when it is.
     pub reason: Option<String>,
     /// The cheapest remedy; null when none is needed.
-    pub remedy: Option<String>,
+    pub remedy: Option<Advice>,
     /// All of it can be rebuilt from what answers now.
     #[serde(default)]
     pub readable_now: bool,
@@ -285,7 +286,7 @@ impl ShootView {
                 .collect(),
             pending_bytes: node.pending(rolls.iter().map(|roll| roll.roll)).values().sum(),
             reason: Some(judgement.reason.clone()).filter(|reason| !reason.is_empty()),
-            remedy: judgement.remedy.clone(),
+            remedy: judgement.remedy.as_ref().map(advise),
             readable_now: found.readable_now,
             safe_without_silent: found.safe_without_silent,
             risk: risks.of(rolls).map(risk::of_shoot),

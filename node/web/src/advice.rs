@@ -19,6 +19,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | Lost
         | LostNode { .. }
         | LostSite { .. }
+        | Moved { .. }
         | Remove
         | RemoveNode { .. }
         | Retire => ("See your places", "/places"),

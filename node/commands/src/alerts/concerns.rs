@@ -144,8 +144,10 @@ impl Picture<'_> {
                     (_, true) => " All its photos can still be read.",
                     (_, false) => " Some of its photos cannot be read right now.",
                 };
-                let next =
-                    shoot.remedy.clone().unwrap_or_else(|| format!("See what to do: {}", Step::Status));
+                let next = shoot
+                    .remedy
+                    .clone()
+                    .unwrap_or_else(|| format!("See what to do: {}", Step::Status).into());
                 format!("{name} {what}. {reason}{now} {}", sentence(&next))
             }
         };

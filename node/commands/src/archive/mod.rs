@@ -12,6 +12,7 @@ use safelight_common::{Failure, Hours, Outcome, RawPath, Reporter};
 use safelight_core::node::Node;
 use safelight_core::place::{LossRates, room_for};
 use safelight_engine::Engine;
+use safelight_library::remedy::advise;
 use safelight_library::restore::document::FailedFileDoc;
 use safelight_proto::id::NodeId;
 use schemars::JsonSchema;
@@ -110,7 +111,7 @@ fn needs(node: &Node, speeds: &Speeds, bytes: u64) -> (Vec<NeedDoc>, Option<Stri
     let topology = node.staying();
     let used = match room_for(&topology, &node.manifest().rule(None), &LossRates::default(), bytes) {
         Ok(used) => used,
-        Err(remedy) => return (Vec::new(), remedy.map(|remedy| remedy.sentence(&topology))),
+        Err(remedy) => return (Vec::new(), remedy.map(|remedy| advise(&remedy).text)),
     };
     let mut by_node: BTreeMap<NodeId, u64> = BTreeMap::new();
     for (volume, bytes) in used {

@@ -13,7 +13,7 @@ pub fn tell(mut document: StatusDoc, home: Option<HomeDoc>) -> StatusDoc {
         for shoot in shoots {
             shoot.verdict = Verdict::CatchingUp;
             shoot.reason = Some("this computer has no room to write down what it knows of it".into());
-            shoot.remedy = Some(format!("Free some room on the disk of {}.", home.path));
+            shoot.remedy = Some(format!("Free some room on the disk of {}.", home.path).into());
             document.verdict = document.verdict.max(Verdict::CatchingUp);
         }
     }

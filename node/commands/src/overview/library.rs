@@ -1,6 +1,6 @@
 //! The library as it stands.
 
-use safelight_common::{Advice, Failure, Step, Verdict, units, wall_millis};
+use safelight_common::{Advice, Failure, Step, Verdict, advice, units, wall_millis};
 use safelight_core::node::{Finding, Node};
 use safelight_core::place::{RollView, Topology};
 use safelight_core::seal::ReadingKey;
@@ -95,6 +95,10 @@ fn tell_of_trash(node: &Node, shoots: &mut [ShootDoc]) {
     let bytes = if shoots.iter().any(|shoot| shoot.remedy.is_some()) { node.trash_bytes() } else { 0 };
     for remedy in shoots.iter_mut().filter_map(|shoot| shoot.remedy.as_mut()).filter(|_| bytes > 0) {
         let bytes = units::bytes(bytes);
-        remedy.push_str(&format!(" The trash takes {bytes}, which are freed in time (`{}`).", Step::Trash));
+        *remedy = advice!(
+            "{} The trash takes {bytes}, which are freed in time (`{}`).",
+            remedy.clone(),
+            Step::Trash
+        );
     }
 }

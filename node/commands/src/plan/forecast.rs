@@ -10,6 +10,7 @@ use safelight_core::place::{
 use safelight_core::repair::Loss;
 use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;
+use safelight_library::remedy::advise;
 use safelight_library::risk::{self, PlanRiskDoc, RiskDoc};
 use safelight_library::shoots::{ShootView, all_shoots};
 use safelight_proto::id::RollId;
@@ -150,7 +151,7 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
         };
     }
     remedy(topology, rule, &rates, &rolls, &standing)
-        .map_or_else(|| "add drives at other places".to_owned(), |remedy| remedy.sentence(topology))
+        .map_or_else(|| "add drives at other places".to_owned(), |remedy| advise(&remedy).text)
 }
 
 fn unhealable(topology: &Topology, loss: &Loss) -> UnhealableDoc {

@@ -57,7 +57,7 @@ pub struct Judgement {
     /// Why, as a sentence with a counterexample.
     pub reason: String,
     /// The owner's next step, if one is needed. For readable shoots at risk, see [`what_helps`].
-    pub remedy: Option<String>,
+    pub remedy: Option<Remedy>,
 }
 
 /// Judges the shoot `name` (none where names cannot be read) by its rolls and all they reference.
@@ -79,15 +79,15 @@ pub fn judge(
         Verdict::AtRisk
     };
     let is_missing = verdict == Verdict::Lost || verdict == Verdict::AtRisk && !standing.readable;
-    let remedy = is_missing.then(|| Remedy::BringBack.sentence(topology));
+    let remedy = is_missing.then_some(Remedy::BringBack);
     let reason = reason(topology, rule, &standing, verdict, name.unwrap_or("this shoot"));
     Judgement { standing, verdict, reason, remedy }
 }
 
 /// Finds a remedy for all shoots at risk together, by their rolls: one drive for all of them, rather than one for each.
-pub fn what_helps(topology: &Topology, rule: &Rule, rates: &LossRates, rolls: &[RollView]) -> Option<String> {
+pub fn what_helps(topology: &Topology, rule: &Rule, rates: &LossRates, rolls: &[RollView]) -> Option<Remedy> {
     let standing = evaluate(topology, rule, rolls);
-    remedy(topology, rule, rates, rolls, &standing).map(|remedy| remedy.sentence(topology))
+    remedy(topology, rule, rates, rolls, &standing)
 }
 
 /// Judges a shoot as it stands when all is done that can be: what falls short then is at risk. The remedy is left to who
@@ -238,7 +238,7 @@ fn lost(topology: &Topology, culprit: &FatalLoss) -> String {
 }
 
 /// "a", "a and b", "a, b and c".
-pub(crate) fn list<'a>(words: impl Iterator<Item = &'a str>) -> String {
+pub fn list<'a>(words: impl Iterator<Item = &'a str>) -> String {
     let words: Vec<&str> = words.collect();
     match words.split_last() {
         None => String::new(),

@@ -42,9 +42,8 @@ pub use risk::{COMMON_CAUSE_PER_YEAR, Care, Risk, Risks, UPLINK_MBIT, WORRYING_R
 
 mod judge;
 mod remedy;
-pub(crate) use judge::list;
-pub use judge::{Judgement, Verdict, can_meet, judge, judge_at_rest, library_verdict, what_helps};
-pub use remedy::{Remedy, remedy, room_for};
+pub use judge::{Judgement, Verdict, can_meet, judge, judge_at_rest, library_verdict, list, what_helps};
+pub use remedy::{Addition, Journey, Remedy, remedy, room_for};
 
 /// Most shards that any coding needs to rebuild a roll.
 pub const MAX_K: u8 = 8;

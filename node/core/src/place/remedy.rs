@@ -1,12 +1,12 @@
 //! The cheapest change that would let the planner meet the rule, found by asking it: what if?
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::limit::ROLL_BYTES;
 use safelight_proto::vocabulary::{Media, Role, Rule, Site};
 
-use super::judge::{lacking, list, plan_all, standing_room};
+use super::judge::{lacking, plan_all, standing_room};
 use super::{LossRates, MAX_K, RollView, SHARD_OVERHEAD, Standing, Topology, VolumeView};
 
 /// Most pieces that the missing rolls are planned in. Their bytes are what counts, and a question asks many times.
@@ -24,6 +24,8 @@ pub enum Remedy {
     /// Make room on a volume.
     Free {
         volume: VolumeId,
+        /// The volume's name.
+        name: String,
         /// Bytes more than are free now.
         bytes: u64,
     },
@@ -31,6 +33,16 @@ pub enum Remedy {
     Add(Vec<Addition>),
     /// Nothing can be added to make up for it: absent volumes and nodes must come back.
     BringBack,
+    /// Turn on or plug in these computers and drives, without which photos cannot be read. Empty if none is known.
+    TurnOn(BTreeSet<String>),
+    /// Copying waits for these silent computers; if there are none, for drives.
+    Await(BTreeSet<String>),
+    /// Accept, on a studio, what the named vault took in.
+    Accept { vault: String },
+    /// Only a studio with a working drive can make the missing shards.
+    StartStudio,
+    /// Take computers and drives to their sites.
+    Carry(BTreeSet<Journey>),
 }
 
 /// One volume to be added.
@@ -44,31 +56,13 @@ pub struct Addition {
     pub bytes: u64,
 }
 
-impl Remedy {
-    /// The sentence a person reads, after the word "Remedy".
-    pub fn sentence(&self, topology: &Topology) -> String {
-        match self {
-            Self::Free { volume, bytes } => {
-                let name = topology.volume(*volume).map_or("the drive", |view| view.name.as_str());
-                format!("free {} on {name}", gigabytes(*bytes))
-            }
-            Self::Add(additions) => {
-                let one = |addition: &Addition| {
-                    let site = addition.site.as_ref().map_or("another place", |site| site.name());
-                    let not = if addition.not.is_empty() {
-                        String::new()
-                    } else {
-                        format!(", of another kind than {}", list(addition.not.iter().map(|m| m.word())))
-                    };
-                    format!("a drive with {} of room at {site}{not}", gigabytes(addition.bytes))
-                };
-                format!("add {}", additions.iter().map(one).collect::<Vec<_>>().join(", and "))
-            }
-            Self::BringBack => {
-                "turn on your computers and plug in all drives: what is missing may be on them".to_owned()
-            }
-        }
-    }
+/// A computer or drive that has to be taken to its site.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Journey {
+    /// A computer that is filled at another site.
+    Computer { name: String, to: Site },
+    /// A drive that counts for its site only while it is unplugged.
+    Drive { name: String, to: Site },
 }
 
 /// The cheapest remedy: making room before adding a volume, few volumes before many, few bytes before many, a known
@@ -148,9 +142,9 @@ impl WhatIf<'_> {
             };
             let slack = SLACK_SIXTEENTHS.into_iter().find(|slack| enough(with_slack(used, *slack)))?;
             let bytes = with_slack(used, slack).saturating_sub(volume.free);
-            (bytes > 0 && bytes <= volume.used).then_some((bytes, volume.id))
+            (bytes > 0 && bytes <= volume.used).then_some((bytes, volume.id, &volume.name))
         });
-        tried.min().map(|(bytes, volume)| Remedy::Free { volume, bytes })
+        tried.min().map(|(bytes, volume, name)| Remedy::Free { volume, name: name.clone(), bytes })
     }
 
     /// The fewest volumes, then the fewest bytes, then known sites first.
@@ -276,14 +270,4 @@ const SLACK_SIXTEENTHS: [u64; 5] = [1, 4, 8, 16, 48];
 
 fn with_slack(bytes: u64, sixteenths: u64) -> u64 {
     bytes.saturating_add((bytes / 16).saturating_mul(sixteenths))
-}
-
-/// Decimal gigabytes, rounded up: "180 GB", "0.4 GB".
-fn gigabytes(bytes: u64) -> String {
-    const GB: u64 = 1_000_000_000;
-    if bytes >= 10 * GB {
-        return format!("{} GB", bytes.div_ceil(GB));
-    }
-    let tenths = bytes.div_ceil(GB / 10);
-    format!("{}.{} GB", tenths / 10, tenths % 10)
 }

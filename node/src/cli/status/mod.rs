@@ -48,7 +48,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     let mut troubled: Vec<&ShootDoc> =
         document.shoots.iter().filter(|shoot| shoot.verdict != Verdict::Safe).collect();
     // What one remedy helps stands together, and it is said once.
-    troubled.sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_ref()));
+    troubled.sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_deref()));
     let told = &troubled[..troubled.len().min(MAX_TOLD)];
     for alike in told.chunk_by(|one, next| one.remedy == next.remedy) {
         alike.iter().for_each(|shoot| text.push_str(&trouble(shoot)));

@@ -3,7 +3,7 @@
 use safelight_proto::record::Packed;
 
 use super::*;
-use crate::place::{Judgement, Verdict};
+use crate::place::{Judgement, Remedy, Verdict};
 
 /// Bytes of each shard that an ingest makes here.
 const SHARD: u64 = 600_000;
@@ -83,7 +83,7 @@ fn a_vault_that_floods_is_held_to_the_limit_and_the_earliest_rolls_go_first() {
             (Verdict::Safe, Verdict::AtRisk)
         );
         let remedy = told(&world, n, 7).remedy.expect("somebody has to do something");
-        assert!(remedy.contains("safelight inbox"), "{remedy}");
+        assert!(matches!(remedy, Remedy::Accept { .. }), "{remedy:?}");
         // Two shards make a roll, and they are larger than its record says.
         let backlog = Backlog { waiting: 3 * 2 * SHARD, fills: true };
         assert_eq!(world.node(n).backlogs(), [(id(2), backlog)].into());
@@ -163,7 +163,7 @@ fn a_studio_makes_no_more_of_what_it_has_enough_of() {
     world.pass(30_000);
     assert_eq!((world.observer.made.len(), told(&world, 1, 8).verdict), (0, Verdict::AtRisk));
     let remedy = told(&world, 1, 8).remedy.expect("somebody has to do something");
-    assert!(remedy.contains("safelight inbox"), "{remedy}");
+    assert!(matches!(remedy, Remedy::Accept { .. }), "{remedy:?}");
     accept(&mut world, RollId([8; 32]));
     world.pass(60_000);
     assert_eq!((world.observer.made.is_empty(), told(&world, 1, 8).verdict), (false, Verdict::Safe));

@@ -4,7 +4,7 @@ use safelight_proto::record::Grace;
 
 use super::repair::lose;
 use super::*;
-use crate::place::Verdict;
+use crate::place::{Journey, Remedy, Verdict};
 
 const MINUTE: u64 = 60_000;
 
@@ -59,9 +59,8 @@ fn what_cannot_be_rebuilt_from_what_answers_is_never_safe() {
     let found = told(&world, 1);
     assert_eq!((found.judgement.verdict, found.readable_now), (Verdict::AtRisk, false));
     let remedy = found.judgement.remedy.expect("somebody has to do something");
-    assert!(remedy.starts_with("Turn on or plug in: "), "{remedy}");
     // One more of four will do.
-    assert!(!remedy.contains(" and "), "{remedy}");
+    assert!(matches!(&remedy, Remedy::TurnOn(names) if names.len() == 1), "{remedy:?}");
 }
 
 #[test]
@@ -243,7 +242,7 @@ fn a_drive_of_the_bank_box_stands_for_itself_once_it_is_there() {
     let now = node.topology();
     assert!(now.volumes().iter().all(|view| view.site == site("studio")), "it hangs on the laptop");
     let (there, journey) = node.at_their_places(&now).expect("it is not where it belongs");
-    assert_eq!(journey, "unplug laptop's usb drive and take it to bank");
+    assert_eq!(journey, [Journey::Drive { name: "laptop's usb drive".into(), to: site("bank") }].into());
     let drive = there.volume(volume(2)).expect("known");
     assert_eq!((&drive.site, drive.free), (&site("bank"), 0));
     assert_eq!(there.collisions(), [], "the laptop's end is not the bank box's");

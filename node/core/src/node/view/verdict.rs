@@ -10,9 +10,8 @@ use safelight_proto::vocabulary::Rule;
 
 use crate::node::state::State;
 use crate::place::{
-    Holding, Judgement, LossRates, RollView, Topology, Verdict, evaluate, judge, list, what_helps,
+    Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, Verdict, evaluate, judge, what_helps,
 };
-use crate::shown::last_word;
 
 /// Rolls that are asked whether they can be bettered: they mostly stand alike, and each question takes a plan.
 const LOOKED_AT: usize = 16;
@@ -77,7 +76,7 @@ impl State {
             judgement.verdict = Verdict::AtRisk;
             judgement.reason =
                 format!("{shoot} cannot be read now: too much of it is on drives that do not answer.");
-            judgement.remedy = Some(format!("Turn on or plug in: {}.", self.to_bring_back(rolls)));
+            judgement.remedy = Some(Remedy::TurnOn(self.to_bring_back(rolls)));
         } else if judgement.verdict == Verdict::Safe && sight.last.is_some() {
             judgement.verdict = Verdict::CatchingUp;
             judgement.reason =
@@ -117,7 +116,7 @@ impl State {
             let rolls: Vec<RollView> = rolls.into_values().cloned().collect();
             Some((rule, what_helps(&sight.judged, &rule, &LossRates::default(), &rolls)?))
         });
-        let remedies: BTreeMap<Rule, String> = remedies.collect();
+        let remedies: BTreeMap<Rule, Remedy> = remedies.collect();
         for (rule, found) in rules.iter().zip(found).filter(|(_, found)| is_open(found)) {
             found.judgement.remedy = remedies.get(rule).cloned();
         }
@@ -131,7 +130,7 @@ impl State {
             && let Some((there, journeys)) = self.at_their_places(topology)
             && matches!(judged(&there).verdict, Verdict::Safe | Verdict::CatchingUp)
         {
-            judgement.remedy = Some(journeys);
+            judgement.remedy = Some(Remedy::Carry(journeys));
         }
         if judgement.verdict == Verdict::CatchingUp && self.is_stuck(rolls) {
             judgement.verdict = Verdict::AtRisk;
@@ -150,30 +149,21 @@ impl State {
     }
 
     /// What to do for a shoot that is stuck.
-    fn way_out(&self, rolls: &[RollView]) -> String {
+    fn way_out(&self, rolls: &[RollView]) -> Remedy {
         if let Some(roll) = rolls.iter().find(|roll| self.waits_for_acceptance(&roll.roll)) {
             let vault =
                 self.manifest().taken_in_by(&roll.roll).map_or_else(String::new, |id| self.name_of(&id));
-            return format!(
-                "{vault} took in more than others keep before a studio accepts it. Look at it on a studio: safelight inbox"
-            );
+            return Remedy::Accept { vault };
         }
         let mut short = rolls.iter().filter(|roll| self.falls_short(&roll.roll)).take(LOOKED_AT);
         if short.any(|roll| self.waits_for_a_studio(&roll.roll)) {
-            return "The drives there are could keep the rule, but only a studio can make the missing pieces, and none \
-                    with a working drive answers: turn one on, or give it a drive with `safelight volume add` there."
-                .into();
+            return Remedy::StartStudio;
         }
-        let silent: BTreeSet<String> = self.silent().map(|id| self.name_of(&id)).collect();
-        let whom = match silent.is_empty() {
-            true => "the drives that are missing".to_owned(),
-            false => list(silent.iter().map(String::as_str)),
-        };
-        format!("Turn on or plug in: {whom}. If it will not come back, say so with `safelight lost`.")
+        Remedy::Await(self.silent().map(|id| self.name_of(&id)).collect())
     }
 
     /// The fewest computers and drives, as far as can be told, that make all of `rolls` readable when they are there again.
-    fn to_bring_back(&self, rolls: &[RollView]) -> String {
+    fn to_bring_back(&self, rolls: &[RollView]) -> BTreeSet<String> {
         type Codings = BTreeSet<(u8, Vec<Holding>)>;
         let codings = |roll: &RollView| roll.codings.iter().map(|c| (c.k, c.holdings.clone())).collect();
         let alike: BTreeSet<Codings> = rolls.iter().map(codings).collect();
@@ -209,11 +199,7 @@ impl State {
             }
         }
         let needed = missing.keys().filter(|one| !left_out.contains(one));
-        let names: BTreeSet<String> = needed.map(|one| self.name_of_missing(one)).collect();
-        match names.is_empty() {
-            true => "any drive of this library that you can find".into(),
-            false => list(names.iter().map(String::as_str)),
-        }
+        needed.map(|one| self.name_of_missing(one)).collect()
     }
 
     fn name_of_missing(&self, missing: &Missing) -> String {
@@ -225,27 +211,26 @@ impl State {
 
     /// The topology as it is once every machine that is filled elsewhere, and every drive that belongs elsewhere while it is
     /// unplugged, has been taken to its place, with what to do for that; nothing where all of them are there.
-    pub(crate) fn at_their_places(&self, topology: &Topology) -> Option<(Topology, String)> {
+    pub(crate) fn at_their_places(&self, topology: &Topology) -> Option<(Topology, BTreeSet<Journey>)> {
         let mut journeys = BTreeSet::new();
         let volumes = topology.volumes().iter().map(|view| {
             let mut view = view.clone();
             if let Some(site) = self.manifest().volume(&view.id).and_then(|(_, volume)| volume.site.clone()) {
                 if site != view.site {
-                    journeys.insert(format!("unplug {} and take it to {site}", view.name));
+                    journeys.insert(Journey::Drive { name: view.name.clone(), to: site.clone() });
                     // There it shares its host's fate no longer, and nothing more comes to it.
                     (view.site, view.host, view.free) = (site, None, 0);
                 }
             } else if self.manifest().seeding_at(&view.node).is_some()
                 && let Some(member) = self.manifest().members().get(&view.node)
             {
-                let name = self.name_of(&view.node);
-                let command = format!("safelight moved {}", last_word(&name));
-                journeys.insert(format!("take {name} to {}, then say: {command}", member.site));
+                journeys
+                    .insert(Journey::Computer { name: self.name_of(&view.node), to: member.site.clone() });
                 view.site = member.site.clone();
             }
             view
         });
         let there = Topology::new(volumes.collect::<Vec<_>>());
-        (!journeys.is_empty()).then(|| (there, Vec::from_iter(journeys).join("; ")))
+        (!journeys.is_empty()).then_some((there, journeys))
     }
 }

@@ -199,7 +199,7 @@ proptest! {
         }
         let remedy = crate::place::remedy(&topology, &rule, &LossRates::default(), &rolls, &standing);
         let helped = match &remedy {
-            Some(Remedy::Free { volume, bytes }) => {
+            Some(Remedy::Free { volume, bytes, .. }) => {
                 let photos = if *volume == id(1) { u64::from(rolls.len() as u8) * 4 * GB } else { 0 };
                 prop_assert!(*bytes + photos <= used * GB, "{:?} asks for the photos' own room", remedy);
                 topology.with_room(&[(*volume, *bytes)].into())

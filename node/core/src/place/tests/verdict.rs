@@ -1,7 +1,9 @@
-//! Verdicts, reasons and remedies as people read them.
+//! Verdicts, their reasons and their remedies.
 
 use super::*;
-use crate::place::{FatalLoss, Files, Judgement, Verdict, evaluate, library_verdict, what_helps};
+use crate::place::{
+    Addition, FatalLoss, Files, Judgement, Remedy, Verdict, evaluate, library_verdict, what_helps,
+};
 
 fn rates() -> LossRates {
     LossRates::default()
@@ -20,6 +22,16 @@ fn judge(
         judgement.remedy = what_helps(topology, rule, rates, rolls);
     }
     judgement
+}
+
+fn additions(judgement: Judgement) -> Vec<Addition> {
+    let Some(Remedy::Add(additions)) = judgement.remedy else { panic!("{:?}", judgement.remedy) };
+    additions
+}
+
+/// Tenths of a gigabyte, rounded up as people are told.
+fn tenths(bytes: u64) -> u64 {
+    bytes.div_ceil(GB / 10)
 }
 
 /// A roll with shard i of k on the i-th volume named.
@@ -72,8 +84,8 @@ fn one_site_is_at_risk_and_told_to_add_another() {
     let judgement = judge(&studio, &rule("3-2-1"), &rates(), Some("Smith wedding"), &rolls);
     assert_eq!(judgement.verdict, Verdict::AtRisk);
     assert_eq!(judgement.reason, "Lose studio and 214 files of Smith wedding are gone.");
-    let remedy = judgement.remedy.expect("a remedy");
-    assert_eq!(remedy, "add a drive with 4.3 GB of room at another place");
+    let [one] = &additions(judgement)[..] else { panic!("one drive is enough") };
+    assert_eq!((&one.site, one.not.len(), tenths(one.bytes)), (&None, 0, 43));
 }
 
 #[test]
@@ -82,7 +94,7 @@ fn a_missing_medium_is_named() {
     let judgement =
         judge(&disks, &rule("3-2-1"), &rates(), Some("Smith wedding"), &[roll(1, 1, &[1, 2, 3], 1)]);
     assert_eq!(judgement.reason, "Lose every hdd drive and 1 file of Smith wedding is gone.");
-    assert!(judgement.remedy.expect("a remedy").ends_with("of another kind than hdd"));
+    assert_eq!(additions(judgement).pop().expect("a drive").not, [Media::Hdd]);
 }
 
 #[test]
@@ -94,21 +106,20 @@ fn too_little_room_is_freed_where_it_can_be() {
     let rolls = [roll(1, 1, &[1, 2], 7)];
     let judgement = judge(&topology, &rule("3-2-1"), &rates(), None, &rolls);
     assert_eq!(judgement.verdict, Verdict::AtRisk);
-    assert_eq!(judgement.remedy.as_deref(), Some("free 3.3 GB on cloud-3"));
+    let Some(Remedy::Free { name, bytes, .. }) = judgement.remedy else { panic!("{:?}", judgement.remedy) };
+    assert_eq!((name.as_str(), tenths(bytes)), ("cloud-3", 33));
 }
 
 #[test]
 fn a_single_volume_needs_two_more() {
     let judgement =
         judge(&topology(&[("studio", "ssd")]), &rule("3-2-1"), &rates(), None, &[roll(1, 1, &[1], 5)]);
-    let remedy = judgement.remedy.expect("a remedy");
-    assert!(
-        remedy.starts_with(
-            "add a drive with 4.3 GB of room at studio, and a drive with 4.3 GB of room at another place"
-        ),
-        "{remedy}"
+    let [here, there] = &additions(judgement)[..] else { panic!("two drives are needed") };
+    assert_eq!(
+        (here.site.as_ref().map(Site::name), here.not.len(), tenths(here.bytes)),
+        (Some("studio"), 0, 43)
     );
-    assert!(remedy.contains("of another kind than ssd"), "{remedy}");
+    assert_eq!((&there.site, &there.not[..], tenths(there.bytes)), (&None, &[Media::Ssd][..], 43));
 }
 
 #[test]
@@ -123,7 +134,7 @@ fn two_holdings_of_one_shard_are_one_shard() {
     assert_eq!(standing.culprit, Some((FatalLoss::Unreadable, Files { most: 3, exact: true })));
     let judgement = judge(&three(), &rule("1-1-0"), &rates(), None, &[doubled.clone()]);
     assert_eq!(judgement.verdict, Verdict::AtRisk);
-    assert!(judgement.remedy.expect("a remedy").starts_with("turn on your computers"));
+    assert_eq!(judgement.remedy, Some(Remedy::BringBack));
     doubled.codings[0].known_anywhere = 1;
     assert_eq!(judge(&three(), &rule("1-1-0"), &rates(), None, &[doubled]).verdict, Verdict::Lost);
 }
@@ -181,5 +192,5 @@ fn large_shoots_are_judged_quickly() {
     let judgement = judge(&topology, &rule("3-2-1"), &rates(), None, &rolls);
     println!("2000 rolls on 24 volumes: {:?}, {:?}", started.elapsed(), judgement.remedy);
     assert_eq!(judgement.verdict, Verdict::AtRisk);
-    assert!(judgement.remedy.is_some_and(|remedy| remedy.contains("of another kind than hdd")));
+    assert!(additions(judgement).iter().any(|addition| addition.not == [Media::Hdd]));
 }

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use safelight_commands::overview::document::{SilentDoc, SilentKind};
 use safelight_commands::watch::WatchLeaveOut;
 use safelight_common::units::{counted, moment, number, short};
-use safelight_common::{Advice, Step, Verdict};
+use safelight_common::{Advice, Verdict};
 use safelight_library::backlog::BacklogDoc;
 
 use crate::advice::{advised, buttons, worded};
@@ -30,7 +30,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     let mut troubled: BTreeMap<_, Vec<&Shoot>> = BTreeMap::new();
     for shoot in glance.shoots.iter().filter(|shoot| shoot.doc.verdict >= Verdict::AtRisk && !page.is_vault())
     {
-        troubled.entry((Reverse(shoot.doc.verdict), &shoot.doc.remedy)).or_default().push(shoot);
+        troubled.entry((Reverse(shoot.doc.verdict), shoot.doc.remedy.as_deref())).or_default().push(shoot);
     }
     let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
     let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
@@ -90,19 +90,11 @@ pub fn leave_out(fields: &Fields) -> Asked {
     Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths }))
 }
 
-pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<String>) -> Markup {
+pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Advice>) -> Markup {
     html! {
         @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
-        @if let Some(remedy) = remedy { (advised(&remedy_advice(remedy), page.may_decide(), true)) }
+        @if let Some(remedy) = remedy { (advised(remedy, page.may_decide(), true)) }
     }
-}
-
-/// Finds the steps of a remedy, which the core gives as text only.
-fn remedy_advice(text: &str) -> Advice {
-    let names = |step: &Step| text.contains(&step.to_string());
-    let first = [Step::Inbox, Step::AddVolume.there(), Step::Lost].into_iter().find(names);
-    let first = first.unwrap_or(if text.contains("at another place") { Step::Invite } else { Step::Nodes });
-    Advice { text: text.into(), steps: [first].into_iter().chain(Some(Step::Trash).filter(names)).collect() }
 }
 
 fn silent(page: &Page, silent: &SilentDoc) -> Markup {
@@ -126,7 +118,8 @@ fn silent(page: &Page, silent: &SilentDoc) -> Markup {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use safelight_common::Step;
+
     use crate::advice::page_of;
 
     #[test]
@@ -140,14 +133,5 @@ mod tests {
                 "{address}"
             );
         }
-    }
-
-    #[test]
-    fn a_remedy_of_the_core_gets_its_steps() {
-        assert_eq!(remedy_advice("add a drive with 4 GB of room at another place").steps, [Step::Invite]);
-        assert_eq!(
-            remedy_advice("Look at it: safelight inbox (`safelight trash`).").steps,
-            [Step::Inbox, Step::Trash]
-        );
     }
 }

@@ -1,0 +1,108 @@
+//! The core's remedies as advice for people.
+
+use std::collections::BTreeSet;
+
+use safelight_common::{Advice, Step, advice};
+use safelight_core::place::{Addition, Journey, Remedy, list};
+
+/// Words a remedy, with the steps that carry it out.
+pub fn advise(remedy: &Remedy) -> Advice {
+    match remedy {
+        Remedy::Free { name, bytes, .. } => {
+            Step::Volumes.after(format!("free {} on {name}", gigabytes(*bytes)))
+        }
+        Remedy::Add(additions) => {
+            let needs_site = additions.iter().any(|addition| addition.site.is_none());
+            let step = if needs_site { Step::Invite } else { Step::Nodes };
+            step.after(format!("add {}", additions.iter().map(drive).collect::<Vec<_>>().join(", and ")))
+        }
+        Remedy::BringBack => Step::Nodes
+            .after("turn on your computers and plug in all drives: what is missing may be on them".into()),
+        Remedy::TurnOn(names) => {
+            let whom = named(names, "any drive of this library that you can find");
+            Step::Nodes.after(format!("Turn on or plug in: {whom}."))
+        }
+        Remedy::Await(names) => {
+            let whom = named(names, "the drives that are missing");
+            advice!("Turn on or plug in: {whom}. If it will not come back, say so with `{}`.", Step::Lost)
+        }
+        Remedy::Accept { vault } => advice!(
+            "{vault} took in more than others keep before a studio accepts it. Look at it on a studio: {}",
+            Step::Inbox
+        ),
+        Remedy::StartStudio => advice!(
+            "The drives there are could keep the rule, but only a studio can make the missing pieces, and none \
+             with a working drive answers: turn one on, or give it a drive with `{}` there.",
+            Step::AddVolume.there()
+        ),
+        Remedy::Carry(journeys) => {
+            journeys.iter().map(journey).reduce(|all, next| advice!("{}; {}", all, next)).unwrap_or_default()
+        }
+    }
+}
+
+fn drive(addition: &Addition) -> String {
+    let site = addition.site.as_ref().map_or("another place", |site| site.name());
+    let kind = match addition.not.is_empty() {
+        true => String::new(),
+        false => format!(", of another kind than {}", list(addition.not.iter().map(|media| media.word()))),
+    };
+    format!("a drive with {} of room at {site}{kind}", gigabytes(addition.bytes))
+}
+
+fn journey(journey: &Journey) -> Advice {
+    match journey {
+        Journey::Computer { name, to } => {
+            advice!("take {name} to {to}, then say: {}", Step::Moved { node: name.clone() })
+        }
+        Journey::Drive { name, to } => Step::Volumes.after(format!("unplug {name} and take it to {to}")),
+    }
+}
+
+fn named(names: &BTreeSet<String>, if_none: &str) -> String {
+    if names.is_empty() { if_none.to_owned() } else { list(names.iter().map(String::as_str)) }
+}
+
+/// Decimal gigabytes, rounded up: "180 GB", "0.4 GB".
+fn gigabytes(bytes: u64) -> String {
+    const GB: u64 = 1_000_000_000;
+    if bytes >= 10 * GB {
+        return format!("{} GB", bytes.div_ceil(GB));
+    }
+    let tenths = bytes.div_ceil(GB / 10);
+    format!("{}.{} GB", tenths / 10, tenths % 10)
+}
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::vocabulary::{Media, Site};
+
+    use super::*;
+
+    #[test]
+    fn the_step_follows_from_the_remedy_whatever_a_site_is_called() {
+        let at =
+            |site: Option<&str>, not| Addition { site: site.and_then(Site::new), not, bytes: 4_210_000_000 };
+        let known = advise(&Remedy::Add(vec![at(Some("another place"), vec![])]));
+        assert_eq!(known, Step::Nodes.after("add a drive with 4.3 GB of room at another place".into()));
+        let two = advise(&Remedy::Add(vec![at(Some("studio"), vec![]), at(None, vec![Media::Ssd])]));
+        let text = "add a drive with 4.3 GB of room at studio, and a drive with 4.3 GB of room at another place, \
+                    of another kind than ssd";
+        assert_eq!(two, Step::Invite.after(text.into()));
+    }
+
+    #[test]
+    fn journeys_are_one_sentence() {
+        let to = Site::new("bank").unwrap();
+        let journeys = [
+            Journey::Drive { name: "usb".into(), to: to.clone() },
+            Journey::Computer { name: "my nas".into(), to },
+        ];
+        let advice = advise(&Remedy::Carry(journeys.into()));
+        assert_eq!(
+            advice.text,
+            "take my nas to bank, then say: safelight moved 'my nas'; unplug usb and take it to bank"
+        );
+        assert_eq!(advice.steps, [Step::Moved { node: "my nas".into() }, Step::Volumes]);
+    }
+}
