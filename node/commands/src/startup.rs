@@ -43,7 +43,7 @@ impl RunningApp {
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
         let app = Arc::new(App { library, notifier, people, web: web.clone() });
         workers::spawn(&mut running.tasks, &app.library);
-        running.tasks.spawn(alerting::run(Arc::clone(&app)));
+        running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         Ok((Self { app, running }, web))
     }
 

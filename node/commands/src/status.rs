@@ -79,6 +79,7 @@ pub(crate) async fn snapshot_of_stored(
             .map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
+    document.warnings.extend(app.crashes.warnings());
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));

@@ -19,6 +19,7 @@ use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
 use crate::scrubs::Scrubs;
+use crate::tasks::Crashes;
 
 /// A running node below the level of photos: its core, store, network and volumes.
 pub struct Engine {
@@ -51,6 +52,8 @@ pub struct Engine {
     /// The hours in which shards may move.
     pub gate: Gate,
     pub scrubs: Scrubs,
+    /// Background tasks that a bug has ended.
+    pub crashes: Crashes,
     pub(crate) alert_channels: AlertChannels,
 }
 

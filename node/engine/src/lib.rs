@@ -20,6 +20,7 @@ pub mod rights;
 pub mod scrubs;
 pub mod settings;
 pub mod startup;
+pub mod tasks;
 mod transfer;
 pub mod workers;
 pub mod writer;

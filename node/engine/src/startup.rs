@@ -22,7 +22,6 @@ use safelight_store::home::Home;
 use safelight_store::{Store, StoreError};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinSet;
 
 use crate::context::{AlertChannels, Engine};
 use crate::driver::{self, Driver};
@@ -31,6 +30,7 @@ use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
 use crate::scrubs::Scrubs;
+use crate::tasks::{Crashes, Tasks};
 use crate::workers::{drives, errands, home, housekeeping, scrub};
 use crate::{settings, transfer};
 
@@ -64,7 +64,7 @@ impl From<std::io::Error> for StartError {
 pub struct Running {
     pub engine: Arc<Engine>,
     /// Background work, which is aborted when the node stops.
-    pub tasks: JoinSet<()>,
+    pub tasks: Tasks,
     ended: watch::Receiver<Option<String>>,
     /// Why it is to end by its own decision.
     gives_way: watch::Receiver<Option<String>>,
@@ -118,6 +118,7 @@ impl Running {
             pace: Pace::default(),
             gate: Gate::default(),
             scrubs: Scrubs::default(),
+            crashes: Crashes::default(),
             alert_channels,
         });
         let tokens = Arc::new(Tokens::default());
@@ -129,13 +130,13 @@ impl Running {
         // Before its drives: whoever hears of them knows whose they are. A node that is stopping has nothing to tell.
         let _ = housekeeping::publish_node_record(&engine).await;
         drives::start(&engine, volumes, trust_declared).await;
-        let mut tasks = JoinSet::new();
-        tasks.spawn(listen_to(Arc::clone(&engine), tokens, events));
-        tasks.spawn(housekeeping::tick(Arc::clone(&engine)));
-        tasks.spawn(home::run(Arc::clone(&engine)));
-        tasks.spawn(scrub::run(Arc::clone(&engine)));
+        let mut tasks = Tasks::new(engine.crashes.clone());
+        tasks.spawn("talking to the others", listen_to(Arc::clone(&engine), tokens, events));
+        tasks.spawn("caring for the library", housekeeping::tick(Arc::clone(&engine)));
+        tasks.spawn("watching the room for its data folder", home::run(Arc::clone(&engine)));
+        tasks.spawn("checking stored pieces", scrub::run(Arc::clone(&engine)));
         let _ = settings::tell_grace(&engine).await;
-        tasks.spawn(drives::run(Arc::clone(&engine), trust_declared));
+        tasks.spawn("watching its drives", drives::run(Arc::clone(&engine), trust_declared));
         Ok(Self { engine, tasks, ended, gives_way })
     }
 

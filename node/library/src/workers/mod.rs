@@ -8,19 +8,19 @@ mod watch;
 
 use std::sync::Arc;
 
-use tokio::task::JoinSet;
+use safelight_engine::tasks::Tasks;
 
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
 
 /// Starts the library's background work.
-pub fn spawn(tasks: &mut JoinSet<()>, library: &Arc<Library>) {
-    tasks.spawn(index::run(Arc::clone(&library.engine)));
-    tasks.spawn(schedule::run(Arc::clone(&library.engine)));
-    tasks.spawn(lists::run(Arc::clone(&library.engine)));
-    tasks.spawn(pack::run(Arc::clone(&library.engine)));
-    tasks.spawn(watch::run(Arc::clone(library)));
-    tasks.spawn(landing::run(Arc::clone(library)));
-    tasks.spawn(browse::run(Arc::clone(library)));
+pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
+    tasks.spawn("noting which photos the library has", index::run(Arc::clone(&library.engine)));
+    tasks.spawn("running drills", schedule::run(Arc::clone(&library.engine)));
+    tasks.spawn("finishing moves of photos between shoots", lists::run(Arc::clone(&library.engine)));
+    tasks.spawn("freeing the room of deleted photos", pack::run(Arc::clone(&library.engine)));
+    tasks.spawn("backing up watched and working folders", watch::run(Arc::clone(library)));
+    tasks.spawn("storing photos from phones and browsers", landing::run(Arc::clone(library)));
+    tasks.spawn("keeping search and thumbnails up to date", browse::run(Arc::clone(library)));
 }
