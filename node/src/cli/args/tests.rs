@@ -188,7 +188,8 @@ fn every_step_is_a_command() {
             .replace("HOST", "example.org")
             .replace("PORT", "3210");
         // A sentence may name a command without its arguments.
-        let is_bare = line.split(' ').all(|word| word.chars().all(|c| c.is_ascii_lowercase()));
+        let is_bare =
+            !line.contains(" -") && line.chars().all(|c| c.is_ascii_lowercase() || " -".contains(c));
         match Cli::try_parse_from(line.split(' ')).map(drop).map_err(|error| error.kind()) {
             Ok(()) | Err(ErrorKind::DisplayHelp) => {}
             Err(ErrorKind::MissingRequiredArgument) if is_bare => {}
