@@ -13,7 +13,6 @@ use safelight_proto::vocabulary::Rule;
 
 use crate::event::{Effect, Made, Remake};
 use crate::node::state::{Context, State};
-
 use crate::place::{CodingView, Plan, evaluate_roll};
 use crate::repair::{NOWHERE, Repair};
 
@@ -33,6 +32,9 @@ const MAX_RETRY_MS: u64 = 600_000;
 /// After so many failures a layout is passed over whose coding nobody has enough of.
 const MAX_FAILURES: u32 = 3;
 
+/// How long a roll's layout and coding are waited for: records are gossiped one by one, and arrive in any order.
+const LAYOUT_GRACE_MS: u64 = 5_000;
+
 const MIN_SCAN_INTERVAL_MS: u64 = 1_000;
 const SCAN_INTERVAL_MS_PER_VOLUME: u64 = 10;
 
@@ -48,6 +50,8 @@ pub(crate) struct Repairs {
     looked: Option<(u64, u64)>,
     retry_hopeless_at: u64,
     line: Line,
+    /// Rolls in line whose layout or its coding is not known, and until when these are waited for.
+    awaited: BTreeMap<RollId, u64>,
     economy: Economy,
     /// Where the literal copies of rolls are or are to be, and what counts of them, when they were last looked at.
     copies: BTreeMap<RollId, (BTreeSet<VolumeId>, Vec<CodingView>)>,
@@ -77,6 +81,11 @@ impl Repairs {
     /// Puts `roll` in line when this node is its caretaker and something is to be done for it: not where it is `fine`.
     pub(crate) fn review(&mut self, cx: &mut Context<Self>, roll: RollId, fine: bool) {
         let rests = fine || cx.is_dead(&roll) || !cx.is_caretaker(&roll) || !cx.falls_short(&roll);
+        if rests || cx.manifest().laid_out(&roll).is_some() {
+            self.awaited.remove(&roll);
+        } else {
+            self.awaited.entry(roll).or_insert(cx.now().steady + LAYOUT_GRACE_MS);
+        }
         let Some((body, _)) = cx.manifest().roll(&roll).filter(|_| !rests) else {
             return self.line.leave(roll);
         };
@@ -128,6 +137,10 @@ impl Repairs {
         for _ in 0..MAX_PLANS_PER_TICK {
             let idle = self.line.making() < MAX_REMAKES_IN_FLIGHT;
             let Some(roll) = self.line.next(cx.now().steady, idle) else { return };
+            if let Some(until) = self.awaited.get(&roll).filter(|until| **until > cx.now().steady) {
+                self.line.rest(roll, *until);
+                continue;
+            }
             let unmade = cx.unmade(&roll, cx.pool());
             if unmade.is_empty() {
                 self.lay_out(cx, &roll);

@@ -315,3 +315,34 @@ fn a_roll_that_takes_new_shards_waits_for_a_studio_with_a_drive() {
     world.pass(60_000);
     assert!(is_safe(&world, 1, &roll) && !world.node(1).waits_for_a_studio(&roll));
 }
+
+/// Vault 2 takes a roll in, but says nothing yet of the records that `is_late` picks. Returns those.
+fn stored_without(world: &mut World, is_late: fn(&Body) -> bool) -> Vec<Body> {
+    let Event::Stored { bodies, shards, catalog } = stored(9, 3) else { unreachable!("an ingest") };
+    let (late, bodies) = bodies.into_iter().partition(is_late);
+    world.tell(2, Event::Stored { bodies, shards, catalog });
+    late
+}
+
+#[test]
+fn a_new_roll_whose_records_are_still_arriving_is_not_planned_anew() {
+    let kinds: [fn(&Body) -> bool; 2] =
+        [|body| matches!(body, Body::Layout(_)), |body| matches!(body, Body::Coding(_))];
+    for is_late in kinds {
+        let (mut world, roll) = (three_sites(), RollId([9; 32]));
+        let late = stored_without(&mut world, is_late);
+        world.pass(3_000);
+        assert!(world.node(1).manifest().laid_out(&roll).is_none() && world.observer.made.is_empty());
+        world.tell(2, Event::Say(late));
+        world.pass(60_000);
+        assert!(is_safe(&world, 1, &roll) && world.observer.made.is_empty());
+    }
+}
+
+#[test]
+fn a_roll_whose_layout_never_comes_gets_one() {
+    let mut world = three_sites();
+    stored_without(&mut world, |body| matches!(body, Body::Layout(_)));
+    world.pass(60_000);
+    assert!(is_safe(&world, 1, &RollId([9; 32])));
+}
