@@ -1,16 +1,17 @@
-//! Named blobs in an iroh-blobs `FsStore`: a name is a tag, and every read is verified against the blob's hash.
+//! Named blobs in an iroh-blobs `FsStore`: a name is a tag, and a blob's first read is verified against its hash.
 //!
 //! The store is disposable. A damaged blob is a miss; a database that fails is deleted with all its blobs.
 //!
 //! Properties of iroh-blobs 0.104 that shape this file:
-//! - Only `export_bao` verifies what it reads.
+//! - Only `export_bao` verifies what it reads. With the tag's lookup that takes 0.2 ms, and a search reads thousands of
+//!   blobs. So later reads go straight to the blob's file; the caller's decryption notices damage there.
 //! - A write is acknowledged up to half a second before its commit, so a crash leaves files that the database does not
 //!   know. Its garbage collector, the only way to delete a blob, misses those and runs on a timer. It is off, and
 //!   [`BlobStore::retain`] deletes untagged files itself. The row of such a blob, its hash and size, stays behind.
 //! - Inlined blobs would stay in the database's pages after their removal, so nothing is inlined.
 //! - A database whose creation was interrupted never opens, and one whose commit failed answers nothing more.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::TryStreamExt;
+use iroh_blobs::Hash;
 use iroh_blobs::protocol::ChunkRanges;
 use iroh_blobs::store::fs::FsStore;
 use iroh_blobs::store::fs::options::{InlineOptions, Options};
@@ -34,6 +36,8 @@ pub(super) struct BlobStore {
     open: Mutex<Option<Arc<FsStore>>>,
     /// Keeps `retain` from deleting a blob that is not tagged yet.
     writing: Mutex<()>,
+    /// The blobs that were read before, by name.
+    verified: Mutex<HashMap<String, Hash>>,
     generation: AtomicU64,
 }
 
@@ -45,6 +49,7 @@ impl BlobStore {
             folder,
             open: Mutex::default(),
             writing: Mutex::default(),
+            verified: Mutex::default(),
             generation: AtomicU64::new(0),
         }
     }
@@ -61,14 +66,21 @@ impl BlobStore {
     /// Stores `bytes` under `name`, creating the store if necessary. A replaced blob goes with the next `retain`.
     pub(super) fn put(&self, name: &str, bytes: Vec<u8>) -> bool {
         let _writing = self.writing.lock();
-        self.run(true, async |store| Ok(store.add_bytes(bytes).with_named_tag(name).await?)).is_some()
+        let added = self.run(true, async |store| Ok(store.add_bytes(bytes).with_named_tag(name).await?));
+        self.verified.lock().remove(name);
+        added.is_some()
     }
 
-    /// Returns the verified blob that is tagged `name`.
+    /// Returns the blob that is tagged `name`.
     pub(super) fn get(&self, name: &str) -> Option<Vec<u8>> {
+        let known = self.verified.lock().get(name).copied();
+        if let Some(bytes) = known.and_then(|hash| fs::read(self.options.path.data_path(&hash)).ok()) {
+            return Some(bytes);
+        }
         self.run(false, async |store| {
             let Some(tag) = store.tags().get(name).await? else { return Ok(None) };
-            Ok(store.export_bao(tag.hash, ChunkRanges::all()).data_to_vec().await.ok())
+            let bytes = store.export_bao(tag.hash, ChunkRanges::all()).data_to_vec().await.ok();
+            Ok(bytes.inspect(|_| _ = self.verified.lock().insert(name.to_owned(), tag.hash)))
         })?
     }
 
@@ -89,7 +101,9 @@ impl BlobStore {
             self.remove_files_except(&files);
             Ok(names)
         });
-        names.unwrap_or_default()
+        let names = names.unwrap_or_default();
+        self.verified.lock().retain(|name, _| names.contains(name));
+        names
     }
 
     /// Runs `operation` on the store, and discards the store if it fails.
@@ -146,6 +160,7 @@ impl BlobStore {
     /// Commits and closes the database, as if the process had ended.
     #[cfg(test)]
     pub(super) fn close(&self) {
+        self.verified.lock().clear();
         Handle::current().block_on(self.open.lock().take().unwrap().shutdown()).unwrap();
     }
 }

@@ -169,6 +169,23 @@ fn a_damaged_blob_is_a_miss_and_spares_the_others() {
 }
 
 #[test]
+fn an_entry_that_was_read_before_follows_damage_replacement_and_removal() {
+    with_cache(|cache, folder| {
+        put(cache, "a", &sheet());
+        assert_eq!((get(cache, "a"), get(cache, "a")), (Some(sheet()), Some(sheet())));
+        let data = &files(&folder.join("data"))[0];
+        let mut bytes = fs::read(data).unwrap();
+        bytes[100] ^= 1;
+        fs::write(data, bytes).unwrap();
+        assert_eq!(get(cache, "a"), None);
+        put(cache, "a", b"new");
+        assert_eq!(get(cache, "a"), Some(b"new".to_vec()));
+        cache.keep_only(|_| false);
+        assert_eq!(get(cache, "a"), None);
+    });
+}
+
+#[test]
 fn readers_writers_and_removal_run_side_by_side() {
     with_cache(|cache, _| {
         put(cache, "shared", &sheet());
