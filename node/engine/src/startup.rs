@@ -131,7 +131,7 @@ impl Running {
         let _ = housekeeping::publish_node_record(&engine).await;
         drives::start(&engine, volumes, trust_declared).await;
         let mut tasks = Tasks::new(engine.crashes.clone());
-        tasks.spawn("talking to the others", listen_to(Arc::clone(&engine), tokens, events));
+        tasks.spawn("talking to other computers", listen_to(Arc::clone(&engine), tokens, events));
         tasks.spawn("caring for the library", housekeeping::tick(Arc::clone(&engine)));
         tasks.spawn("watching the room for its data folder", home::run(Arc::clone(&engine)));
         tasks.spawn("checking stored pieces", scrub::run(Arc::clone(&engine)));

@@ -31,8 +31,8 @@ pub fn advise(remedy: &Remedy) -> Advice {
             Step::Inbox
         ),
         Remedy::StartStudio => advice!(
-            "The drives there are could keep the rule, but only a studio can make the missing pieces, and none \
-             with a working drive answers: turn one on, or give it a drive with `{}` there.",
+            "Your drives are enough, but only a studio can make the missing pieces, and no studio with a working \
+             drive answers. Turn one on, or give it a drive with `{}` there.",
             Step::AddVolume.there()
         ),
         Remedy::Carry(journeys) => {

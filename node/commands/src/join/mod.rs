@@ -124,6 +124,7 @@ impl Joining {
         self.net.shutdown().await;
         key::forget(&self.home);
         if self.fresh {
+            // Fails if the folder is not empty, and then it is to stay.
             let _ = std::fs::remove_dir(&self.home);
         }
     }
