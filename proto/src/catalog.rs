@@ -4,8 +4,10 @@
 //! every bound is checked before memory is taken for what it promises.
 
 mod details;
+mod identity;
 
 pub use details::{Details, Position, Sums, Taken};
+pub use identity::{Counts, Identity};
 use prost::Message as _;
 use prost::bytes::Buf as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -59,6 +61,8 @@ pub struct Catalog {
     pub entries: Vec<Entry>,
     /// Files that came in with them and were in the shoot already.
     pub repeats: Vec<Repeat>,
+    /// An encoded [`Page`](crate::journal::Page); empty in a roll of photos.
+    pub journal: Vec<u8>,
 }
 
 /// One file.
@@ -97,6 +101,10 @@ pub struct Repeat {
     pub raw_path: Option<Vec<u8>>,
     /// BLAKE3 of the file.
     pub hash: Hash,
+    /// See [`Details::source`].
+    pub source: Option<u64>,
+    /// See [`Details::identity`].
+    pub identity: Option<Identity>,
 }
 
 /// A run of a file's bytes in the data part of a roll.
@@ -120,6 +128,7 @@ impl Catalog {
             ingested_ms: self.ingested_ms,
             entries: self.entries.iter().map(Entry::to_message).collect(),
             repeats: self.repeats.iter().map(Repeat::to_message).collect(),
+            journal: self.journal.clone(),
         };
         let len = message.encoded_len() as u64;
         bounded("a length", len, CATALOG_BYTES_MAX)?;
@@ -189,7 +198,14 @@ impl Catalog {
             }
         }
         let shoot = ShootId::from_slice(&head.shoot).map_err(malformed)?;
-        Ok(Self { shoot, shoot_name: head.shoot_name, ingested_ms: head.ingested_ms, entries, repeats })
+        Ok(Self {
+            shoot,
+            shoot_name: head.shoot_name,
+            ingested_ms: head.ingested_ms,
+            entries,
+            repeats,
+            journal: head.journal,
+        })
     }
 
     fn check(&self, data_bytes: u64) -> Result<(), CatalogError> {
@@ -297,12 +313,24 @@ impl Extent {
 }
 
 impl Repeat {
+    /// Of a file that is told of without more.
+    pub fn new(path: String, raw_path: Option<Vec<u8>>, hash: Hash) -> Self {
+        Self { after: 0, path, raw_path, hash, source: None, identity: None }
+    }
+
+    /// Its path as the file system had it.
+    pub fn path_bytes(&self) -> &[u8] {
+        self.raw_path.as_deref().unwrap_or(self.path.as_bytes())
+    }
+
     fn to_message(&self) -> schema::CatalogRepeat {
         schema::CatalogRepeat {
             after: self.after,
             path: self.path.clone(),
             raw_path: self.raw_path.clone().unwrap_or_default(),
             hash: self.hash.as_bytes().to_vec(),
+            source: self.source,
+            identity: self.identity.as_ref().map(Identity::to_message),
         }
     }
 
@@ -312,6 +340,8 @@ impl Repeat {
             path: message.path,
             raw_path: Some(message.raw_path).filter(|raw| !raw.is_empty()),
             hash: Hash::from_slice(&message.hash).map_err(malformed)?,
+            source: message.source,
+            identity: message.identity.and_then(Identity::from_message),
         })
     }
 }
@@ -355,7 +385,14 @@ mod tests {
 
     fn catalog(entries: Vec<Entry>) -> Catalog {
         let repeats = vec![];
-        Catalog { shoot: ShootId([1; 16]), shoot_name: "Smith".into(), ingested_ms: 12, entries, repeats }
+        Catalog {
+            shoot: ShootId([1; 16]),
+            shoot_name: "Smith".into(),
+            ingested_ms: 12,
+            entries,
+            repeats,
+            journal: vec![],
+        }
     }
 
     fn extents() -> impl Strategy<Value = Vec<Extent>> {
@@ -375,8 +412,7 @@ mod tests {
                 after: extents.len() as u32,
                 path: "é 1.NEF".into(),
                 raw_path: raw.map(|raw| raw.to_vec()),
-                hash: Hash([8; 32]),
-            });
+                hash: Hash([8; 32]), source: Some(3), identity: None });
             let repeats = repeats.collect();
             let catalog = Catalog { repeats, ..catalog(files.into_iter().map(file).collect()) };
             let plain = catalog.to_plain(SHAPE.data_bytes).expect("in bounds");

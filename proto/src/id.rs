@@ -111,6 +111,14 @@ id!(
     ShootId, 16
 );
 id!(
+    /// A file with all its versions: random, or derived from its entry where nobody recorded one.
+    FileId, 16
+);
+id!(
+    /// A history in a studio's journal: derived from what names it.
+    HistoryId, 16
+);
+id!(
     /// A roll: random.
     RollId, 32
 );

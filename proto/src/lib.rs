@@ -12,6 +12,8 @@ pub mod limit;
 
 /// Catalogs: the list of files in a roll.
 pub mod catalog;
+/// The journal: histories of folders and of a studio's set-up.
+pub mod journal;
 /// The shard file format.
 pub mod shard;
 

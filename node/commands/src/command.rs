@@ -1,5 +1,6 @@
 //! The list of all requests that a running node takes. The HTTP API follows from it.
 
+use safelight_library::folders::export;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::{
-    archive, cards, config, doctor, eject, files, find, inbox, invite, landing, links, lost, moved, naming,
-    nodes, notify, open, people, phrase_check, plan, previews, remove, retire, rule, shoot, shoots, status,
-    support_bundle, trash, verify, volume, volumes, watch, working,
+    archive, cards, config, doctor, eject, files, find, history, inbox, invite, landing, links, lockout,
+    lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire, rule,
+    shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch, working,
 };
 
 /// The one list of commands.
@@ -66,11 +67,14 @@ commands! {
     Status(status::Status),
     Shoots(shoots::Shoots),
     Files(files::Files),
+    FolderFiles(history::FolderFiles),
+    FolderHistory(history::FolderHistory),
     Find(find::Find),
     Previews(previews::Previews),
     LinkAdd(links::LinkAdd),
     LinkList(links::LinkList),
     LinkEnd(links::LinkEnd),
+    LinkUpdate(links::LinkUpdate),
     ShootMove(shoot::ShootMove),
     Working(working::Working),
     NamingShow(naming::NamingShow),
@@ -84,6 +88,9 @@ commands! {
     InviteWait(invite::InviteWait),
     InviteAnswer(invite::InviteAnswer),
     Restore(restore::Restore),
+    RestoreFolders(export::RestoreFolders),
+    Takeover(takeover::Takeover),
+    Lockout(lockout::Lockout),
     Verify(verify::Verify),
     Drill(drill::Drill),
     Delete(trash::delete::Delete),
@@ -113,6 +120,7 @@ commands! {
     NotifyRemove(notify::NotifyRemove),
     NotifyTest(notify::NotifyTest),
     SupportBundle(support_bundle::SupportBundle),
+    WatchAccept(watch::WatchAccept),
     WatchAdd(watch::WatchAdd),
     WatchCards(watch::WatchCards),
     WatchLeaveOut(watch::WatchLeaveOut),

@@ -1,5 +1,6 @@
 //! `files`: the files of a shoot, as its catalogs list them.
 
+use safelight_library::listing::as_of::AsOf;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,6 +33,9 @@ pub struct Files {
     /// Only the versions of the files with this in their path, the latest first.
     #[serde(default)]
     pub versions_of: Option<String>,
+    /// As the shoot was at this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub as_of: Option<AsOf>,
 }
 
 impl Action for Files {
@@ -39,7 +43,7 @@ impl Action for Files {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<FilesDoc>, Failure> {
-        let (shoot, listing) = listing_of(&app.engine, &self.shoot, reporter).await?;
+        let (shoot, listing) = listing_of(&app.engine, &self.shoot, self.as_of, reporter).await?;
         let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
         let takers = app.core.ask(move |node| {
             let taker = |roll| Some((roll, node.name_of(&node.manifest().taken_in_by(&roll)?)));
@@ -89,7 +93,7 @@ pub struct FileDoc {
     pub taken_in_by: Option<String>,
     /// When: RFC 3339, UTC.
     pub taken_in: Option<String>,
-    /// The path of its latest version, if this is an earlier one.
+    /// The path of its latest version, if this is an earlier one, or the other of two edits.
     pub version_of: Option<String>,
     /// The path of the photo that it belongs to; its own where it is that photo.
     pub group: Option<String>,
@@ -165,7 +169,7 @@ fn document(
         hash: entry.hash.to_string(),
         taken_in_by: takers.get(&roll).cloned(),
         taken_in: Some(rfc3339(ingested_ms)),
-        version_of: file.is_earlier.then(|| listing.latest_name(file)),
+        version_of: file.version_of.map(|_| listing.latest_name(file)),
         group: Some(photo.name.clone()),
         details: DetailsDoc::of(entry),
     }
@@ -175,6 +179,7 @@ fn document(
 pub(crate) async fn listing_of(
     engine: &Arc<Engine>,
     text: &str,
+    as_of: Option<AsOf>,
     reporter: &Reporter,
 ) -> Result<(ShootView, Listing), Failure> {
     if engine.reading_key.is_none() {
@@ -183,6 +188,6 @@ pub(crate) async fn listing_of(
     let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
     report_guess(&shoot, text, reporter);
     let catalogs = wait_for_catalogs(engine, &shoot.rolls, reporter).await?;
-    let listing = Listing::of(engine, &shoot, catalogs).await?;
+    let listing = Listing::as_of(engine, &shoot, catalogs, as_of).await?;
     Ok((shoot, listing))
 }

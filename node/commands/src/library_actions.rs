@@ -1,5 +1,6 @@
 //! Handlers of the requests that the library defines: `ingest` and the preview of its names, `restore` and `drill`.
 
+use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
@@ -52,6 +53,15 @@ impl Action for Restore {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
         restore(&app.engine, self, reporter).await
+    }
+}
+
+impl Action for RestoreFolders {
+    type Document = RestoreDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
+        restore_folders(&app.engine, self, reporter).await
     }
 }
 

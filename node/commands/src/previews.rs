@@ -50,7 +50,7 @@ impl Action for Previews {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<PreviewsDoc>, Failure> {
-        let (shoot, listing) = listing_of(&app.engine, &self.shoot, reporter).await?;
+        let (shoot, listing) = listing_of(&app.engine, &self.shoot, None, reporter).await?;
         let (large, small): (Vec<_>, Vec<_>) =
             listing.files(shown(&shoot)).partition(|file| self.large && embedded(file).is_some());
         let mut done = PreviewsDoc { without: (large.len() + small.len()) as u64, ..PreviewsDoc::default() };

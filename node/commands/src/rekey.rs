@@ -3,6 +3,7 @@
 //! The home is the old key's until one commit, and the new one's from then on. Nobody has to be within reach: the others hear of
 //! it from the node itself when it runs again, and let it in by its admission. The old key is not needed for it.
 
+use safelight_library::journal::succeed;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::SigningKey;
@@ -51,6 +52,8 @@ pub fn rekey(home: &Home, phrase: &RecoveryPhrase) -> Result<RekeyDoc, Failure> 
     let former = store.node()?;
     let keys = Keys { secret: random()?, reading_key: Some(*phrase.reading_key().to_secret()) };
     let step = succession(&store, former, &keys, phrase)?;
+    // Links name the former id, and so does the history of folders.
+    succeed(&store, &[former])?;
     store.rekey(&former, &keys, &step)?;
     if let Err(error) = store.settle(&keys) {
         tracing::warn!("the old key is still on this computer, and is removed at the next start: {error}");

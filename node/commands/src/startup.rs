@@ -1,5 +1,6 @@
 //! Starts and stops a node: the engine, then the library, then alerts.
 
+use crate::takeover;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -44,6 +45,7 @@ impl RunningApp {
         let app = Arc::new(App { library, notifier, people, web: web.clone() });
         workers::spawn(&mut running.tasks, &app.library);
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
+        running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
         Ok((Self { app, running }, web))
     }
 

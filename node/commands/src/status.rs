@@ -14,7 +14,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
 use crate::overview::local::local_state;
-use crate::overview::{home, library, warnings};
+use crate::overview::{home, journal, library, warnings};
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -79,6 +79,8 @@ pub(crate) async fn snapshot_of_stored(
             .map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
+    document.verdict = document.verdict.max(app.crashes.verdict());
+    journal::tell(app, &mut document).await?;
     document.warnings.extend(app.crashes.warnings());
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
     document.warnings.extend(app.notice.clone().map(Advice::from));

@@ -1,5 +1,6 @@
 //! `watch`: folders whose new files are taken in by themselves. The work is done in `safelight_library::workers`.
 
+use safelight_library::folders::alarm::Alarm;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -71,6 +72,38 @@ impl Action for WatchCards {
             Ok(())
         })
         .await
+    }
+}
+
+/// Says that the changes which raised an alarm were meant, so that they are taken in.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WatchAccept {
+    /// The folder; null for all.
+    #[serde(default)]
+    pub folder: Option<String>,
+}
+
+/// `watch accept`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct AcceptedDoc {
+    /// The folders whose changes are taken in again.
+    pub folders: Vec<String>,
+}
+
+impl Action for WatchAccept {
+    type Document = AcceptedDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<AcceptedDoc>, Failure> {
+        let all = Alarm::all(&app.store).into_iter().map(|alarm| alarm.folder);
+        let folders: Vec<String> = all
+            .filter(|path| self.folder.as_ref().is_none_or(|meant| Path::new(path) == Path::new(meant)))
+            .collect();
+        let accepted = folders.clone();
+        Alarm::change(app, move |all| {
+            all.iter_mut().for_each(|alarm| alarm.is_accepted |= accepted.contains(&alarm.folder))
+        })
+        .await?;
+        Ok(Outcome::done(AcceptedDoc { folders }))
     }
 }
 

@@ -1,18 +1,25 @@
 //! `working`: how the working folder stands, and what becomes of files that are missing there.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::Engine;
+use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;
+use safelight_library::catalogs::local_catalogs;
+use safelight_library::folders::FolderChoice;
+use safelight_library::folders::alarm::Alarm;
+use safelight_library::folders::back::{ChangesDoc, go_back, preview};
+use safelight_library::folders::refill::{Goal, Refilled, inherit, refill};
+use safelight_library::listing::as_of::AsOf;
 use safelight_library::naming::Rules;
 use safelight_library::shoots::{guess_shoot, list_shoots, title};
 use safelight_library::tally::FileTally;
 use safelight_library::watches::{WatchState, WatchTarget};
 use safelight_library::working::WorkingError;
 use safelight_library::working::fill::{CopiedDoc, WorkingCopy};
-use safelight_library::working::origin::shoots_of;
 use safelight_library::working::plan::WorkingCopyOptions;
 use safelight_store::db::working::{Presence, WorkingFile};
 use schemars::JsonSchema;
@@ -39,6 +46,22 @@ pub enum WorkingStep {
     ForgetMissing,
     /// Puts all of this shoot there.
     Shoot(String),
+    /// Puts back the missing files, or takes the folder back to a moment.
+    Restore(WorkingRestore),
+}
+
+/// Without a time or a computer it puts back the missing files. After an alarm it goes back to the last good moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct WorkingRestore {
+    /// These shoots come first, in this order.
+    pub first: Vec<String>,
+    /// The folder becomes as it was at this time.
+    pub as_of: Option<AsOf>,
+    /// It becomes as the working folder of this computer was.
+    pub from: Option<String>,
+    /// Only says what would change.
+    pub dry_run: bool,
 }
 
 /// `working`.
@@ -59,6 +82,12 @@ pub struct WorkingDoc {
     pub tally: FileTally,
     /// What was put there now, shoot by shoot.
     pub copied: Vec<CopiedDoc>,
+    /// What going back has changed, or would change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changes: Option<ChangesDoc>,
+    /// Caches and litter that the folder had, and that were never kept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
 }
 
 impl Action for Working {
@@ -67,24 +96,25 @@ impl Action for Working {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WorkingDoc>, Failure> {
         let folder = working_folder(&app.store).ok_or(WorkingError::NoWorkingFolder)?;
-        let mut copied = Vec::new();
+        inherit(app).await?;
+        let (mut done, mut changes) = (Refilled::default(), None);
+        // Who asks for one shoot or for a preview knows that files are missing.
+        let wants_all = !matches!(
+            self.first,
+            Some(WorkingStep::Shoot(_) | WorkingStep::Restore(WorkingRestore { dry_run: true, .. }))
+        );
+        let alarm = Alarm::of(&app.store, &folder).filter(|alarm| !alarm.is_accepted);
         match self.first {
             None => {}
-            Some(WorkingStep::ForgetMissing) => {
-                let _alone = app.working.lock().await;
-                let (mut missing, store) = (files(app, Presence::Missing).await?, Arc::clone(&app.store));
-                missing.iter_mut().for_each(|file| file.presence = Presence::Removed);
-                blocking(move || store.note_working_files(&missing, &[])).await?;
-            }
+            Some(WorkingStep::ForgetMissing) => forget_missing(app).await?,
             Some(WorkingStep::RestoreMissing) => {
-                let missing = files(app, Presence::Missing).await?;
-                for shoot in shoots_of(&app.engine, &missing).await? {
-                    copied.push(restore(&app.library, &shoot, Some(&missing), reporter).await?);
-                }
+                (changes, done) = WorkingRestore::default().run(&app.library, alarm, reporter).await?
+            }
+            Some(WorkingStep::Restore(restore)) => {
+                (changes, done) = restore.run(&app.library, alarm, reporter).await?
             }
             Some(WorkingStep::Shoot(text)) => {
-                let shoot = title(&guess_shoot(&list_shoots(&app.engine).await?, &text)?);
-                copied.push(restore(&app.library, &shoot, None, reporter).await?);
+                done.copied = restore_shoot(&app.library, &text, reporter).await?
             }
         }
         let (there, missing) =
@@ -92,10 +122,78 @@ impl Action for Working {
         app.watches.note_missing(missing);
         let WatchState { problem, tally, .. } =
             WatchState::of_folder(&app.watches, &app.backlog, &WatchTarget::Working);
-        let is_well = missing == 0 && problem.is_none() && copied.iter().all(|copy| copy.problem.is_none());
+        // What was found before going back is out of date.
+        let problem = problem.filter(|_| changes.is_none());
+        let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
+            && done.copied.iter().all(|copy| copy.problem.is_none());
+        let is_well = (missing == 0 || !wants_all) && problem.is_none() && is_whole;
         let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
-        let folder = folder.display().to_string();
-        Ok(Outcome::judged(is_well, WorkingDoc { folder, files, bytes, missing, problem, tally, copied }))
+        let (folder, Refilled { copied, left_out }) = (folder.display().to_string(), done);
+        Ok(Outcome::judged(
+            is_well,
+            WorkingDoc { folder, files, bytes, missing, problem, tally, copied, changes, left_out },
+        ))
+    }
+}
+
+impl WorkingRestore {
+    async fn run(
+        self,
+        library: &Arc<Library>,
+        alarm: Option<Alarm>,
+        reporter: &Reporter,
+    ) -> Result<(Option<ChangesDoc>, Refilled), Failure> {
+        let mut first = Vec::new();
+        for shoot in &self.first {
+            first.push(Members::of(library, shoot).await?);
+        }
+        let turn =
+            |file: &WorkingFile| Some(first.iter().position(|shoot| shoot.has(file)).unwrap_or(first.len()));
+        let as_of = self.as_of.or(alarm.filter(|_| self.from.is_none()).map(|alarm| alarm.last_good));
+        if as_of.is_none() && self.from.is_none() {
+            if !self.dry_run {
+                return Ok((None, refill(library, &turn, reporter).await?));
+            }
+            let added = files(library, Presence::Missing)
+                .await?
+                .iter()
+                .map(|file| String::from_utf8_lossy(&file.path).into_owned())
+                .collect();
+            return Ok((Some(ChangesDoc { added, ..ChangesDoc::default() }), Refilled::default()));
+        }
+        let (at, studios) =
+            FolderChoice { folder: None, from: self.from, as_of }.of_working_folder(&library.engine).await?;
+        at.announce(&studios, reporter);
+        match self.dry_run {
+            true => Ok((Some(preview(library, &at).await?), Refilled::default())),
+            false => {
+                go_back(library, &at, &turn, reporter).await.map(|(changes, done)| (Some(changes), done))
+            }
+        }
+    }
+}
+
+/// Tells which records are of one shoot.
+struct Members {
+    name: String,
+    /// Of all shoots.
+    names: HashSet<String>,
+    contents: HashSet<safelight_proto::id::Hash>,
+}
+
+impl Members {
+    async fn of(library: &Library, text: &str) -> Result<Self, Failure> {
+        let all = list_shoots(&library.engine).await?;
+        let shoot = guess_shoot(&all, text)?;
+        let lists = local_catalogs(&library.engine, &shoot.rolls).await?;
+        let contents = lists.iter().flat_map(|(_, list)| &list.entries).map(|entry| entry.hash).collect();
+        Ok(Self { name: title(&shoot), names: all.iter().map(title).collect(), contents })
+    }
+
+    /// A record keeps the name that its shoot had before a rename or a merge.
+    fn has(&self, file: &WorkingFile) -> bool {
+        let name = normal_name(&file.shoot);
+        name == self.name || (!self.names.contains(&name) && self.contents.contains(&file.content.hash))
     }
 }
 
@@ -104,15 +202,30 @@ async fn files(engine: &Engine, presence: Presence) -> Result<Vec<WorkingFile>, 
     Ok(blocking(move || store.working_files(|file| file.presence == presence)).await?)
 }
 
-async fn restore(
+async fn forget_missing(library: &Library) -> Result<(), Failure> {
+    let mut fillings = library.working.lock().await;
+    *fillings += 1;
+    let (mut missing, store) = (files(library, Presence::Missing).await?, Arc::clone(&library.store));
+    missing.iter_mut().for_each(|file| file.presence = Presence::Removed);
+    blocking(move || store.note_working_files(&missing, &[])).await?;
+    Goal::keep(library, None).await
+}
+
+/// First the missing files, to their paths; then all that the shoot has besides.
+async fn restore_shoot(
     library: &Arc<Library>,
-    shoot: &str,
-    only: Option<&[WorkingFile]>,
+    text: &str,
     reporter: &Reporter,
-) -> Result<CopiedDoc, Failure> {
-    let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
-    let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-    let only = only.map(|files| files.iter().map(|file| file.content.hash).collect());
-    let options = WorkingCopyOptions { rules: Rules::of(&library.store, None), only, again: true };
-    Ok(copy.finish(library, shoot, options, reporter).await)
+) -> Result<Vec<CopiedDoc>, Failure> {
+    let shoot = Members::of(library, text).await?;
+    let mut copied = refill(library, &|file| shoot.has(file).then_some(0), reporter).await?.copied;
+    if copied.iter().all(|copy| copy.problem.is_none()) {
+        let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
+        let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
+        let options = WorkingCopyOptions { rules: Rules::of(&library.store, None), only: None, again: true };
+        let rest = copy.finish(library, &shoot.name, options, reporter).await;
+        copied
+            .extend(Some(rest).filter(|rest| rest.files > 0 || rest.problem.is_some() || copied.is_empty()));
+    }
+    Ok(copied)
 }

@@ -63,7 +63,7 @@ pub fn is_system_folder(name: &OsStr) -> bool {
 }
 
 /// Of the clutter, what never holds anybody's work. Bins and snapshots may.
-const LITTER: [&str; 9] = [
+const LITTER: [&str; 10] = [
     ".DS_Store",
     "._.DS_Store",
     ".Spotlight-V100",
@@ -73,10 +73,13 @@ const LITTER: [&str; 9] = [
     "desktop.ini",
     "@eaDir",
     INCOMING,
+    SET_ASIDE,
 ];
 
 /// Our own: where copies for the working folder lie until they are checked.
 pub const INCOMING: &str = ".safelight-incoming";
+/// Our own, too: where going back puts the files that are in its way and that the library does not have.
+pub const SET_ASIDE: &str = ".safelight-set-aside";
 
 /// Returns the usual spelling of a name that ingests skip.
 pub fn litter(name: &OsStr) -> Option<&'static str> {

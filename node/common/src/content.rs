@@ -7,6 +7,7 @@ use std::path::Path;
 
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
+use safelight_proto::journal::FileItem;
 use safelight_proto::limit::SEGMENT;
 
 /// Identifies a file by its content, as catalogs do.
@@ -22,13 +23,28 @@ impl Content {
         Self { bytes: entry.bytes, head: entry.head, hash: entry.hash }
     }
 
-    /// Reads all of a file. Blocks.
-    pub fn read(path: &Path) -> io::Result<Self> {
+    /// Reads only as much of a file as gives its head. Blocks.
+    pub fn read_head(path: &Path) -> io::Result<[u8; 16]> {
+        Ok(Entry::head_of(&Self::open(path)?.1))
+    }
+
+    /// A regular file, and its first MiB.
+    fn open(path: &Path) -> io::Result<(File, Vec<u8>)> {
         if !path.symlink_metadata()?.is_file() {
             return Err(io::Error::other("not a regular file"));
         }
-        let (file, mut first, mut hasher) = (File::open(path)?, Vec::new(), blake3::Hasher::new());
+        let (file, mut first) = (File::open(path)?, Vec::new());
         (&file).take(SEGMENT as u64).read_to_end(&mut first)?;
+        Ok((file, first))
+    }
+
+    pub fn of_item(file: &FileItem) -> Self {
+        Self { bytes: file.bytes, head: file.head, hash: file.hash }
+    }
+
+    /// Reads all of a file. Blocks.
+    pub fn read(path: &Path) -> io::Result<Self> {
+        let ((file, first), mut hasher) = (Self::open(path)?, blake3::Hasher::new());
         hasher.update(&first).update_reader(file)?;
         Ok(Self { bytes: hasher.count(), head: Entry::head_of(&first), hash: hasher.finalize().into() })
     }

@@ -181,6 +181,7 @@ fn catalog() -> Catalog {
         ingested_ms: 0,
         entries: vec![],
         repeats: vec![],
+        journal: Vec::new(),
     }
 }
 

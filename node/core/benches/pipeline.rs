@@ -85,6 +85,7 @@ fn pipeline(
         ingested_ms: 0,
         entries: vec![],
         repeats: vec![],
+        journal: Vec::new(),
     };
     let summary = encoder.finish(&catalog, &mut write)?;
     for shard in &summary.shards {

@@ -92,6 +92,8 @@ pub enum Event {
     },
     /// How much of a roll is dead: the core does not open catalogs.
     Measured(RollId, Measure),
+    /// The journal gives these shoots other names than their rolls do.
+    Renamed(Vec<(ShootId, String)>),
     /// Shards that an added volume brought along: durable, and each read and found to be what its hash says.
     Brought(Vec<(VolumeId, Shard)>),
     /// A [`Effect::Pull`] came to its end; the shard is durable, or why not.

@@ -21,6 +21,8 @@ pub mod code;
 /// The write path: encrypts and encodes files into shards.
 pub mod ingest;
 
+/// Files, their versions and names, and folders at any moment.
+pub mod files;
 /// The read path: decodes and decrypts shards into files.
 pub mod restore;
 

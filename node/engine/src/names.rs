@@ -1,13 +1,16 @@
 //! Names of shoots and sizes of files, which records do not tell. Names are opened once and remembered, because opening one costs a key exchange.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use safelight_core::manifest::Manifest;
 use safelight_core::seal::{ReadingKey, open_text};
-use safelight_proto::id::{Hash, LibraryId, RollId};
+use safelight_proto::id::{Hash, LibraryId, RollId, ShootId};
+use safelight_proto::journal::{Item, is_journal};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::padded;
+use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
 /// Purpose label under which shoot names are sealed.
@@ -17,13 +20,53 @@ pub const SHOOT_NAME: &str = "shoot name";
 #[derive(Debug, Default)]
 pub struct Names {
     names: Mutex<HashMap<RollId, Option<String>>>,
+    /// What the journal says, which goes before what rolls say.
+    renamed: Mutex<BTreeMap<ShootId, Renamed>>,
+    renames: AtomicU64,
     /// Bytes of the files that a roll does not show, with the mark of what it shows.
     hidden: Mutex<BTreeMap<RollId, (Hash, u64)>>,
     /// Bytes of all files of a catalog, by its hash.
     sizes: Mutex<BTreeMap<Hash, u64>>,
 }
 
+/// A shoot's name as the journal has it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Renamed {
+    /// Of two studios' names the later one counts.
+    pub at_ms: u64,
+    pub name: String,
+    /// Its names before, the oldest first.
+    pub former: Vec<String>,
+}
+
+impl Renamed {
+    /// Reads an item of the journal's history of names.
+    pub fn read(key: &[u8], item: &Item) -> Option<(ShootId, Self)> {
+        let Item::Value(json) = item else { return None };
+        Some((ShootId::from_slice(key).ok()?, serde_json::from_slice(json).ok()?))
+    }
+}
+
 impl Names {
+    /// Notes new names, and gives those that are news.
+    pub fn rename(&self, mut names: Vec<(ShootId, Renamed)>) -> Vec<(ShootId, Renamed)> {
+        let mut known = self.renamed.lock();
+        names.sort();
+        names.retain(|(shoot, new)| known.get(shoot).is_none_or(|old| old < new));
+        known.extend(names.iter().cloned());
+        self.renames.fetch_add(names.len() as u64, Ordering::Release);
+        names
+    }
+
+    pub fn renamed(&self, shoot: ShootId) -> Option<Renamed> {
+        self.renamed.lock().get(&shoot).cloned()
+    }
+
+    /// Grows with every new name. Added to the manifest's version, it tells whether a shoot may have changed.
+    pub fn version(&self) -> u64 {
+        self.renames.load(Ordering::Acquire)
+    }
+
     /// No name is known yet, and of these catalogs the bytes of all files.
     pub fn new(sizes: BTreeMap<Hash, u64>) -> Self {
         Self { sizes: Mutex::new(sizes), ..Self::default() }
@@ -50,14 +93,20 @@ impl Names {
 
     /// The name of the shoot that `roll` belongs to, where this node can read it.
     pub fn of(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>) -> Option<String> {
-        let key = key?;
+        let key = key.filter(|_| !is_journal(roll.shoot))?;
+        if let Some(renamed) = self.renamed.lock().get(&roll.shoot) {
+            return Some(renamed.name.clone());
+        }
         let mut names = self.names.lock();
         names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll)).clone()
     }
 
     /// Whether `roll` belongs to the shoot of this [normal name](normal_name).
     pub fn is_named(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>, name: &str) -> bool {
-        let Some(key) = key else { return false };
+        let Some(key) = key.filter(|_| !is_journal(roll.shoot)) else { return false };
+        if let Some(renamed) = self.renamed.lock().get(&roll.shoot) {
+            return renamed.name == name;
+        }
         let mut names = self.names.lock();
         let own = names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll));
         // Few names need to be made normal first.

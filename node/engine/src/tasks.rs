@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Advice, Step, advice, catch_panic};
+use safelight_common::{Advice, Step, Verdict, advice, catch_panic};
 use tokio::task::JoinSet;
 
 /// The tasks that run as long as the node does.
@@ -21,12 +21,7 @@ impl Tasks {
 
     /// Starts a task. `job` completes "stopped this computer from …".
     pub fn spawn(&mut self, job: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-        let crashes = self.crashes.clone();
-        self.running.spawn(async move {
-            if catch_panic(job, task).await.is_err() {
-                crashes.0.lock().push(job);
-            }
-        });
+        self.running.spawn(self.crashes.clone().guard(job, task));
     }
 
     /// Aborts all tasks and waits for them to end.
@@ -40,6 +35,18 @@ impl Tasks {
 pub struct Crashes(Arc<Mutex<Vec<&'static str>>>);
 
 impl Crashes {
+    /// Runs a task, and notes if it panics.
+    pub async fn guard(self, job: &'static str, task: impl Future<Output = ()>) {
+        if catch_panic(job, task).await.is_err() {
+            self.0.lock().push(job);
+        }
+    }
+
+    /// Nobody can tell what a task that has ended leaves undone, so then nothing is called safe.
+    pub fn verdict(&self) -> Verdict {
+        if self.0.lock().is_empty() { Verdict::Safe } else { Verdict::AtRisk }
+    }
+
     /// One warning for each.
     pub fn warnings(&self) -> Vec<Advice> {
         let warning = |job| {
@@ -66,6 +73,7 @@ mod tests {
         while tasks.running.join_next().await.is_some() {}
         tasks.spawn("waiting", std::future::pending());
         tasks.shutdown().await;
+        assert_eq!((crashes.verdict(), Crashes::default().verdict()), (Verdict::AtRisk, Verdict::Safe));
         let [warning] = &crashes.warnings()[..] else { panic!("{:?}", crashes.warnings()) };
         assert!(warning.contains("has stopped this computer from checking its drives"), "{warning:?}");
     }

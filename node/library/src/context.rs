@@ -1,10 +1,12 @@
 //! The handle that ingest, browsing and the library's workers share.
 
-use std::collections::BTreeSet;
+use crate::shoots::load_names;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::Places;
+use safelight_common::{Places, blocking};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
@@ -30,6 +32,12 @@ pub struct Library {
     pub landing: Arc<Landing>,
     /// Locked while the working folder or its records change. Counts how often the folder was filled.
     pub working: Mutex<u64>,
+    /// Files with two edits that knew nothing of each other, by the name of their shoot.
+    pub conflicts: parking_lot::Mutex<BTreeMap<String, Vec<String>>>,
+    /// Why the last change of the set-up is not in the journal.
+    pub setup_problem: parking_lot::Mutex<Option<String>>,
+    /// For files that are needed for a moment.
+    pub(crate) scratch: PathBuf,
     pub(crate) on_card_stored: Box<dyn Fn(StoredCard) + Send + Sync>,
 }
 
@@ -48,6 +56,15 @@ impl Library {
         on_card_stored: impl Fn(StoredCard) + Send + Sync + 'static,
     ) -> Result<Arc<Self>, StoreError> {
         let (store, key) = (&engine.store, engine.reading_key.as_ref());
+        let scratch = home.scratch();
+        let (left, upgraded) = (scratch.clone(), Arc::clone(store));
+        blocking(move || {
+            // Mostly there is none.
+            let _ = std::fs::remove_dir_all(left);
+            upgraded.seal_plain_links()
+        })
+        .await?;
+        load_names(engine).await?;
         Ok(Arc::new(Self {
             engine: Arc::clone(engine),
             cache: Cache::new(home.cache(), key.map(ReadingKey::to_secret).as_deref()),
@@ -55,6 +72,9 @@ impl Library {
             backlog: Backlog::open(key.map(|_| Arc::clone(store))).await?,
             landing: Landing::open(home.landing(), Arc::clone(store)).await?,
             working: Mutex::default(),
+            conflicts: Default::default(),
+            setup_problem: Default::default(),
+            scratch,
             on_card_stored: Box::new(on_card_stored),
         }))
     }

@@ -1,11 +1,12 @@
 //! Fills the index of known files from catalogs as they come in, on a node that can read them. People are told from it how
 //! large a shoot is: records say that rounded up.
 
+use safelight_proto::journal::is_journal;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{blocking, catch_panic};
+use safelight_common::{Failure, blocking, catch_panic};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
@@ -34,7 +35,8 @@ pub async fn run(engine: Arc<Engine>) {
                 // What is taken back from the trash is met again in a later round.
                 let is_known =
                     |roll: &Roll| known.contains(&roll.catalog_hash) && worker.names.is_exact(roll);
-                let fresh = |roll: &&Roll| !is_known(roll) && !manifest.is_trashed(roll);
+                let fresh =
+                    |roll: &&Roll| !is_journal(roll.shoot) && !is_known(roll) && !manifest.is_trashed(roll);
                 let fresh: Vec<Roll> = rolls.filter(fresh).cloned().collect();
                 let gone = manifest.rolls().map(|(roll, _)| (roll.roll, roll.catalog_hash));
                 let gone =
@@ -65,6 +67,28 @@ pub async fn run(engine: Arc<Engine>) {
         }
         tokio::time::sleep(ROUND).await;
     }
+}
+
+/// Indexes all catalogs that are here, for who cannot wait for the next round.
+pub async fn catch_up(engine: &Arc<Engine>) -> Result<(), Failure> {
+    let store = Arc::clone(&engine.store);
+    let done = blocking(move || store.indexed_catalogs()).await?;
+    let fresh = engine.core.ask(move |node| {
+        let rolls = node.manifest().rolls().map(|(roll, _)| roll);
+        rolls
+            .filter(|roll| {
+                !is_journal(roll.shoot)
+                    && !done.contains(&roll.catalog_hash)
+                    && !node.manifest().is_trashed(roll)
+            })
+            .cloned()
+            .collect::<Vec<_>>()
+    });
+    for roll in fresh.await? {
+        let worker = Arc::clone(engine);
+        blocking(move || index(&worker, &roll)).await;
+    }
+    Ok(())
 }
 
 /// Puts the files of one catalog into the index; whether that is done for good.

@@ -2,7 +2,7 @@
 //!
 //! - In: [`ingest`], fed by [`cards`], [`watches`] and [`landing`]. [`backlog`] lists the files that are not in yet.
 //! - Contents: [`shoots`], [`catalogs`], [`listing`], [`lookup`], and [`browse`] for search indexes and thumbnails.
-//! - Changes: [`deletions`], [`rewrite`].
+//! - Changes: [`deletions`], [`rewrite`], and the [`journal`], which has the history of [`folders`].
 //! - Out: [`restore`], [`salvage`], [`drill`], and plain copies in the [`working`] folder.
 //!
 //! Functions take the engine if that is all they need, else the [`Library`].
@@ -18,8 +18,10 @@ mod context;
 pub mod deletions;
 pub mod destination;
 pub mod drill;
+pub mod folders;
 mod index;
 pub mod ingest;
+pub mod journal;
 pub mod landing;
 pub mod listing;
 pub mod lookup;
@@ -32,6 +34,7 @@ pub mod risk;
 pub mod salvage;
 pub mod shoots;
 pub mod spelling;
+mod sqlite;
 pub mod tally;
 pub mod walk;
 pub mod watches;
@@ -39,6 +42,7 @@ pub mod workers;
 pub mod working;
 
 pub use crate::context::{Library, StoredCard};
+pub use crate::index::catch_up;
 
 #[cfg(test)]
 #[path = "../../../tests/skip.rs"]

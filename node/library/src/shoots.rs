@@ -3,17 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Advice, Failure, Reporter, Verdict};
+use safelight_common::{Advice, Failure, Reporter, Verdict, blocking};
+use safelight_core::event::Event;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Risks, RollView, library_verdict};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
-use safelight_engine::names::{Names, normal_name};
+use safelight_engine::names::{Names, Renamed, normal_name};
 use safelight_engine::resolve::NameError;
 use safelight_proto::id::{Prefix, RollId, ShootId};
+use safelight_proto::journal::{Subject, is_journal};
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Rule;
+use safelight_store::StoreError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -129,7 +132,7 @@ pub fn shoots_of(
 ) -> Vec<ShootView> {
     let manifest = node.manifest();
     let mut by_id: BTreeMap<ShootId, (Option<String>, Vec<Roll>)> = BTreeMap::new();
-    for (roll, _) in manifest.rolls().filter(|(roll, _)| wanted(roll)) {
+    for (roll, _) in manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot) && wanted(roll)) {
         let slot = by_id.entry(roll.shoot).or_default();
         slot.0 = slot.0.take().or_else(|| names.of(manifest.library(), roll, key));
         slot.1.push(Roll { bytes: names.bytes(roll), ..roll.clone() });
@@ -164,7 +167,7 @@ pub fn shoots_of(
 }
 
 /// The rolls of the shoot of this name, deleted ones too. Costs far less than [`all_shoots`].
-pub(crate) fn rolls_named<'a>(
+pub fn rolls_named<'a>(
     node: &'a Node,
     engine: &'a Engine,
     name: &str,
@@ -348,4 +351,29 @@ pub fn overall_verdict(node: &Node, names: &Names, key: Option<&ReadingKey>) -> 
     let verdicts =
         all_shoots(node, names, key).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
     library_verdict(verdicts).into()
+}
+
+/// Puts the names that the journal's index has to work, and gives those that are news.
+pub(crate) async fn load_names(engine: &Engine) -> Result<Vec<(ShootId, Renamed)>, StoreError> {
+    let store = Arc::clone(&engine.store);
+    let all = blocking(move || {
+        let mut all = Vec::new();
+        for history in store.histories(|history| history.subject == Subject::Names, 0)? {
+            all.extend(
+                store
+                    .tree(history.id, u64::MAX)?
+                    .into_iter()
+                    .filter_map(|(key, item)| Renamed::read(&key, &item)),
+            );
+        }
+        Ok::<_, StoreError>(all)
+    });
+    let news = engine.names.rename(all.await?);
+    if !news.is_empty() {
+        engine
+            .core
+            .tell(Event::Renamed(news.iter().map(|(shoot, new)| (*shoot, new.name.clone())).collect()))
+            .await;
+    }
+    Ok(news)
 }

@@ -13,6 +13,8 @@ use walkdir::{DirEntry, WalkDir};
 /// Deepest folder that is entered; deeper ones are listed as failed.
 const MAX_DEPTH: usize = 200;
 
+static NOTHING: BTreeSet<PathBuf> = BTreeSet::new();
+
 /// One thing found under an ingested path.
 #[derive(Debug)]
 pub struct Entry {
@@ -86,17 +88,23 @@ impl Skip {
 /// A path that is itself a symbolic link is followed, because somebody typed it; links inside are not.
 /// Nothing ends the walk: what cannot be read comes as [`Kind::Failed`].
 pub fn walk(paths: &[PathBuf]) -> impl Iterator<Item = Entry> {
-    static NOTHING: BTreeSet<PathBuf> = BTreeSet::new();
     walk_except(paths, &NOTHING)
 }
 
 /// The same without some folders, which the caller accounts for.
 pub(crate) fn walk_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = Entry> {
-    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except))
+    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except, MAX_DEPTH))
+}
+
+/// Walks one folder, or only what lies right in it.
+pub(crate) fn walk_folder(folder: &Path, is_deep: bool) -> Walk<'static> {
+    let mut walk = Walk::new(0, folder.to_owned(), &NOTHING, if is_deep { MAX_DEPTH } else { 1 });
+    walk.folders = Some(Vec::new());
+    walk
 }
 
 /// The walk through one ingested path.
-struct Walk<'a> {
+pub(crate) struct Walk<'a> {
     number: usize,
     root: PathBuf,
     except: &'a BTreeSet<PathBuf>,
@@ -106,14 +114,24 @@ struct Walk<'a> {
     own: Option<Skip>,
     /// Homes of nodes that were met on the way.
     homes: Vec<Home>,
+    /// The folders that were met, where they are asked for.
+    pub folders: Option<Vec<PathBuf>>,
 }
 
 impl<'a> Walk<'a> {
-    fn new(number: usize, root: PathBuf, except: &'a BTreeSet<PathBuf>) -> Self {
+    fn new(number: usize, root: PathBuf, except: &'a BTreeSet<PathBuf>, depth: usize) -> Self {
         // Whatever name or link leads there.
         let own = root.canonicalize().ok().and_then(|real| real.ancestors().find_map(own_data));
-        let tree = WalkDir::new(&root).follow_links(false).max_depth(MAX_DEPTH).sort_by_file_name();
-        Self { number, tree: own.is_none().then(|| tree.into_iter()), root, except, own, homes: Vec::new() }
+        let tree = WalkDir::new(&root).follow_links(false).max_depth(depth).sort_by_file_name();
+        Self {
+            number,
+            tree: own.is_none().then(|| tree.into_iter()),
+            root,
+            except,
+            own,
+            homes: Vec::new(),
+            folders: None,
+        }
     }
 
     fn found(&self, path: &Path, kind: Kind) -> Entry {
@@ -167,6 +185,7 @@ impl Iterator for Walk<'_> {
                     return Some(self.found(path, deep));
                 }
                 true => {
+                    self.folders.iter_mut().for_each(|folders| folders.push(path.to_owned()));
                     if let Ok(home) = Home::open(path) {
                         self.homes.push(home);
                         return Some(self.found(path, Kind::Skipped(Skip::Home)));
@@ -229,6 +248,7 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
         || path == home.catalogs()
         || path == home.cache()
         || path == home.landing()
+        || path == home.scratch()
         || path == home.dir().join(place::FOLDER)
         || path.as_os_str().as_encoded_bytes().starts_with(database.as_os_str().as_encoded_bytes())
 }

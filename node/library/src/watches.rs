@@ -21,7 +21,7 @@ use crate::tally::{Fate, FileTally};
 pub const MAX_WATCHED: usize = 64;
 
 /// Under which [`WatchSettings`] stands in the store.
-const KEY: &str = "watching";
+pub const KEY: &str = "watching";
 
 /// The folders and cards that this node watches.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -89,8 +89,8 @@ pub struct WatchState {
     pub missing: u64,
     /// Its files at the last look, but for those in the backlog.
     pub tally: FileTally,
-    /// A catalog whose changes wait until its program is closed.
-    pub open_catalog: Option<String>,
+    /// What people are told of: a catalog that is open, files that were set aside, a moment that was not written down.
+    pub notes: Vec<String>,
 }
 
 impl WatchState {
@@ -127,6 +127,8 @@ impl WatchTarget {
 pub struct Watches {
     pub(crate) courses: Mutex<BTreeMap<WatchTarget, WatchState>>,
     changing: tokio::sync::Mutex<()>,
+    /// Held while changes in the working folder are taken in.
+    pub(crate) working_round: tokio::sync::Mutex<()>,
     /// Rung when something else is to be watched.
     pub bell: Notify,
 }
@@ -157,10 +159,7 @@ impl Watches {
                     advice!("keep your memory card, and take it in with `{}`: {why}", Step::Ingest)
                 }
             }));
-            warnings.extend(course.open_catalog.as_ref().map(|path| {
-                format!("the catalog {path} is open. Its changes are backed up once you close Lightroom")
-                    .into()
-            }));
+            warnings.extend(course.notes.iter().cloned().map(Advice::from));
             warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
         }
         warnings

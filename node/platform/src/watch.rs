@@ -1,48 +1,89 @@
 //! Hints that something changed in a folder. They only bring the next scan forward: network shares give none, and the
 //! system watches only so many folders.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
+use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
+use rustix::fs::inotify::{CreateFlags, ReadFlags, Reader, WatchFlags, add_watch, init};
 
 /// Folders that are listened to below one that is watched. Other programs of the same user need some, too.
 const MAX_FOLDERS: usize = 2048;
 /// Between two looks at what the system has told. Files have to settle for longer anyway.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-pub struct ChangeHints(Option<OwnedFd>);
+pub struct ChangeHints {
+    queue: Option<OwnedFd>,
+    /// Below the top, by the system's number for each.
+    folders: Mutex<HashMap<i32, PathBuf>>,
+}
+
+/// Where something has changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Changed {
+    /// Only files right in these folders below the top.
+    In(BTreeSet<PathBuf>),
+    Anywhere,
+}
+
+impl Changed {
+    pub const NOWHERE: Self = Self::In(BTreeSet::new());
+
+    pub fn add(&mut self, other: Self) {
+        match (self, other) {
+            (Self::In(folders), Self::In(more)) => folders.extend(more),
+            (this, _) => *this = Self::Anywhere,
+        }
+    }
+}
 
 impl Default for ChangeHints {
     fn default() -> Self {
-        Self(init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok())
+        Self { queue: init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok(), folders: Mutex::default() }
     }
 }
 
 impl ChangeHints {
-    /// Listens to `top` and the folders of its files; of too many to those that come last, as recent years do. Blocks.
-    pub fn listen<'a>(&self, top: &'a Path, files: impl Iterator<Item = &'a Path>) {
-        let Some(queue) = &self.0 else { return };
-        let mut inner: Vec<&Path> = files.filter_map(Path::parent).collect();
-        inner.dedup();
-        let folders: BTreeSet<&Path> =
-            inner.iter().flat_map(|folder| folder.ancestors().take_while(|above| *above != top)).collect();
+    /// Listens to `top` and sorted folders below it; of too many to those that come last, as recent years do. Blocks.
+    pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) {
+        let Some(queue) = &self.queue else { return };
         let changes = WatchFlags::CLOSE_WRITE | WatchFlags::CREATE | WatchFlags::DELETE | WatchFlags::MOVE;
-        for folder in [top].into_iter().chain(folders.into_iter().rev().take(MAX_FOLDERS)) {
-            if let Err(error) = add_watch(queue, folder, changes) {
-                return tracing::debug!(%error, "changes in a folder are found by looking alone");
+        let mut folders = HashMap::new();
+        for folder in [Path::new("")].into_iter().chain(below.rev().take(MAX_FOLDERS)) {
+            match add_watch(queue, top.join(folder), changes) {
+                Ok(number) => drop(folders.insert(number, folder.to_owned())),
+                Err(error) => tracing::debug!(%error, "changes in a folder are found by looking alone"),
             }
         }
+        *self.folders.lock().unwrap_or_else(PoisonError::into_inner) = folders;
     }
 
-    /// Returns once something has changed since it last did.
-    pub async fn changed(&self) {
-        let read = || self.0.as_ref().is_some_and(|queue| rustix::io::read(queue, &mut [0; 4096]).is_ok());
-        while !read() {
-            tokio::time::sleep(POLL_INTERVAL).await;
+    /// What has changed since the last call.
+    pub fn take(&self) -> Changed {
+        let (mut changed, mut buffer) = (Changed::NOWHERE, [MaybeUninit::uninit(); 4096]);
+        let Some(queue) = &self.queue else { return changed };
+        let (mut events, folders) =
+            (Reader::new(queue, &mut buffer), self.folders.lock().unwrap_or_else(PoisonError::into_inner));
+        while let Ok(event) = events.next() {
+            // An overflow of the queue has no folder either.
+            let folder = folders
+                .get(&event.wd())
+                .filter(|_| !event.events().intersects(ReadFlags::ISDIR | ReadFlags::IGNORED));
+            changed.add(folder.map_or(Changed::Anywhere, |folder| Changed::In([folder.clone()].into())));
         }
-        while read() {}
+        changed
+    }
+
+    /// Returns once something has changed.
+    pub async fn changed(&self) -> Changed {
+        loop {
+            match self.take() {
+                nothing if nothing == Changed::NOWHERE => tokio::time::sleep(POLL_INTERVAL).await,
+                changed => return changed,
+            }
+        }
     }
 }

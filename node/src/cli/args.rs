@@ -11,10 +11,10 @@ use safelight_common::Failure;
 
 use super::output::Shown;
 use super::{
-    config, demo, doctor, drill, eject, files, find, inbox, ingest, init, invite, invite_answer, join, kit,
-    landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan, previews, recover,
-    rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots, status,
-    support_bundle, trash, values, verify, volume, volumes, watch, working,
+    config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite, invite_answer,
+    join, kit, landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan,
+    previews, recover, rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots,
+    status, support_bundle, takeover, trash, values, verify, volume, volumes, watch, working,
 };
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
@@ -109,6 +109,8 @@ pub enum Verb {
     Files(files::FilesArgs),
     /// List the versions of an edited file
     Versions(files::VersionsArgs),
+    /// List the folders that can come back as they were, and their moments
+    History(history::HistoryArgs),
     /// Find photos by name, date, camera or where they were taken
     Find(find::FindArgs),
     /// Write small JPEGs of a shoot, to look through it at once
@@ -151,6 +153,10 @@ pub enum Verb {
     Remove(remove::RemoveArgs),
     /// Give this studio a new key, if somebody else may have a copy of its data folder
     Rekey(rekey::RekeyArgs),
+    /// Take over the set-up and the working folder of a studio that is gone
+    Takeover(takeover::TakeoverArgs),
+    /// End all client links and sign all browsers out, if somebody else may have this studio's data
+    Lockout,
     /// Say that a computer which was filled elsewhere has arrived at its place
     Moved(retire::NodeArg),
     /// What would happen if drives came, left or were lost? Changes nothing
@@ -203,6 +209,9 @@ impl Verb {
             Self::Shoots => shoots::shoots(global),
             Self::Files(args) => files::files(args, global),
             Self::Versions(args) => files::versions(args, global),
+            Self::History(args) => history::history(args, global),
+            Self::Takeover(args) => takeover::takeover(args, global),
+            Self::Lockout => takeover::lockout(global),
             Self::Find(args) => find::find(args, global),
             Self::Previews(args) => previews::previews(args, global),
             Self::Send(args) => links::send(args, global),

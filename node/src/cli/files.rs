@@ -1,5 +1,8 @@
 //! `files` and `versions`: the files of a shoot.
 
+use super::history::{self, TimeArgs};
+use safelight_commands::history::FolderFiles;
+use safelight_library::folders::FolderChoice;
 use std::collections::BTreeSet;
 
 use clap::Args;
@@ -20,26 +23,39 @@ const HASH_DIGITS: usize = 16;
 #[derive(Debug, Args)]
 pub struct FilesArgs {
     /// The shoot, by name or id
-    #[arg(value_parser = values::shoot, add = complete::shoots())]
-    shoot: String,
+    #[arg(required_unless_present = "folder", value_parser = values::shoot, add = complete::shoots())]
+    shoot: Option<String>,
+    /// List a working, watched or imported folder, as `history` names it
+    #[arg(long, value_name = "FOLDER", conflicts_with = "shoot")]
+    folder: Option<String>,
+    /// With --folder: that of this computer
+    #[arg(long, value_name = "COMPUTER", requires = "folder")]
+    from: Option<String>,
+    #[command(flatten)]
+    time: TimeArgs,
 }
 
 pub fn files(args: FilesArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Files { shoot: args.shoot, versions_of: None }, page)
+    let FilesArgs { shoot, folder, from, time: TimeArgs { as_of } } = args;
+    match shoot {
+        Some(shoot) => global.ask(Files { shoot, versions_of: None, as_of }, page),
+        None => global.ask(FolderFiles { choice: FolderChoice { folder, from, as_of } }, history::files),
+    }
 }
 
 /// `versions`
 #[derive(Debug, Args)]
 #[command(after_help = "Example: safelight versions Smith IMG_0001.xmp")]
 pub struct VersionsArgs {
-    #[command(flatten)]
-    of: FilesArgs,
+    /// The shoot, by name or id
+    #[arg(value_parser = values::shoot, add = complete::shoots())]
+    shoot: String,
     /// The file, or a part of its name
     file: String,
 }
 
 pub fn versions(args: VersionsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Files { shoot: args.of.shoot, versions_of: Some(args.file) }, |document| {
+    global.ask(Files { shoot: args.shoot, versions_of: Some(args.file), as_of: None }, |document| {
         let row = |file: &FileDoc| {
             let taken_in = file.taken_in.as_deref().map(moment).unwrap_or_default();
             vec![taken_in, bytes(file.bytes), file.path.clone()]

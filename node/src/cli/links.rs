@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueHint};
 use safelight_commands::Reach;
-use safelight_commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList};
+use safelight_commands::links::{ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate};
 use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::understood::{DAY, Interpretation};
@@ -47,6 +47,11 @@ pub struct LinksArgs {
 
 #[derive(Debug, Subcommand)]
 enum LinksVerb {
+    /// Have a link show the latest versions of its files
+    Update {
+        /// The link, as `links` lists it
+        id: String,
+    },
     /// End a link at once; the photos stay in the library
     End {
         /// The link, as `links` lists it
@@ -64,6 +69,9 @@ pub fn send(args: SendArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 pub fn links(args: LinksArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     match args.verb {
         None => global.ask(LinkList {}, list),
+        Some(LinksVerb::Update { id }) => global.ask(LinkUpdate { id }, |link: &ClientLinkDoc| {
+            format!("The link shows the latest versions of its {}.\n", counted(link.files, "file", "files"))
+        }),
         Some(LinksVerb::End { id }) => {
             global.ask(LinkEnd { id }, |_: &ClientLinksDoc| "The link does not work any more.\n".into())
         }
@@ -109,5 +117,13 @@ fn list(document: &ClientLinksDoc) -> String {
         ("until", Left),
         ("link", Left),
     ];
+    let outdated = |link: &ClientLinkDoc| {
+        format!(
+            "{} a newer version than the client sees. To show it: safelight links update {}\n",
+            counted(link.outdated, "file has", "files have"),
+            plain(&link.id)
+        )
+    };
     table(&head, document.links.iter().map(row))
+        + &document.links.iter().filter(|link| link.outdated > 0).map(outdated).collect::<String>()
 }

@@ -16,6 +16,7 @@ mod files;
 mod find;
 mod help;
 mod here;
+mod history;
 mod home;
 mod inbox;
 mod ingest;
@@ -58,6 +59,7 @@ mod shoots;
 mod status;
 mod support_bundle;
 mod table;
+mod takeover;
 #[cfg(test)]
 mod tests;
 mod trash;

@@ -18,7 +18,7 @@ use super::nodes::nodes_table;
 use super::output::Shown;
 use super::question::{ask_for, say};
 use super::restore::{came_back, hand_over, note_owner};
-use super::{phrase, values};
+use super::{phrase, takeover, values};
 
 /// What to do when files did not come back and computers did not answer.
 const MISSING_PIECES: &str = "\
@@ -51,10 +51,13 @@ pub struct RecoverArgs {
     /// Name folders and files by this, not as on the card; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE", requires = "to")]
     name_template: Option<Template>,
+    /// The old studio was stolen: do not take over its links, people, alerts and certificate authority
+    #[arg(long)]
+    stolen: bool,
 }
 
 pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let RecoverArgs { phrase_file, mut peers, node, to, name_template } = args;
+    let RecoverArgs { phrase_file, mut peers, node, to, name_template, stolen } = args;
     if phrase_file.is_none() && !global.asks() {
         return Err(Failure::usage("this needs the recovery phrase; nothing was made")
             .next("safelight recover --phrase-file FILE --peer HOST"));
@@ -74,7 +77,7 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         peers.extend(ask_for(question, None, address)?);
     }
     let plan = node.plan(global)?;
-    let recovery = Recovery { home: global.home()?, plan, peers, to: to.clone(), name_template };
+    let recovery = Recovery { home: global.home()?, plan, peers, to: to.clone(), name_template, stolen };
     let outcome = attend(global.timeout, |reporter| {
         block_on(async {
             let recovered = bring_back(recovery, &phrase, reporter).await?;
@@ -93,6 +96,7 @@ pub(super) fn page(document: &RecoverDoc) -> String {
     if document.restored.files > 0 || !document.restored.files_failed.is_empty() {
         text.push_str(&came_back(&document.restored));
     }
+    text.extend(document.takeover.as_ref().map(takeover::page));
     if !document.silent.is_empty() {
         text.push_str(&format!("\nThese computers did not answer:\n{}", nodes_table(&document.silent)));
         if !document.restored.files_failed.is_empty() {

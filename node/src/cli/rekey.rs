@@ -35,6 +35,7 @@ pub(super) fn page(document: &RekeyDoc) -> String {
          Whoever has a copy of the old data folder can still read photos on drives that they have, and gets nothing more from \
          yours.\n\
          Codes from `safelight invite` that were made here and not used yet are void.\n\
+         Client links and signed-in browsers go on working, also for whoever has that copy. To end them: safelight lockout\n\
          Next: safelight run\n\
          Then look through `safelight trash` for what you did not delete, and print a new page with `safelight kit`.\n",
         plain(&short(&document.former))

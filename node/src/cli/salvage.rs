@@ -1,12 +1,14 @@
 //! `salvage`: photos come back from bare drives.
 
+use super::history::TimeArgs;
+use safelight_library::folders::FolderChoice;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::parse_phrase;
 use safelight_common::Failure;
 use safelight_library::naming::template::Template;
-use safelight_library::salvage::salvage as read_drives;
+use safelight_library::salvage::{Wanted, salvage as read_drives};
 
 use super::args::GlobalArgs;
 use super::here::attend;
@@ -32,14 +34,27 @@ pub struct SalvageArgs {
     /// Name folders and files by this, not as on the card; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
+    #[command(flatten)]
+    time: TimeArgs,
+    /// Not shoots, but this working, watched or imported folder with its own paths
+    #[arg(long, value_name = "FOLDER", conflicts_with = "name_template")]
+    folder: Option<String>,
+    /// All such folders, each in a folder of its own
+    #[arg(long, conflicts_with_all = ["folder", "name_template"])]
+    folders: bool,
 }
 
 pub fn salvage(args: SalvageArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let SalvageArgs { dirs, phrase_file, to, name_template } = args;
+    let SalvageArgs { dirs, phrase_file, to, name_template, time: TimeArgs { as_of }, folder, folders } =
+        args;
+    let wanted = match folders || folder.is_some() {
+        true => Wanted::Folders(FolderChoice { folder, from: None, as_of }),
+        false => Wanted::Shoots(name_template.clone(), as_of),
+    };
     let phrase = parse_phrase(&phrase::read(&phrase_file)?)?;
     let outcome = attend(global.timeout, |reporter| {
         name_template.iter().for_each(|template| reporter.notice(template.explained()));
-        read_drives(&dirs, &phrase, &to, name_template.as_ref(), reporter)
+        read_drives(&dirs, &phrase, &to, &wanted, reporter)
     })?;
     Ok(Shown::new(outcome.encode(), page).with(|document| note_owner(document, &to)))
 }

@@ -1,11 +1,13 @@
 //! `watch`: folders whose new files are taken in by themselves.
 
+use super::history::paths;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::{Subcommand, ValueHint};
 use safelight_commands::watch::{
-    LeftOutDoc, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList, WatchRemove, WatchedDoc,
+    AcceptedDoc, LeftOutDoc, WatchAccept, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList,
+    WatchRemove, WatchedDoc,
 };
 use safelight_common::Failure;
 use safelight_common::units::{counted, number, plain};
@@ -51,6 +53,12 @@ pub enum WatchVerb {
         #[arg(value_name = "PATH", value_hint = ValueHint::AnyPath)]
         paths: Vec<PathBuf>,
     },
+    /// After an alarm about damaged photos: say that you meant the changes, so that they are taken in
+    Accept {
+        /// The folder [default: all with an alarm]
+        #[arg(value_name = "FOLDER", value_hint = ValueHint::DirPath)]
+        folder: Option<PathBuf>,
+    },
     /// List the watched folders
     List,
     /// Watch a folder no more; what was taken in stays
@@ -63,6 +71,16 @@ pub enum WatchVerb {
 
 pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
+        WatchVerb::Accept { folder } => {
+            let folder =
+                folder.as_deref().map(absolute).transpose()?.map(|path| path.as_path().display().to_string());
+            global.ask(WatchAccept { folder }, |done: &AcceptedDoc| match done.folders.is_empty() {
+                true => "There is no alarm to answer.\n".into(),
+                false => {
+                    paths("Changes are taken in again, and the last good moment is kept, in", &done.folders)
+                }
+            })
+        }
         WatchVerb::Add { folder, shoot, name_template } => {
             let path = absolute(&folder)?;
             let name = path.as_path().file_name().unwrap_or_default().to_string_lossy().into_owned();

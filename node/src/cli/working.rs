@@ -1,9 +1,12 @@
 //! `working`: the working folder.
 
+use super::history::{TimeArgs, never_kept, paths};
 use clap::{Args, Subcommand};
-use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
+use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
 use safelight_common::Failure;
+use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::{bytes, counted, plain};
+use safelight_library::folders::back::ChangesDoc;
 use safelight_library::watches::missing_question;
 use safelight_library::working::fill::CopiedDoc;
 
@@ -21,11 +24,22 @@ pub struct WorkingArgs {
 
 #[derive(Debug, Subcommand)]
 enum WorkingVerb {
-    /// Put a whole shoot there, or bring back the files that are missing
+    /// Put a whole shoot there, bring back the files that are missing, or go back to an earlier time
     Restore {
         /// The shoot, by name or id
-        #[arg(value_parser = values::shoot, add = complete::shoots())]
+        #[arg(value_parser = values::shoot, add = complete::shoots(), conflicts_with_all = ["first", "as_of", "from", "dry_run"])]
         shoot: Option<String>,
+        /// This shoot before the others; may be given several times
+        #[arg(long, value_name = "SHOOT", value_parser = values::shoot, add = complete::shoots())]
+        first: Vec<String>,
+        #[command(flatten)]
+        time: TimeArgs,
+        /// As the working folder of this other computer was
+        #[arg(long, value_name = "COMPUTER")]
+        from: Option<String>,
+        /// Only show what would change
+        #[arg(long)]
+        dry_run: bool,
     },
     /// Say that you removed the missing files on purpose; the library keeps them
     Forget,
@@ -33,14 +47,50 @@ enum WorkingVerb {
 
 pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let first = args.verb.map(|verb| match verb {
-        WorkingVerb::Restore { shoot } => shoot.map_or(WorkingStep::RestoreMissing, WorkingStep::Shoot),
+        WorkingVerb::Restore { shoot: Some(shoot), .. } => WorkingStep::Shoot(shoot),
+        WorkingVerb::Restore { first, time, from, dry_run, .. } => {
+            WorkingStep::Restore(WorkingRestore { first, as_of: time.as_of, from, dry_run })
+        }
         WorkingVerb::Forget => WorkingStep::ForgetMissing,
     });
-    global.ask(Working { first }, page)
+    let is_preview = matches!(first, Some(WorkingStep::Restore(WorkingRestore { dry_run: true, .. })));
+    global.ask(Working { first }, if is_preview { preview } else { page })
+}
+
+const UNAVAILABLE: &str = "Deleted from the library, so they cannot come back";
+
+fn preview(working: &WorkingDoc) -> String {
+    let Some(changes) = &working.changes else { return String::new() };
+    let lists = [
+        ("Would come back", &changes.added),
+        ("Would become as they were", &changes.replaced),
+        ("Would be taken out of the folder; the library keeps them", &changes.removed),
+        ("Would be set aside in the folder, since the library does not have them", &changes.set_aside),
+        (UNAVAILABLE, &changes.unavailable),
+    ];
+    match lists.map(|(heading, list)| paths(heading, list)).concat() {
+        nothing if nothing.is_empty() => "No file would change.\n".into(),
+        text => text + "Nothing was changed.\n",
+    }
+}
+
+fn went_back(changes: &ChangesDoc) -> String {
+    let [added, replaced, removed, aside] =
+        [&changes.added, &changes.replaced, &changes.removed, &changes.set_aside]
+            .map(|list| counted(list.len() as u64, "file", "files"));
+    let mut text = format!(
+        "Going back: {added} added, {replaced} replaced, {removed} taken out. The library keeps what was there.\n"
+    );
+    text.extend(changes.set_aside.first().map(|_| {
+        format!("Moved to {SET_ASIDE} in the folder, since the library does not have them: {aside}.\n")
+    }));
+    text + &paths(UNAVAILABLE, &changes.unavailable)
 }
 
 fn page(working: &WorkingDoc) -> String {
-    let mut text: String = working.copied.iter().map(copied).collect();
+    let mut text: String =
+        working.changes.iter().map(went_back).chain(working.copied.iter().map(copied)).collect();
+    text += &never_kept(&working.left_out);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
     text += &format!("The working folder {folder} has {files} of the library ({size}).\n");

@@ -36,6 +36,8 @@ const LOCK: &str = "lock";
 const CACHE: &str = "cache";
 /// Files from phones and browsers, until they are taken in.
 const LANDING: &str = "landing";
+/// Copies of editing programs' catalogs, while they are taken in.
+const SCRATCH: &str = "scratch";
 /// The catalog blobs of every roll.
 const CATALOGS: &str = "catalogs";
 
@@ -226,6 +228,11 @@ impl Home {
     /// The folder of received files.
     pub fn landing(&self) -> PathBuf {
         self.dir.join(LANDING)
+    }
+
+    /// The folder of files that are needed for a moment.
+    pub fn scratch(&self) -> PathBuf {
+        self.dir.join(SCRATCH)
     }
 
     /// The folder of catalog blobs.

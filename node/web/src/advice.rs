@@ -34,11 +34,14 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Undelete => ("Take photos back", "/trash"),
         Restore | RestoreAll => ("Bring photos back", "/recover"),
         EndLink => ("See your links", "/links"),
+        History | RestoreFolder { .. } | RestoreWorking => ("Bring files back", "/recover/history"),
+        AcceptChanges => ("Accept the changes", "/recover/history"),
+        Versions { .. } => ("See your shoots", "/shoots"),
         Config | Setting { .. } | Announce | AnnouncePort => ("Change the setting", "/settings/all"),
         People => ("See who has access", "/settings/access"),
         CheckPhrase => ("Check the words", "/settings/phrase"),
         Alerts | AddAlert | RemoveAlert | TestAlerts => ("See your alerts", "/settings/alerts"),
-        Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | RestoreWorking => {
+        Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {
             ("See the folders", "/settings/folders")
         }
         _ => return None,

@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 
-use super::Extent;
+use super::{Extent, Identity};
 use crate::id::RollId;
 use crate::limit::{DETAIL_BYTES, PART_BYTES_MAX, THUMBNAIL_BYTES};
 use crate::schema::CatalogDetails;
@@ -41,6 +41,10 @@ pub struct Details {
     pub moved_from: Option<(RollId, u32)>,
     /// Its path is a name that the shoot gave, not a card: it belongs to the files of that very name.
     pub is_edit: bool,
+    /// Stands for the card or folder that it came from. Nothing where a version before 0.3.0 wrote the entry.
+    pub source: Option<u64>,
+    /// Nothing where such a version or a vault wrote it.
+    pub identity: Option<Identity>,
 }
 
 /// Checksums that other programs ask for.
@@ -98,14 +102,16 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 232;
-    /// Bytes that any take in a catalog at most.
+    const NUMBERS_BYTES: usize = 242;
+    /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES;
 
     /// Bytes that these take in a catalog at most, whatever thumbnail they get.
     pub fn catalog_bytes(&self) -> usize {
         let texts = [&self.camera, &self.serial, &self.lens, &self.client, &self.photographer, &self.card];
-        Self::NUMBERS_BYTES + texts.iter().map(|text| text.len().min(DETAIL_BYTES)).sum::<usize>()
+        Self::NUMBERS_BYTES
+            + self.identity.as_ref().map_or(0, Identity::catalog_bytes)
+            + texts.iter().map(|text| text.len().min(DETAIL_BYTES)).sum::<usize>()
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -135,6 +141,8 @@ impl Details {
             card: bounded(&self.card),
             moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
             is_edit: self.is_edit,
+            source: self.source,
+            identity: self.identity.as_ref().map(Identity::to_message),
             moved_from_place: self.moved_from.map_or(0, |(_, place)| place),
         };
         message.encode_to_vec()
@@ -169,6 +177,8 @@ impl Details {
             photographer: bounded(&told.photographer),
             card: bounded(&told.card),
             is_edit: told.is_edit,
+            source: told.source,
+            identity: told.identity.and_then(Identity::from_message),
             moved_from: RollId::from_slice(&told.moved_from_roll)
                 .ok()
                 .map(|roll| (roll, told.moved_from_place)),
@@ -183,6 +193,8 @@ fn bounded(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catalog::Counts;
+    use crate::id::FileId;
 
     fn longest() -> Details {
         let text = "é".repeat(DETAIL_BYTES / 2);
@@ -211,6 +223,15 @@ mod tests {
             photographer: text.clone(),
             card: text,
             is_edit: true,
+            source: Some(u64::MAX),
+            identity: Some(Identity {
+                file: FileId([3; 16]),
+                photo: FileId([4; 16]),
+                name: vec![b'n'; 200],
+                number: u32::MAX,
+                counts: Counts::default().with(0, 1).with(u64::MAX, u32::MAX),
+                displaces: true,
+            }),
             moved_from: Some((RollId([2; 32]), 65_535)),
         }
     }

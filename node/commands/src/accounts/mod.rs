@@ -71,6 +71,28 @@ impl Roster {
         self.sessions.insert(0, Session { cookie_hash: hashed(cookie), person, expires_ms });
     }
 
+    /// What another computer can take over: a session without a person is one of this computer's own browser.
+    pub fn portable(&self) -> Self {
+        Self {
+            people: self.people.clone(),
+            sessions: self.sessions.iter().filter(|session| session.person.is_some()).cloned().collect(),
+        }
+    }
+
+    /// Adds the people of another roster that are not known here, with their sessions.
+    pub fn adopt(&mut self, mut other: Self) {
+        self.people.iter().for_each(|known| {
+            other.remove(&known.name);
+        });
+        self.people.append(&mut other.people);
+        self.sessions.append(&mut other.sessions);
+    }
+
+    /// Signs all browsers out; how many there were.
+    pub fn sign_all_out(&mut self) -> usize {
+        std::mem::take(&mut self.sessions).len()
+    }
+
     pub fn sign_out(&mut self, cookie: &str) {
         self.sessions.retain(|session| session.cookie_hash != hashed(cookie));
     }

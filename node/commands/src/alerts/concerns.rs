@@ -55,6 +55,7 @@ impl Picture<'_> {
         }
         all.extend(self.cards.iter().map(|card| one(Kind::CardSafe, &card.number.to_string())));
         all.extend((self.status.not_backed_up.files > 0).then(|| one(Kind::FilesNotBackedUp, self.me)));
+        all.extend(self.status.damaged_folders.first().map(|_| one(Kind::FolderDamaged, self.me)));
         if self.is_studio {
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
@@ -120,6 +121,12 @@ impl Picture<'_> {
             Kind::DrillFailed => self.of_drill(due),
             Kind::CardSafe => self.of_card(due),
             Kind::FilesNotBackedUp => (String::new(), self.of_backlog()),
+            Kind::FolderDamaged => match self.status.damaged_folders.first() {
+                Some(alarm) => (String::new(), sentence(&alarm.advice())),
+                None => {
+                    (String::new(), format!("Changes in your folders are backed up again. {}", self.photos()))
+                }
+            },
             Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
         };
         Line { event: due.id.kind, about, phase: due.phase, text }

@@ -28,6 +28,8 @@ pub enum Kind {
     CardSafe,
     /// Files that were handed to a computer are not in the library.
     FilesNotBackedUp,
+    /// Many photos of a working or watched folder stopped being photos.
+    FolderDamaged,
 }
 
 impl Kind {
@@ -38,7 +40,7 @@ impl Kind {
 
     /// Other computers find out, too.
     pub fn is_shared(self) -> bool {
-        !matches!(self, Self::CardSafe | Self::FilesNotBackedUp)
+        !matches!(self, Self::CardSafe | Self::FilesNotBackedUp | Self::FolderDamaged)
     }
 
     /// Only studios find out: what a vault says of it is not true.
@@ -48,7 +50,14 @@ impl Kind {
 
     /// Photos are in danger, or soon may be.
     pub fn is_urgent(self) -> bool {
-        matches!(self, Self::ShootAtRisk | Self::DrillFailed | Self::DriveFailing | Self::FilesNotBackedUp)
+        matches!(
+            self,
+            Self::ShootAtRisk
+                | Self::DrillFailed
+                | Self::DriveFailing
+                | Self::FilesNotBackedUp
+                | Self::FolderDamaged
+        )
     }
 
     /// So long it has to last before people are told, milliseconds.

@@ -1,5 +1,6 @@
 //! Takes in an archive, folder by folder. Each stays in the backlog until all of it is in.
 
+use safelight_library::folders::import::record_import;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -88,6 +89,17 @@ impl Action for ArchiveImport {
             if let Err(failure) = self.take_in(&app.library, folder, &mut taken, reporter).await {
                 app.backlog.report(folders[at..].iter().map(|rest| gaps(rest, false)).collect()).await;
                 return Err(broke_off(failure, taken.shoots.len() as u64));
+            }
+        }
+        let shoots: Vec<_> =
+            folders.iter().map(|one| (one.folder.path.clone(), one.folder.shoot.clone())).collect();
+        for top in &self.paths {
+            if let Err(failure) = record_import(&app.engine, top.as_path().to_owned(), &shoots).await {
+                reporter.notice(format!(
+                    "The photos are stored, but not how the folders of {} lie: {}",
+                    top.as_path().display(),
+                    failure.message
+                ));
             }
         }
         Ok(Outcome::judged(taken.files_failed.is_empty() && taken.not_safe.is_empty(), taken))

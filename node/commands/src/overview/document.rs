@@ -5,6 +5,7 @@ use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::drill::document::CertificateDoc;
+use safelight_library::folders::alarm::Alarm;
 use safelight_library::risk::RiskDoc;
 use safelight_library::shoots::ShootDoc;
 use schemars::JsonSchema;
@@ -65,6 +66,9 @@ pub struct StatusDoc {
     /// Whether people still have the recovery phrase; null on a vault.
     #[serde(default)]
     pub phrase: Option<PhraseDoc>,
+    /// Folders in which many photos were damaged, and from which nothing is taken in until people decide.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub damaged_folders: Vec<Alarm>,
 }
 
 /// A computer or a drive that does not answer.

@@ -67,6 +67,7 @@ pub fn status(
         not_backed_up: BacklogDoc::default(),
         home: None,
         phrase: None,
+        damaged_folders: Vec::new(),
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
     })
 }

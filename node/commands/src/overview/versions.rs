@@ -18,7 +18,7 @@ pub fn behind(nodes: &[NodeDoc]) -> Option<String> {
     ))
 }
 
-fn numbers(version: &str) -> Option<[u64; 3]> {
+pub fn numbers(version: &str) -> Option<[u64; 3]> {
     let mut parts = version.split('.').map(|part| part.parse().ok());
     Some([parts.next()??, parts.next()??, parts.next()??])
 }

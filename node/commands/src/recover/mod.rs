@@ -3,13 +3,18 @@
 mod error;
 mod survivor;
 
+use crate::accounts::People;
+use crate::alerts::event::Marker;
+use crate::alerts::notifier::Notifier;
+use crate::takeover::{Heir, Takeover, TakeoverDoc};
+use safelight_library::journal::read_new;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use safelight_common::units::counted;
-use safelight_common::{Failure, NodeError, Progress, Reporter, Step, random};
+use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, random};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
@@ -52,6 +57,9 @@ pub struct RecoverDoc {
     /// How fresh the picture is: "as of Tuesday 14:02, 3 of 4 members".
     #[serde(default)]
     pub as_of: Option<String>,
+    /// What was taken over from the studio that this computer replaces.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub takeover: Option<TakeoverDoc>,
 }
 
 /// Between two looks at how far it is.
@@ -78,6 +86,8 @@ pub struct Recovery {
     pub to: Option<PathBuf>,
     /// How they are named there, if not as on their cards.
     pub name_template: Option<Template>,
+    /// The old studio was stolen, so its secrets are not taken over.
+    pub stolen: bool,
 }
 
 /// What came of it.
@@ -95,7 +105,7 @@ pub async fn recover(
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let Recovery { home, plan, peers, to, name_template } = recovery;
+    let Recovery { home, plan, peers, to, name_template, stolen } = recovery;
     // An attempt that broke off made the home first, then its volumes.
     check(&home, &plan, &Reusable::Joined(phrase.library()))?;
     to.as_deref().map_or(Ok(()), check_target)?;
@@ -113,21 +123,47 @@ pub async fn recover(
     let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
     let started = start(&made, listen).await;
-    let running = started.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    let outcome =
-        gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await;
-    running.stop(|| ()).await;
-    let (restored, complete, silent, as_of) = outcome?;
+    let (running, opened) =
+        started.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let outcome = async {
+        let gathered =
+            gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await?;
+        Ok::<_, Failure>((gathered, take_over(&opened, &made, stolen, reporter).await))
+    };
+    let outcome = outcome.await;
+    running.stop(move || drop(opened)).await;
+    let ((restored, complete, silent, as_of), takeover) = outcome?;
     let (library, node) = (phrase.library().to_string(), me.to_string());
-    Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of }, complete })
+    Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
 }
 
 /// Starts the new node without alerts and pages, of which it has none yet.
-async fn start(home: &Home, listen: Vec<SocketAddr>) -> Result<Running, StartError> {
+async fn start(home: &Home, listen: Vec<SocketAddr>) -> Result<(Running, Arc<Library>), StartError> {
     let mut running = Running::start(Loaded::load(home).await?, listen, None, Box::new(Vec::new)).await?;
     let library = Library::open(&running.engine, home, drop).await?;
     workers::spawn(&mut running.tasks, &library);
-    Ok(running)
+    Ok((running, library))
+}
+
+/// The photos are back whatever comes of this, so a failure is only told.
+async fn take_over(
+    library: &Arc<Library>,
+    home: &Home,
+    stolen: bool,
+    reporter: &Reporter,
+) -> Option<TakeoverDoc> {
+    let (dir, marker) = (home.dir().to_owned(), Marker::new(&library.library_id, None));
+    let (people, notifier) = (
+        People::new(Arc::clone(&library.store)),
+        Arc::new(blocking(move || Notifier::open(&dir, marker)).await),
+    );
+    let taken = Takeover { stolen, ..Takeover::default() }
+        .run(Heir { library, people: &people, notifier: &notifier })
+        .await;
+    if let Some(failure) = taken.as_ref().err().filter(|failure| failure.code != "no-set-up") {
+        reporter.notice(format!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
+    }
+    taken.ok()
 }
 
 type Gathered = (RestoreDoc, bool, Vec<NodeDoc>, Option<String>);
@@ -146,6 +182,8 @@ async fn gather_and_restore(
         hear(engine, peer, reporter).await?;
     }
     let met = Instant::now();
+    // It has the names of shoots.
+    read_new(engine).await?;
     let as_of = as_of(engine).await?;
     let (restored, complete) = match to {
         Some(to) => {

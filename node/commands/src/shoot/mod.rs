@@ -2,9 +2,10 @@
 //!
 //! New lists of files refer to the bytes where they lie. Once these lists are as safe as the old ones, the files are deleted in
 //! the old shoot. So every version of Safelight sees the move, and until then the files are in both.
+//! A rename mostly needs none of that: see `rename`.
 
 mod lists;
-mod together;
+mod rename;
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -16,9 +17,9 @@ use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;
 use safelight_library::Library;
-use safelight_library::catalogs::wait_for_catalogs;
+use safelight_library::catalogs::{measure_deleted, wait_for_catalogs};
 use safelight_library::deletions::pending::{self, MoveError, PendingMove};
-use safelight_library::ingest::{Shoot, find_or_name, new_rng};
+use safelight_library::ingest::{Shoot, find_or_name, new_rng, shoot_name};
 use safelight_library::listing::date::{Date, Period, millis};
 use safelight_library::listing::groups::groups;
 use safelight_library::listing::{Listed, Listing, shown};
@@ -100,15 +101,20 @@ impl Action for ShootMove {
         studio_only(app, "move photos between shoots")?;
         app.home.take_photos()?;
         let waiting = pending::finish(app).await?;
+        measure_deleted(&app.engine).await?;
         let (from, known) = self.ends(&list_shoots(&app.engine).await?)?;
+        if let Some(name) = from.name.as_deref().filter(|_| self.how == Move::Rename && waiting.is_empty()) {
+            let (shoot, into) = (normal_name(name), shoot_name(&self.into)?);
+            if rename::by_journal(app, &shoot, &into, reporter).await? {
+                let done =
+                    ShootMoveDoc { shoot, into, files: from.files(), bytes: from.bytes(), pending: false };
+                return follow(app, &done).await.map(|()| Outcome::done(done));
+            }
+        }
         let catalogs = wait_for_catalogs(&app.engine, &from.rolls, reporter).await?;
         let listing = Listing::of(&app.engine, &from, catalogs).await?;
         let (how, shown) = (self.how.clone(), shown(&from));
-        let (chosen, sets) = blocking(move || {
-            let files: Vec<_> = listing.files(shown).collect();
-            how.choose(&files).map(|chosen| (chosen, together::sets(&files)))
-        })
-        .await?;
+        let chosen = blocking(move || how.choose(&listing.files(shown).collect::<Vec<_>>())).await?;
         let begun = begun_before(waiting, &chosen, known.as_ref())?;
         let mut into =
             find_or_name(&app.engine, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
@@ -130,16 +136,16 @@ impl Action for ShootMove {
                         from.rolls.iter().filter(|roll| roll.files == 0).map(|roll| roll.roll.0).collect()
                     }
                 };
-                let lists = lists::write(&app.engine, &from, &chosen, &sets, &into, reporter).await?;
+                let lists =
+                    lists::write(&app.engine, &from, &chosen, &into, self.how == Move::Rename, reporter)
+                        .await?;
                 let new = PendingMove { lists, pieces };
                 new.begin(app).await?;
                 new
             }
         };
         if !is_split {
-            follow_in_watches(app, &done).await?;
-            landing::follow(app, &done.shoot, &done.into).await?;
-            links::follow(app, &done.shoot, &done.into).await?;
+            follow(app, &done).await?;
         }
         let pending = !finishes_soon(app, &begun, &done, reporter).await?;
         if pending {
@@ -270,7 +276,13 @@ async fn carry_rule(
     Ok(())
 }
 
-/// What this computer watches for the old shoot goes to the new one.
+/// What this computer does for the old shoot goes to the new one.
+async fn follow(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
+    follow_in_watches(library, moved).await?;
+    landing::follow(library, &moved.shoot, &moved.into).await?;
+    links::follow(library, &moved.shoot, &moved.into).await
+}
+
 async fn follow_in_watches(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
     WatchSettings::change(&library.watches, &library.store, |WatchSettings { folders, cards }| {
         let of_cards = cards.iter_mut().flat_map(|cards| &mut cards.shoot);

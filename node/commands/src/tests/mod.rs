@@ -141,6 +141,7 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        damaged_folders: Vec::new(),
         library: "11".into(),
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,
@@ -423,6 +424,7 @@ fn inbox() {
 #[test]
 fn restore_and_recover() {
     let restored = RestoreDoc {
+        left_out: Vec::new(),
         files: 1,
         bytes: 2,
         files_failed: vec![],
@@ -438,8 +440,14 @@ fn restore_and_recover() {
         "renamed": [], "files_kept": 0,
     });
     same(&restored, contract.clone());
-    let recovered =
-        RecoverDoc { restored, library: "11".into(), node: "0a".into(), silent: vec![], as_of: None };
+    let recovered = RecoverDoc {
+        takeover: None,
+        restored,
+        library: "11".into(),
+        node: "0a".into(),
+        silent: vec![],
+        as_of: None,
+    };
     contract["library"] = "11".into();
     contract["node"] = "0a".into();
     contract["silent"] = json!([]);

@@ -69,6 +69,8 @@ fn commands_there_and_back() {
     let text = there_and_back(Command::RuleSet(RuleSet { rule, spend_percent: Some(200), shoot: None }));
     assert!(text.contains(r#""rule":"3-2-1 full""#), "{text}");
     there_and_back(Command::Restore(Restore {
+        latest: false,
+        as_of: None,
         first: Vec::new(),
         what: Selection::All,
         to: PathBuf::from("/tmp/back").into(),

@@ -160,6 +160,7 @@ mod tests {
             ingested_ms: 1,
             entries,
             repeats: vec![],
+            journal: Vec::new(),
         }
     }
 

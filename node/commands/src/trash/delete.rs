@@ -1,12 +1,14 @@
 //! `delete`: photos go to the trash.
 
+use safelight_common::units::counted;
+use safelight_library::folders::contents::lost_to_histories;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter};
+use safelight_common::{Content, Failure, Outcome, Places, Reporter};
 use safelight_core::event::Event;
 use safelight_engine::{Engine, rights};
-use safelight_library::catalogs::{self, wait_for_catalogs};
+use safelight_library::catalogs::{self, local_catalogs, wait_for_catalogs};
 use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{self, ShootView};
@@ -39,20 +41,44 @@ impl Action for Delete {
         let _one = CHANGE_LOCK.lock().await;
         catalogs::measure_deleted(engine).await?;
         let found = shoots::shoot_of(engine, self.shoot).await?;
-        let (bodies, files, bytes, all_found) = match self.paths.is_empty() {
+        let (bodies, files, bytes, all_found, only) = match self.paths.is_empty() {
             true => {
                 let rolls = found.rolls.iter().map(|roll| trash_whole_roll(roll.roll));
-                (rolls.collect(), found.files(), found.bytes(), true)
+                (rolls.collect(), found.files(), found.bytes(), true, None)
             }
             false => {
                 let lists = wait_for_catalogs(engine, &found.rolls, reporter).await?;
                 let listing = Listing::of(engine, &found, lists).await?;
                 let (chosen, missing) = choose(&found, &listing, &self.paths, shown(&found))?;
                 missing.iter().for_each(|missing| reporter.notice(missing));
-                (deleting(engine, &found, &chosen).await?, chosen.files, chosen.bytes, missing.is_empty())
+                (
+                    deleting(engine, &found, &chosen).await?,
+                    chosen.files,
+                    chosen.bytes,
+                    missing.is_empty(),
+                    Some(Places(chosen.only_places())),
+                )
             }
         };
+        let is_shown = shown(&found);
+        let is_going = |roll: &RollId, place| {
+            only.as_ref().map_or_else(|| is_shown(roll, place), |only| only.has(roll, place))
+        };
+        let lists = local_catalogs(engine, &found.rolls).await?;
+        let lines = lists.iter().flat_map(|(roll, list)| {
+            (0..).zip(&list.entries).map(move |(place, entry)| (roll, place, entry))
+        });
+        let contents = lines
+            .filter(|(roll, place, _)| is_going(roll, *place))
+            .map(|(.., entry)| Content::of(entry))
+            .collect();
         let document = discard(engine, found, bodies, (files, bytes)).await?;
+        for (folder, files) in lost_to_histories(engine, contents).await.unwrap_or_default() {
+            reporter.notice(format!(
+"{} also in the history of {folder}. Going back to an earlier day will not bring back what is deleted.",
+counted(files, "of these files is", "of these files are")
+));
+        }
         Ok(Outcome::judged(all_found, document))
     }
 }

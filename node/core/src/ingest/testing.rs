@@ -93,6 +93,7 @@ pub(crate) fn make(files: Vec<Vec<u8>>, k: u8, n: u8, unit: u32) -> Made {
         ingested_ms: 1_000,
         entries,
         repeats: vec![],
+        journal: Vec::new(),
     };
     let summary = encoder.finish(&catalog, &mut write).expect("in bounds");
     for (shard, finished) in shards.iter_mut().zip(&summary.shards) {

@@ -1,6 +1,7 @@
 //! Certificates: what the last rehearsal of a site's loss came to.
 
 use safelight_proto::id::NodeId;
+use safelight_proto::journal::is_journal;
 use safelight_proto::record::{Body, Drill, Hlc, Key};
 use safelight_proto::vocabulary::Site;
 
@@ -48,7 +49,7 @@ impl Manifest {
     /// Sums up the library's undeleted content.
     pub fn standing(&self) -> Standing {
         let mut standing = Standing::default();
-        for (roll, _) in self.rolls().filter(|(roll, _)| self.is_shown(roll)) {
+        for (roll, _) in self.rolls().filter(|(roll, _)| self.is_shown(roll) && !is_journal(roll.shoot)) {
             let said = self.roll_timestamp(&roll.roll).unwrap_or_default();
             standing.oldest = if standing.rolls == 0 { said } else { standing.oldest.min(said) };
             standing.newest = standing.newest.max(said);

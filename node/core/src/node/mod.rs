@@ -180,6 +180,7 @@ impl Router {
                 state.keep_new(shards, bodies);
             }
             Event::Measured(roll, measure) => state.set_measure(roll, measure),
+            Event::Renamed(names) => state.rename(names),
             Event::Brought(shards) => state.keep(shards),
             Event::Pulled { want, outcome } => {
                 if outcome.is_err() {

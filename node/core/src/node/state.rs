@@ -3,6 +3,7 @@
 //! [`State`] is read-only outside this module: `view/` adds queries through its accessors. The event router changes it with
 //! a [`Writer`]; a duty gets a [`Context`], which offers only the changes that this duty was granted.
 
+use safelight_proto::id::ShootId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 
@@ -241,6 +242,12 @@ impl<'a> Writer<'a> {
     pub(super) fn configure(&mut self, settings: Settings) {
         self.state.settings = settings;
         self.state.mark_all();
+    }
+
+    pub(super) fn rename(&mut self, names: Vec<(ShootId, String)>) {
+        for (shoot, name) in names {
+            self.state.derived.shoot_names.insert(shoot, Some(name));
+        }
     }
 
     pub(super) fn set_measure(&mut self, roll: RollId, measure: Measure) {

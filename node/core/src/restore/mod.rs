@@ -2,16 +2,13 @@
 //!
 //! [`RollReader`] knows which stripes and units a range of plaintext needs, decodes them and opens their segments;
 //! nothing leaves it that was not authenticated. [`Rebuilder`] makes shards of other shards and needs no key. [`salvage`]
-//! does the same from bare shard files, damaged ones too, with nothing but the reading key. [`names`] says what the files
-//! are called.
+//! does the same from bare shard files, damaged ones too, with nothing but the reading key.
 
 mod reader;
 
 mod catalog;
 
 mod rebuild;
-
-pub mod names;
 
 pub mod salvage;
 

@@ -18,6 +18,8 @@ pub(crate) const ACME: &str = "web.acme";
 pub(crate) const ACME_TRUST: &str = "web.acme.trust";
 pub const GATEWAY: &str = "web.gateway";
 pub const GATEWAY_LISTEN: &str = "gateway.listen";
+/// In the store: the last gateway and its welcome, so that links can be made while it is away.
+pub const WELCOME: &str = "known.web.gateway";
 pub(crate) const GATEWAY_ADDRESS: &str = "gateway.address";
 /// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
 const SETUP_HOST: &str = "web.setup-host";

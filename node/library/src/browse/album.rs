@@ -1,11 +1,13 @@
 //! The files of a shoot in memory, for whoever asks for them one by one: pages, links, WebDAV.
 
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use safelight_common::{Failure, blocking};
+use safelight_core::files::{is_litter, split, with_mark};
 use safelight_engine::Engine;
 use safelight_engine::resolve::NameError;
 use safelight_engine::rights::RightsError;
@@ -36,7 +38,7 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
     }
     let (albums, key, began) = (&library.cache.albums, shoot.to_owned(), Instant::now());
     while began.elapsed() < LIST_PATIENCE {
-        let version = library.core.ask(|node| node.manifest().version()).await?;
+        let version = library.core.ask(|node| node.manifest().version()).await? + library.names.version();
         let is_fresh = |album: &Arc<Album>| album.version.load(Ordering::Relaxed) == version;
         if let Some(album) = albums.kept.get(&key).filter(is_fresh) {
             return Ok(Some(album));
@@ -71,12 +73,15 @@ async fn view(engine: &Arc<Engine>, text: &str) -> Result<Option<ShootView>, Fai
 
 impl Album {
     fn new(shoot: ShootView, listing: &Listing, version: u64) -> Self {
-        let mut listed: Vec<Listed<'_>> = listing.files(shown(&shoot)).collect();
+        let mut listed: Vec<Listed<'_>> =
+            listing.files(shown(&shoot)).filter(|file| !is_litter(file.path)).collect();
         listed.sort_by(|a, b| (&a.name, a.path).cmp(&(&b.name, b.path)));
         let file = |file: &Listed<'_>| AlbumFile {
             name: file.name.clone(),
             entry: file.entry().clone(),
             is_earlier: file.is_earlier,
+            file_name: listing.latest_name(file),
+            file: file.file,
             ingested_ms: file.places[0].ingested_ms,
             photo: 0,
             places: file.places.iter().map(|place| parts(place.roll, place.entry)).collect(),
@@ -86,7 +91,7 @@ impl Album {
         for group in groups(&listed) {
             group.iter().for_each(|at| files[*at].photo = group[0]);
         }
-        for (at, file) in listed.iter().enumerate().filter(|(_, file)| file.is_earlier) {
+        for (at, file) in listed.iter().enumerate().filter(|(_, file)| file.version_of.is_some()) {
             let name = listing.latest_name(file);
             if let Ok(latest) = files.binary_search_by(|file| file.name.cmp(&name)) {
                 files[at].photo = files[latest].photo;
@@ -97,8 +102,39 @@ impl Album {
 
     fn is_of(&self, shoot: &ShootView) -> bool {
         let own = &self.shoot;
-        (&own.rolls, &own.hidden, &own.deleted, own.hidden_bytes, own.rule)
-            == (&shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
+        (&own.name, &own.rolls, &own.hidden, &own.deleted, own.hidden_bytes, own.rule)
+            == (&shoot.name, &shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
+    }
+
+    /// An album of some files of others, sorted by name. Each gets the name of its file unless two have the same.
+    pub fn of_versions(shoot: ShootView, chosen: &[(Arc<Self>, Vec<usize>)]) -> Self {
+        let (mut all, mut names) = (Vec::new(), HashSet::new());
+        for (number, (album, files)) in chosen.iter().enumerate() {
+            for file in files.iter().map(|at| &album.files[*at]) {
+                let (stem, ending) = split(file.file_name.as_bytes());
+                let marked = (2..).map(|number| [&with_mark(stem, &format!(" ({number})")), ending].concat());
+                let name = [[stem, ending].concat()]
+                    .into_iter()
+                    .chain(marked)
+                    .find(|name| names.insert(name.clone()))
+                    .unwrap_or_default();
+                all.push((
+                    (number, file.photo),
+                    AlbumFile { name: String::from_utf8_lossy(&name).into_owned(), ..file.clone() },
+                ));
+            }
+        }
+        all.sort_by(|(_, a), (_, b)| a.name.cmp(&b.name));
+        let mut photos = HashMap::new();
+        let files = all
+            .into_iter()
+            .enumerate()
+            .map(|(at, (photo, file))| AlbumFile { photo: *photos.entry(photo).or_insert(at), ..file });
+        let mut sheets: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for sheet in chosen.iter().flat_map(|(album, _)| &album.sheets) {
+            sheets.entry((sheet.roll, sheet.number)).or_default().extend(sheet.thumbnails.iter().cloned());
+        }
+        Self { shoot, files: files.collect(), sheets: thumbnails::sheets_of(sheets), version: 0.into() }
     }
 
     pub fn file(&self, name: &str) -> Option<&AlbumFile> {

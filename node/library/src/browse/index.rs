@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use safelight_common::{Failure, blocking};
+use safelight_core::files::is_litter;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Position;
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,7 @@ use crate::shoots::ShootView;
 use crate::spelling::spellings;
 
 const ROW_BYTES: usize = 36;
+const MAX_CONFLICTS: usize = 20;
 /// The latitude of a file that tells none.
 const NOWHERE: i32 = i32::MIN;
 
@@ -39,6 +41,8 @@ pub struct Summary {
     /// The path of a photo with a thumbnail, from the middle of the shoot.
     pub cover: Option<String>,
     pub cameras: Vec<String>,
+    /// The first few files that have two edits which knew nothing of each other.
+    pub conflicts: Vec<String>,
 }
 
 pub struct Index<'a> {
@@ -110,6 +114,9 @@ impl Row {
 
 fn write(files: &[Listed<'_>]) -> Vec<u8> {
     let mut summary = Summary { files: files.len(), ..Summary::default() };
+    let others = files.iter().filter(|file| !file.is_earlier).filter_map(|file| file.version_of);
+    summary.conflicts =
+        others.take(MAX_CONFLICTS).map(|name| String::from_utf8_lossy(name).into_owned()).collect();
     let (mut rows, mut names, mut dates, mut covers) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for group in groups(files) {
         let photo = files[group[0]].entry();
@@ -123,7 +130,8 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
             let start = names.len();
             let others = if file.name.is_ascii() { Vec::new() } else { spellings(&file.name) };
             names.extend([&file.name].into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
-            covers.extend(file.entry().details.thumbnail.map(|_| &file.name));
+            covers
+                .extend(file.entry().details.thumbnail.filter(|_| !is_litter(file.path)).map(|_| &file.name));
             let row = Row {
                 names: start..names.len(),
                 bytes: file.entry().bytes,
@@ -156,7 +164,7 @@ pub fn name(shoot: &ShootView) -> String {
             hasher.update(&place.to_le_bytes());
         }
     }
-    format!("index2-{}", &hasher.finalize().to_hex()[..32])
+    format!("index3-{}", &hasher.finalize().to_hex()[..32])
 }
 
 /// The files of a shoot; nothing while one of its lists is still on its way here.

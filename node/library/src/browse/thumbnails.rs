@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use safelight_common::{Failure, Reporter, blocking};
+use safelight_core::files::is_litter;
 use safelight_proto::id::RollId;
 use tokio::sync::Mutex;
 
@@ -23,11 +24,18 @@ const NAME_START: &str = "thumbnails-";
 /// The thumbnails of these files.
 pub fn sheets<'a>(files: impl Iterator<Item = Listed<'a>>) -> Vec<Sheet> {
     let mut sheets: BTreeMap<(RollId, u64), Vec<_>> = BTreeMap::new();
-    for file in files {
+    for file in files.filter(|file| !is_litter(file.path)) {
         if let Some((roll, at)) = place_of(&file) {
             sheets.entry((roll, at.start / SHEET_BYTES)).or_default().push((at, file.path.to_vec()));
         }
     }
+    sheets_of(sheets)
+}
+
+/// Where each thumbnail of a sheet lies, with the path of its file.
+type Thumbnails = Vec<(Range<u64>, Vec<u8>)>;
+
+pub(super) fn sheets_of(sheets: BTreeMap<(RollId, u64), Thumbnails>) -> Vec<Sheet> {
     let sheet = |((roll, number), thumbnails)| Sheet { roll, number, thumbnails, opening: Mutex::default() };
     sheets.into_iter().map(sheet).collect()
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use safelight_proto::catalog::Entry;
-use safelight_proto::id::RollId;
+use safelight_proto::id::{FileId, RollId};
 
 use super::recent::Recent;
 use super::sheets::Sheet;
@@ -38,6 +38,9 @@ pub struct AlbumFile {
     pub entry: Entry,
     /// A later version has the name that it came in under.
     pub is_earlier: bool,
+    /// Its name, or that of the version which has the name of its file.
+    pub file_name: String,
+    pub file: FileId,
     pub ingested_ms: u64,
     /// Which of the album's files is the photo that it belongs to; itself where it is that photo.
     pub photo: usize,

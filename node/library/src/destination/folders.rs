@@ -80,6 +80,13 @@ impl Folders {
         self.open(names, Some(readers | readers >> 2))
     }
 
+    /// Makes a folder, and gives it this mode if it is new.
+    pub fn make_with_mode(&self, names: &[OsString], mode: u32) -> Result<(), RestoreError> {
+        let folder = self.make(names, None)?;
+        self.known.lock().let_in(&folder, Some(mode));
+        Ok(())
+    }
+
     /// With `others`, folders are made on the way, and others have these rights to them.
     fn open(&self, names: &[OsString], others: Option<u32>) -> Result<Folder, RestoreError> {
         let asked: PathBuf = names.iter().collect();

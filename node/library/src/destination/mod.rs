@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use safelight_common::{Check, Wanted};
-use safelight_core::restore::names::{is_photo, split};
+use safelight_core::files::{is_photo, split};
 use safelight_platform::device::Device;
 use safelight_platform::fs::dir::{Dir, is_bad_name};
 use safelight_platform::fs::rights;
@@ -176,6 +176,11 @@ impl RestoreTarget {
             wanted,
             contents: Arc::clone(&self.contents),
         })
+    }
+
+    /// Makes a folder with this mode. One that is there keeps its own.
+    pub fn make_folder(&self, path: &[u8], mode: u32) -> Result<(), RestoreError> {
+        self.folders.make_with_mode(&SafePath::new(&[path, b"/file"].concat(), self.windows).folders, mode)
     }
 
     /// Makes all names durable; call it once, when the last file is finished.

@@ -10,7 +10,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use safelight_core::restore::names::split;
+use safelight_core::files::split;
 use safelight_platform::path::from_vec;
 
 /// Longest name of one file or folder, in bytes, as all common file systems have it.

@@ -191,7 +191,7 @@ impl Batch {
     /// Tells of a file that the shoot has.
     pub fn tell_of(&mut self, repeat: Repeat) {
         let raw = repeat.raw_path.as_ref().map_or(0, Vec::len);
-        self.entry_bytes += (repeat.path.len() + raw) as u64 + EXTENT;
+        self.entry_bytes += 2 * (repeat.path.len() + raw) as u64 + 2 * EXTENT;
         self.repeats.push(Repeat { after: self.entries.len() as u32, ..repeat });
     }
 
@@ -220,6 +220,7 @@ impl Batch {
             ingested_ms,
             entries: std::mem::take(&mut self.entries),
             repeats: std::mem::take(&mut self.repeats),
+            journal: Vec::new(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! What is told of files that the shoot has, beside new ones: an edit belongs to the photo that it came with.
 
-use safelight_core::restore::names::{is_raw, split};
+use safelight_core::files::{is_raw, split};
 use safelight_proto::catalog::Repeat;
 use safelight_proto::id::Hash;
 
@@ -24,11 +24,11 @@ pub struct NamedTogether {
 
 impl NamedTogether {
     /// A file that the shoot has came in. Gives what is to be told of now.
-    pub fn known(&mut self, source: &Source, hash: Hash) -> Vec<Repeat> {
+    pub fn known(&mut self, source: &Source, mark: u64, hash: Hash) -> Vec<Repeat> {
         self.turn_to(source);
         if self.known.len() < MOST {
             let (path, raw_path) = (source.name.clone(), source.raw_name.clone());
-            self.known.push(Repeat { after: 0, path, raw_path, hash });
+            self.known.push(Repeat { source: Some(mark), ..Repeat::new(path, raw_path, hash) });
         }
         self.told()
     }
@@ -73,11 +73,11 @@ mod tests {
         let mut beside = NamedTogether::default();
         let names = |told: Vec<Repeat>| told.into_iter().map(|repeat| repeat.path).collect::<Vec<_>>();
         let hash = Hash([1; 32]);
-        assert_eq!(names(beside.known(&source("1.CR3"), hash)), [""; 0]);
-        assert_eq!(names(beside.known(&source("2.CR3"), hash)), [""; 0]);
-        assert_eq!(names(beside.known(&source("2.JPG"), hash)), [""; 0]);
+        assert_eq!(names(beside.known(&source("1.CR3"), 0, hash)), [""; 0]);
+        assert_eq!(names(beside.known(&source("2.CR3"), 0, hash)), [""; 0]);
+        assert_eq!(names(beside.known(&source("2.JPG"), 0, hash)), [""; 0]);
         assert_eq!(names(beside.fresh(&source("2.XMP"))), ["2.CR3", "2.JPG"]);
-        assert_eq!(names(beside.known(&source("2.txt"), hash)), ["2.txt"]);
+        assert_eq!(names(beside.known(&source("2.txt"), 0, hash)), ["2.txt"]);
         assert_eq!(names(beside.fresh(&source("3.XMP"))), [""; 0]);
         assert!(!beside.is_anothers(&source("3.txt")));
         assert_eq!(names(beside.fresh(&source("3.NEF"))), [""; 0]);

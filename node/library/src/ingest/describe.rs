@@ -27,6 +27,8 @@ pub struct Describer {
     options: Options,
     /// What each named path is called.
     cards: Vec<String>,
+    /// What stands for each of them in entries.
+    pub marks: Vec<u64>,
     /// Name and serial number of each camera met.
     cameras: BTreeSet<(String, String)>,
     is_examining: bool,
@@ -40,9 +42,19 @@ impl Describer {
             examiner: examiner(),
             options: options.clone(),
             cards: cards.collect(),
+            marks: Vec::new(),
             cameras: BTreeSet::new(),
             is_examining: false,
         }
+    }
+
+    /// One with a child of its own, for when this one is in the middle of a file.
+    pub fn another(&self) -> Self {
+        Self { marks: self.marks.clone(), ..Self::new(&self.options, &[]) }
+    }
+
+    pub fn mark(&self, source: &Source) -> u64 {
+        self.marks.get(source.root).copied().unwrap_or(source.root as u64)
     }
 
     /// Begins with the file whose `first` bytes these are; whether it is a photo or a film.
@@ -70,6 +82,7 @@ impl Describer {
             photographer: self.options.photographer.clone().or(found.artist).unwrap_or_default(),
             card: self.cards.get(source.root).cloned().unwrap_or_default(),
             is_edit: self.options.are_edits,
+            source: Some(self.mark(source)),
             ..Details::default()
         };
         details.taken = found.taken.map(|taken| Taken {

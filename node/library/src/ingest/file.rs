@@ -1,5 +1,6 @@
 //! One file: recognised and referred to, or read into the roll being written.
 
+use safelight_core::files::is_litter;
 use safelight_media::Want;
 use safelight_proto::catalog::{Details, Entry, Extent};
 use safelight_proto::id::Hash;
@@ -82,6 +83,7 @@ impl Worker {
         if !self.batch.takes(source, self.settings.roll_files) {
             self.commit()?;
         }
+        self.meet_card(source)?;
         let opened = Reading::open(&source.path, || self.reporter.is_cancelled());
         self.check_cancelled()?;
         let mut reading = opened?;
@@ -123,7 +125,11 @@ impl Worker {
         let Some(known) = known.filter(|known| known.listed > Listed::Elsewhere || file.bytes > 0) else {
             return Ok(false);
         };
-        let listed = if self.beside.is_anothers(source) { Listed::Elsewhere } else { known.listed };
+        let listed = if self.beside.is_anothers(source) || self.is_of_further_card(source, &hash) {
+            Listed::Elsewhere
+        } else {
+            known.listed
+        };
         match listed {
             Listed::Here => self.tell_of(source, hash),
             Listed::Edited => {}
@@ -162,7 +168,8 @@ impl Worker {
     ) -> Result<(), Trouble> {
         let len = reading.len();
         let Head { id, mut hasher } = head;
-        let is_photo = self.describer.begin(&source.path, first, Want::FactsAndThumbnail);
+        let want = if is_litter(source.name_bytes()) { Want::Facts } else { Want::FactsAndThumbnail };
+        let is_photo = self.describer.begin(&source.path, first, want);
         self.has_met_photos |= is_photo;
         if len > 0 {
             self.make_room(if is_photo { len + THUMBNAIL_BYTES } else { len })?;
@@ -259,6 +266,9 @@ impl Worker {
 
     /// Tells of a file that the shoot has, if others depend on it.
     fn tell_of(&mut self, source: &Source, hash: Hash) {
-        self.beside.known(source, hash).into_iter().for_each(|known| self.batch.tell_of(known));
+        self.beside
+            .known(source, self.describer.mark(source), hash)
+            .into_iter()
+            .for_each(|known| self.batch.tell_of(known));
     }
 }

@@ -287,7 +287,7 @@ async fn files_of(engine: &Arc<Engine>, shoot: &str, are_edits: bool) -> Result<
         // An edit that goes back to an earlier version is listed anew, with its date.
         for file in listing
             .files(|roll, place| !leaving.has(roll, place))
-            .filter(|file| !(are_edits && file.is_earlier))
+            .filter(|file| !(are_edits && file.version_of.is_some()))
         {
             let listed = match file.is_earlier {
                 true if edited.contains(file.latest_path().as_slice()) => Listed::Edited,

@@ -33,6 +33,7 @@ pub mod document;
 pub mod error;
 mod file;
 pub mod gaps;
+mod identify;
 mod known;
 pub mod listed;
 mod named;

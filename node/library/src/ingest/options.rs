@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use safelight_common::Reporter;
 use safelight_common::units::understood::span_in_words;
+use safelight_proto::id::Hash;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,9 @@ pub struct Options {
     /// The files come from the working folder, under the names that they have in the shoot.
     #[serde(skip)]
     pub are_edits: bool,
+    /// What each of those had in it before, by its name.
+    #[serde(skip)]
+    pub parents: BTreeMap<Vec<u8>, Hash>,
 }
 
 impl Options {

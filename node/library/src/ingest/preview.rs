@@ -65,6 +65,7 @@ pub fn preview_names(ingest: &Ingest, rules: &Rules, reporter: &Reporter) -> Vec
         ingested_ms: 0,
         entries,
         repeats: Vec::new(),
+        journal: Vec::new(),
     };
     let listing = Listing::bare(vec![(RollId([0; 32]), catalog)]);
     let files: Vec<_> = listing.files(|_, _| true).collect();
@@ -77,7 +78,7 @@ pub fn preview_names(ingest: &Ingest, rules: &Rules, reporter: &Reporter) -> Vec
 }
 
 /// The entry of a file, with the hash of its beginning for its own.
-fn glance(source: &Source, describer: &mut Describer, reporter: &Reporter) -> Option<Entry> {
+pub(super) fn glance(source: &Source, describer: &mut Describer, reporter: &Reporter) -> Option<Entry> {
     let (mut reading, mut first) =
         (Reading::open(&source.path, || reporter.is_cancelled()).ok()?, [0; FIRST_BYTES]);
     let read = reading.read(&mut first).ok()?;

@@ -87,7 +87,7 @@ impl Worker {
         }
         if let Some(stream) = self.batch.stream.take() {
             let roll = stream.roll();
-            let catalog = self.catalog();
+            let catalog = self.catalog()?;
             let written = stream.finish(&self.shoot, &catalog, &self.runtime)?;
             self.batch.full.push(written);
             extents.iter_mut().filter(|extent| extent.roll.is_none()).for_each(|e| e.roll = Some(roll));
@@ -147,7 +147,7 @@ impl Worker {
         }
         let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
         self.batch.thumbnails.write(&mut stream)?;
-        let catalog = self.catalog();
+        let catalog = self.catalog()?;
         let last = stream.finish(&self.shoot, &catalog, &self.runtime)?;
         let (roll, hash) = (last.roll.roll, last.roll.catalog_hash);
         for written in std::mem::take(&mut self.batch.full).into_iter().chain([last]) {
@@ -162,10 +162,11 @@ impl Worker {
     }
 
     /// The list of the files in the batch, each at a place that tells nothing.
-    fn catalog(&mut self) -> Catalog {
+    fn catalog(&mut self) -> Result<Catalog, Failure> {
         let mut catalog = self.batch.catalog(&self.shoot, self.ingested_ms);
+        self.identify(&mut catalog)?;
         shuffle(&mut catalog, self.several, &mut |end| self.random.next_u64() % end);
-        catalog
+        Ok(catalog)
     }
 
     fn record(&mut self, written: &Written) -> Result<(), Failure> {
@@ -208,6 +209,7 @@ impl Worker {
             false => self.broken.insert(volume),
         };
         self.drop_pieces();
+        self.forget_identities();
         self.beside = self.batch.before.clone();
         let batch = self.begin_batch();
         self.done.files -= batch.sources.len() as u64;

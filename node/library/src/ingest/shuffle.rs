@@ -1,13 +1,13 @@
 //! The order of files in a list. A deletion names a file by its place in the list, and every node sees that. So places
 //! are random, and do not tell which file came first.
 //!
-//! Where several cards were named, files of one name are told apart by who came first (`core/restore/names.rs`). Then those
+//! Where several cards were named, earlier releases tell files of one name apart by who came first (`core/files/released.rs`). Then those
 //! whose names belong together keep their order among themselves.
 
 use std::collections::BTreeMap;
 
 use safelight_core::drill::order;
-use safelight_core::restore::names::split;
+use safelight_core::files::split;
 use safelight_proto::catalog::Catalog;
 
 /// Puts the files of a catalog in an order by chance, where `several` cards were named as far as names allow. `draw` gives a
@@ -48,7 +48,7 @@ mod tests {
     use proptest::prelude::*;
     use rand_chacha::ChaCha20Rng;
     use rand_chacha::rand_core::{Rng, SeedableRng};
-    use safelight_core::restore::names::{FileList, name_files};
+    use safelight_core::files::{FileList, Shelf};
     use safelight_proto::catalog::Repeat;
     use safelight_proto::id::{Hash, RollId, ShootId};
     use safelight_proto::record::Hlc;
@@ -65,14 +65,13 @@ mod tests {
 
     fn catalog(ingested_ms: u64, files: &[Came]) -> Catalog {
         let (shoot, shoot_name) = (ShootId([1; 16]), "w".into());
-        let mut catalog = Catalog { shoot, shoot_name, ingested_ms, entries: vec![], repeats: vec![] };
+        let mut catalog =
+            Catalog { shoot, shoot_name, ingested_ms, entries: vec![], repeats: vec![], journal: Vec::new() };
         for file in files {
             let (path, content) = (path(file), [file.2]);
             let after = catalog.entries.len() as u32;
             match file.3 {
-                true => {
-                    catalog.repeats.push(Repeat { after, path, raw_path: None, hash: Hash::of(&content) })
-                }
+                true => catalog.repeats.push(Repeat { after, ..Repeat::new(path, None, Hash::of(&content)) }),
                 false => catalog.entries.push(entry(&path, &content, vec![])),
             }
         }
@@ -86,9 +85,10 @@ mod tests {
             catalog,
             taken_in: Hlc(at.into()),
             deleted: None,
+            hidden: None,
         };
         let lists: Vec<FileList<'_>> = (1u8..).zip(catalogs).map(list).collect();
-        let named = name_files(&lists).into_iter().map(|file| {
+        let named = Shelf::of(&lists, &|_| 0).named().into_iter().map(|file| {
             let (list, at) = file.places[0];
             (file.path, catalogs[list].entries[at as usize].hash, file.is_earlier)
         });

@@ -79,7 +79,7 @@ pub fn sources_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Ite
     walk_except(paths, except).map(|entry| (entry.root, found(entry)))
 }
 
-fn found(entry: Entry) -> Found {
+pub(crate) fn found(entry: Entry) -> Found {
     let shown = entry.path.display().to_string();
     match entry.kind {
         Kind::Failed(error) if entry.is_root => Found::Nothing(error),
@@ -120,6 +120,7 @@ impl Source {
 
     /// Most bytes that its entry takes in a catalog, extents left aside.
     pub fn entry_bytes(&self) -> u64 {
-        (self.name.len() + self.raw_name.as_ref().map_or(0, Vec::len) + 160) as u64
+        // Its identity may repeat the name.
+        (self.name.len() + self.name_bytes().len() + self.raw_name.as_ref().map_or(0, Vec::len) + 208) as u64
     }
 }

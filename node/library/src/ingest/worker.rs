@@ -14,6 +14,7 @@ use super::batch::{Batch, Tally};
 use super::beside::NamedTogether;
 use super::describe::Describer;
 use super::error::IngestError;
+use super::identify::{Identifier, source_mark};
 use super::known::KnownFiles;
 use super::listed::DELETED;
 use super::named::{Named, conclude};
@@ -37,6 +38,8 @@ pub struct Worker {
     pub(super) random: ChaCha20Rng,
     pub(super) known: KnownFiles,
     pub(super) beside: NamedTogether,
+    pub(super) identifier: Identifier,
+    pub(super) paths: Vec<PathBuf>,
     pub(super) batch: Batch,
     pub(super) total: Tally,
     pub(super) expected: Totals,
@@ -84,6 +87,8 @@ impl Worker {
             random,
             known,
             beside: NamedTogether::default(),
+            identifier: Identifier::default(),
+            paths: request.paths(),
             batch: Batch::default(),
             total: Tally::default(),
             expected: Totals::default(),
@@ -103,9 +108,10 @@ impl Worker {
 
     /// Takes in everything under `paths`, with a copy in `staging`.
     pub fn run(&mut self, paths: &[PathBuf], staging: Option<Arc<Staging>>) -> Result<Tally, Failure> {
-        let except = std::mem::take(&mut self.settings.except);
+        let except = self.settings.except.clone();
+        self.describer.marks = paths.iter().map(|path| source_mark(path, self.ingested_ms)).collect();
         let mut cards = None;
-        let walk: Box<dyn Iterator<Item = (usize, Found)>> = match self.settings.files.take() {
+        let walk: Box<dyn Iterator<Item = (usize, Found)>> = match self.settings.files.clone() {
             Some(files) => {
                 files.iter().for_each(|file| self.expected.add(file.len));
                 Box::new(files.into_iter().map(|file| (file.root, Found::File(file))))

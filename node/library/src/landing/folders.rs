@@ -25,7 +25,7 @@ const MAX_LISTED: u64 = 1_000_000;
 /// Names that are read or changed at a time.
 const PAGE: usize = 1000;
 /// Under which the landing folders stand in the store.
-const KEY: &str = "landings";
+pub const KEY: &str = "landings";
 
 /// A landing folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

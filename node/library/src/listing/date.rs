@@ -78,7 +78,7 @@ impl FromStr for Period {
 }
 
 /// All the time that a date stands for; an empty one for all there is.
-fn span(date: &str) -> Option<Range<i64>> {
+pub(super) fn span(date: &str) -> Option<Range<i64>> {
     if date.trim().is_empty() {
         return Some(i64::MIN..i64::MAX);
     }

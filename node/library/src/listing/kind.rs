@@ -1,12 +1,8 @@
 //! Kinds of files, by their endings.
 
-use safelight_core::restore::names::{is_among, is_film, is_photo, is_raw};
+use safelight_core::files::Rank;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-/// Pictures that editors and scanners write.
-const EDITED: &[&str] = &["png", "tif", "tiff", "webp", "gif", "psd", "psb"];
-const SIDECARS: &[&str] = &["xmp", "aae", "thm", "wav", "lrv", "dop", "pp3", "cos"];
 
 /// What a file is, the most original first.
 #[derive(
@@ -40,12 +36,12 @@ pub enum Kind {
 
 impl Kind {
     pub fn of(path: &[u8]) -> Self {
-        match &path[path.iter().rposition(|byte| *byte == b'.').unwrap_or(path.len())..] {
-            ending if is_raw(ending) || is_among(&["dng"], ending) => Self::Raw,
-            ending if is_film(ending) => Self::Video,
-            ending if is_photo(ending) || is_among(EDITED, ending) => Self::Photo,
-            ending if is_among(SIDECARS, ending) => Self::Sidecar,
-            _ => Self::Other,
+        match Rank::of(path) {
+            Rank::Raw => Self::Raw,
+            Rank::Photo => Self::Photo,
+            Rank::Video => Self::Video,
+            Rank::Sidecar => Self::Sidecar,
+            Rank::Other => Self::Other,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The files of a shoot under the names that people see: the same for lists, restores and deletions, on every node.
 
+pub mod as_of;
 pub mod date;
 mod escape;
 pub mod groups;
@@ -9,16 +10,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, blocking};
+use safelight_core::files::{FileList, NamedFile, Shelf};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
-use safelight_core::restore::names::{FileList, NamedFile, name_files, split};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_proto::catalog::{Catalog, Entry};
-use safelight_proto::id::RollId;
+use safelight_proto::id::{FileId, RollId};
 use safelight_proto::record::{Hlc, Roll};
 
+use self::as_of::AsOf;
+use self::date::{Date, millis};
 use self::escape::Escape;
 use crate::shoots::ShootView;
 
@@ -30,6 +33,7 @@ struct Recorded {
     taken_in: Hlc,
     /// See [`FileList::deleted`].
     deleted: Option<Hlc>,
+    hidden: BTreeSet<u32>,
 }
 
 #[derive(Debug, Default)]
@@ -50,6 +54,13 @@ pub struct Listed<'a> {
     pub places: Vec<Place<'a>>,
     /// A later version has the name that it came in under.
     pub is_earlier: bool,
+    /// The path of its file, if another version has that.
+    pub version_of: Option<&'a [u8]>,
+    pub file: FileId,
+    /// The same for all files that were taken together.
+    pub photo: FileId,
+    /// The number of that photo in the shoot; 0 for none.
+    pub number: u32,
 }
 
 impl<'a> Listed<'a> {
@@ -60,9 +71,7 @@ impl<'a> Listed<'a> {
 
     /// The path of its latest version.
     pub fn latest_path(&self) -> Vec<u8> {
-        let (stem, ending) = split(self.path);
-        let mark = memchr::memmem::rfind(stem, b" (earlier ").filter(|_| self.is_earlier);
-        [&stem[..mark.unwrap_or(stem.len())], ending].concat()
+        self.version_of.unwrap_or(self.path).to_vec()
     }
 }
 
@@ -78,8 +87,14 @@ pub struct Place<'a> {
     pub ingested_ms: u64,
 }
 
-impl Listing {
-    /// The files of a shoot whose rolls have these `lists`, and of those of its rolls that show nothing any more: their
+/// All lists of a shoot, with what their records tell.
+pub struct Lists {
+    pub lists: Vec<(RollId, Catalog)>,
+    recorded: BTreeMap<RollId, Recorded>,
+}
+
+impl Lists {
+    /// These `lists` of a shoot, and those of its other rolls that are here. Rolls that show nothing any more are among them: their
     /// names are theirs as long as their lists are kept.
     pub async fn of(
         engine: &Arc<Engine>,
@@ -102,36 +117,78 @@ impl Listing {
                     worker.catalogs.catalog(worker.library_id, roll, key).ok().map(|list| (roll.roll, list)),
                 );
             }
-            let times = recorded.into_iter().map(|r| (r.roll.roll, (r.taken_in, r.deleted))).collect();
-            Self::new(lists, &times)
+            Self { lists, recorded: recorded.into_iter().map(|one| (one.roll.roll, one)).collect() }
         })
         .await)
     }
 
-    /// The files of lists that are all there is, without records: in the order of the clocks that they were made by.
-    pub fn bare(lists: Vec<(RollId, Catalog)>) -> Self {
-        Self::new(lists, &BTreeMap::new())
+    /// Those of the shoot of this name, which need not exist.
+    pub async fn named(engine: &Arc<Engine>, name: &str) -> Result<Self, Failure> {
+        Self::of(engine, &ShootView { name: Some(name.to_owned()), ..ShootView::default() }, Vec::new()).await
     }
 
-    fn new(lists: Vec<(RollId, Catalog)>, times: &BTreeMap<RollId, (Hlc, Option<Hlc>)>) -> Self {
-        let list = |(roll, catalog): &'_ (RollId, Catalog)| {
-            let by_clock = (Hlc::at(catalog.ingested_ms), None);
-            (*roll, times.get(roll).copied().unwrap_or(by_clock))
-        };
-        let times: Vec<_> = lists.iter().map(list).collect();
-        let lists_in_time: Vec<FileList<'_>> = times
-            .iter()
-            .zip(&lists)
-            .map(|((roll, (taken_in, deleted)), (_, catalog))| FileList {
+    /// Lists that are all there is, without records: they go by the clocks that they were made by.
+    pub fn bare(lists: Vec<(RollId, Catalog)>) -> Self {
+        Self { lists, recorded: BTreeMap::new() }
+    }
+
+    /// Without what was taken in after a time.
+    pub fn until(mut self, time: Option<AsOf>) -> Self {
+        self.lists.retain(|(_, list)| time.is_none_or(|time| list.ingested_ms <= time.0));
+        self
+    }
+
+    pub fn shelf(&self) -> Shelf {
+        let list = |at: usize| {
+            let (roll, catalog) = &self.lists[at];
+            let recorded = self.recorded.get(roll);
+            FileList {
                 roll: *roll,
                 catalog,
-                taken_in: *taken_in,
-                deleted: *deleted,
-            })
-            .collect();
-        let files = name_files(&lists_in_time);
+                taken_in: recorded.map_or(Hlc::at(catalog.ingested_ms), |recorded| recorded.taken_in),
+                deleted: recorded.and_then(|recorded| recorded.deleted),
+                hidden: recorded.map(|recorded| &recorded.hidden),
+            }
+        };
+        Shelf::of(&(0..self.lists.len()).map(list).collect::<Vec<_>>(), &clock_of)
+    }
+
+    pub fn listing(self) -> Listing {
+        let files = self.shelf().named();
         let escape = Escape::for_paths(files.iter().map(|file| file.path.as_slice()));
-        Self { lists, files, escape }
+        Listing { lists: self.lists, files, escape }
+    }
+}
+
+/// The time by which photos are numbered.
+pub fn clock_of(file: &Entry) -> i64 {
+    millis(Date::of(file).clock)
+}
+
+impl Listing {
+    /// See [`Lists::of`].
+    pub async fn of(
+        engine: &Arc<Engine>,
+        shoot: &ShootView,
+        lists: Vec<(RollId, Catalog)>,
+    ) -> Result<Self, Failure> {
+        Self::as_of(engine, shoot, lists, None).await
+    }
+
+    /// The same as it was at a time.
+    pub async fn as_of(
+        engine: &Arc<Engine>,
+        shoot: &ShootView,
+        lists: Vec<(RollId, Catalog)>,
+        time: Option<AsOf>,
+    ) -> Result<Self, Failure> {
+        let lists = Lists::of(engine, shoot, lists).await?.until(time);
+        Ok(blocking(move || lists.listing()).await)
+    }
+
+    /// See [`Lists::bare`].
+    pub fn bare(lists: Vec<(RollId, Catalog)>) -> Self {
+        Lists::bare(lists).listing()
     }
 
     /// The name of a file's latest version.
@@ -161,6 +218,10 @@ impl Listing {
                 path: &file.path,
                 places,
                 is_earlier: file.is_earlier,
+                version_of: file.version_of.as_deref(),
+                file: file.file,
+                photo: file.photo,
+                number: file.number,
             })
         })
     }
@@ -213,6 +274,7 @@ fn recorded(node: &Node, names: &Names, key: Option<&ReadingKey>, shoot: &ShootV
             roll: roll.clone(),
             taken_in: taken_in(manifest, &roll.roll),
             deleted: deleted.map(|deletion| deletion.at),
+            hidden: manifest.hidden(roll),
         }
     };
     manifest.rolls().map(|(roll, _)| roll).filter(belongs).map(of).collect()

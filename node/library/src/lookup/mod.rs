@@ -1,5 +1,5 @@
 //! Finds files in the library by their content.
 
 pub mod custody;
-pub(crate) mod locate;
+pub mod locate;
 pub(crate) mod twins;

@@ -7,19 +7,22 @@ mod tests;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use safelight_core::restore::names::{split, with_mark};
-use safelight_proto::catalog::Details;
+use safelight_core::files::structure::InStructure;
+use safelight_core::files::{is_litter, split, with_mark};
+use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::template::Template;
+use crate::destination::names::SafePath;
 use crate::listing::Listed;
 use crate::listing::groups::groups;
+use crate::listing::kind::Kind;
 use crate::spelling::contains_loosely;
 
 /// Under which the rules stand in the store.
-const KEY: &str = "naming";
+pub const KEY: &str = "naming";
 
 /// Which template names which photos.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -55,25 +58,53 @@ impl Rules {
         store.keep_document(KEY, self)
     }
 
-    /// All files of a shoot in groups, each with the name that its template gives.
+    /// All files of a shoot in groups, each with the name that its template gives. A video card is one group.
     pub fn groups(&self, shoot: &str, files: &[Listed<'_>]) -> Vec<NamedGroup> {
-        let named = (1..).zip(groups(files)).map(|(number, group)| {
-            let photo = files[group[0]].entry();
-            let template = of_camera(&self.cameras, &photo.details).unwrap_or(&self.template);
-            // "IMG_1 (2)" tells two cameras apart in the library. Here they may not meet.
-            let path = if files[group[0]].is_earlier { files[group[0]].path } else { photo.path_bytes() };
-            let ending = |at: usize| (at, template.ending(split(files[at].path).1));
-            NamedGroup {
-                stem: template.stem(shoot, number, path, photo),
-                files: group.into_iter().map(ending).collect(),
+        let template = |photo: &Entry| of_camera(&self.cameras, &photo.details).unwrap_or(&self.template);
+        // "IMG_1 (2)" tells two cameras apart in the library. Here they may not meet.
+        let stem = |file: &Listed<'_>| {
+            template(file.entry()).stem(shoot, file.number.into(), file.entry().path_bytes(), file.entry())
+        };
+        let beside = |file: &Listed<'_>, name: &[u8]| {
+            let stem = stem(file);
+            [&stem[..stem.iter().rposition(|byte| *byte == b'/').map_or(0, |at| at + 1)], name].concat()
+        };
+        let (mut named, mut cards) = (Vec::new(), BTreeMap::<_, Vec<(usize, Vec<u8>)>>::new());
+        for group in groups(files) {
+            let photo = &files[group[0]];
+            if let Some(card) = InStructure::of(photo.path) {
+                let below = |at: usize| (at, files[at].path[card.above.len() + card.root.len()..].to_vec());
+                cards
+                    .entry((photo.version_of.is_some(), card.above, card.root))
+                    .or_default()
+                    .extend(group.into_iter().map(below));
+                continue;
             }
-        });
-        named.collect()
+            let own = split(photo.path).0;
+            let stem = match photo.version_of {
+                _ if is_litter(photo.path) => beside(photo, own),
+                Some(name) => [&stem(photo), own.strip_prefix(split(name).0).unwrap_or_default()].concat(),
+                None => stem(photo),
+            };
+            let ending = |at: usize| (at, template(photo.entry()).ending(split(files[at].path).1));
+            named.push(NamedGroup { stem, files: group.into_iter().map(ending).collect() });
+        }
+        for ((.., root), mut card) in cards {
+            card.retain(|(_, below)| !SafePath::new(&below[1..], false).changed);
+            card.sort_by_key(|(at, _)| Kind::of(files[*at].path) != Kind::Video);
+            named.extend(
+                card.first()
+                    .map(|(film, _)| beside(&files[*film], root))
+                    .map(|stem| NamedGroup { stem, files: card }),
+            );
+        }
+        named
     }
 
     /// The path of each file in an empty folder; no two alike.
     pub fn paths(&self, shoot: &str, files: &[Listed<'_>]) -> Vec<Vec<u8>> {
-        let (mut paths, mut stems) = (vec![Vec::new(); files.len()], Stems::default());
+        let (mut paths, mut stems) =
+            (Vec::from_iter(files.iter().map(|file| file.path.to_vec())), Stems::default());
         for group in self.groups(shoot, files) {
             let stem = stems.claim(&group.stem, |_| true);
             group.files.into_iter().for_each(|(at, ending)| paths[at] = [stem.as_slice(), &ending].concat());

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use std::str::FromStr;
 
 use chrono::{NaiveDateTime, Timelike};
-use safelight_core::restore::names::{split, with_mark};
+use safelight_core::files::{split, with_mark};
 use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

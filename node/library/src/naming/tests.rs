@@ -22,7 +22,17 @@ fn file(path: &str, seconds: Option<i64>) -> Entry {
 fn named(rules: &Rules, shoot: &str, ingests: Vec<Vec<Entry>>) -> BTreeMap<String, String> {
     let list = |(at, entries): (u8, _)| {
         let (shoot, ingested_ms) = (ShootId([1; 16]), at.into());
-        (RollId([at; 32]), Catalog { shoot, shoot_name: "w".into(), ingested_ms, entries, repeats: vec![] })
+        (
+            RollId([at; 32]),
+            Catalog {
+                shoot,
+                shoot_name: "w".into(),
+                ingested_ms,
+                entries,
+                repeats: vec![],
+                journal: Vec::new(),
+            },
+        )
     };
     let listing = Listing::bare((1..).zip(ingests).map(list).collect());
     let files: Vec<_> = listing.files(|_, _| true).collect();

@@ -28,6 +28,9 @@ pub struct RestoreDoc {
     /// What to do where their owner is another user than the one who asked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hand_over: Option<String>,
+    /// Of folders that came back: caches and litter that they had, and that were never kept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
 }
 
 /// A file that could not be dealt with.

@@ -12,6 +12,8 @@ pub enum RestoringError {
     NoSuchFile { files: String, whole: String },
     #[error("interrupted. The files that came back so far are whole")]
     Interrupted,
+    #[error("nothing of that was in the library on {time}; nothing was restored")]
+    NothingThen { time: String },
     #[error("{reason}")]
     Target { reason: String },
     #[error("the folder cannot be written to its end: {reason}")]
@@ -24,6 +26,7 @@ impl Explain for RestoringError {
     fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::NoSuchFile { .. } => advice!("`{}` lists the names", Step::FilesOfShoot),
+            Self::NothingThen { .. } => "name a later time".into(),
             Self::Interrupted => "run it again: what is there already is kept".into(),
             Self::NotReadableNow { .. } => {
                 advice!("`{}` says who does not answer, and what is safe", Step::Status)

@@ -42,6 +42,19 @@ pub struct WantedFile {
     pub beside: u32,
 }
 
+impl WantedFile {
+    /// `places` are where its bytes lie; the first is tried first.
+    pub fn new(shown: String, path: Vec<u8>, wanted: Wanted, mut places: Vec<Vec<Part>>) -> Self {
+        let parts = if places.is_empty() { Vec::new() } else { places.remove(0) };
+        Self { shown, path, wanted, parts, elsewhere: places, beside: 0 }
+    }
+}
+
+/// As they lie in their rolls. The order of a list is by chance.
+pub(crate) fn sort_for_reading(files: &mut [WantedFile]) {
+    files.sort_by_key(|file| file.parts.first().map(|part| (part.roll, part.offset)));
+}
+
 /// The files of a shoot that are to come back, in the order in which they lie in their rolls. `folder` stands before every
 /// name.
 pub(crate) fn wanted_files<'a>(
@@ -56,8 +69,7 @@ pub(crate) fn wanted_files<'a>(
         let new = wanted_file(first.roll, first.entry, (&file.name, file.path), folder);
         wanted.push(WantedFile { elsewhere, ..new });
     }
-    // Not as they are listed: that order is by chance.
-    wanted.sort_by_key(|file| file.parts.first().map(|part| (part.roll, part.offset)));
+    sort_for_reading(&mut wanted);
     wanted
 }
 
@@ -159,6 +171,7 @@ mod tests {
             ingested_ms,
             entries,
             repeats: vec![],
+            journal: Vec::new(),
         };
         (RollId([roll; 32]), catalog)
     }

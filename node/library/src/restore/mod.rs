@@ -46,6 +46,7 @@ use self::files::Folders;
 use self::filter::Filter;
 use self::target::Target;
 use self::work::Work;
+use crate::listing::as_of::AsOf;
 use crate::naming::template::Template;
 use crate::shoots::{ShootView, guess_shoot, list_shoots, report_guess, title};
 
@@ -71,13 +72,29 @@ pub struct Restore {
     /// These shoots come first, in this order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first: Vec<String>,
+    /// Earlier versions are left out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub latest: bool,
+    /// The latest versions at this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub as_of: Option<AsOf>,
 }
 
 impl Restore {
     /// Every file of every shoot.
     pub fn all(to: RawPath) -> Self {
         let (include, exclude, without, first) = Default::default();
-        Self { what: Selection::All, to, include, exclude, without, name_template: None, first }
+        Self {
+            what: Selection::All,
+            to,
+            include,
+            exclude,
+            without,
+            name_template: None,
+            first,
+            latest: false,
+            as_of: None,
+        }
     }
 }
 
@@ -124,13 +141,13 @@ pub async fn restore_files(
     } else {
         // A name in one shoot is no pattern in another.
         for shoot in &chosen {
-            work.look(shoot, &mut filter).await?;
+            work.look(shoot, request.as_of, &mut filter).await?;
         }
     }
     for (shoot, folder) in order {
         let (folder, failed) =
             ((request.what == Selection::All).then_some(&*folder), work.doc.files_failed.len());
-        work.shoot(shoot, folder, request.name_template.as_ref(), &mut filter).await?;
+        work.shoot(shoot, folder, &request, &mut filter).await?;
         if !request.first.is_empty() && work.doc.files_failed.len() == failed {
             reporter.notice(format!("{} is back.", title(shoot)));
         }
@@ -141,6 +158,9 @@ pub async fn restore_files(
             let _ = runtime::blocking(move || std::fs::remove_dir(to)).await;
         }
         return Err(no_such_file(&request.what, filter.unmatched()));
+    }
+    if let Some(time) = request.as_of.filter(|_| work.doc.files == 0 && work.doc.files_failed.is_empty()) {
+        return Err(RestoringError::NothingThen { time: time.local() }.into());
     }
     for text in filter.unmatched() {
         work.fail(text, "there is no such file: none has this name, and none matches it as a pattern");

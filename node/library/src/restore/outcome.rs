@@ -48,7 +48,7 @@ impl Work<'_> {
         }
     }
 
-    pub(super) fn fail(&mut self, path: &str, error: impl Into<String>) {
+    pub(crate) fn fail(&mut self, path: &str, error: impl Into<String>) {
         self.doc.files_failed.push(FailedFileDoc { path: path.to_owned(), error: error.into() });
     }
 

@@ -159,6 +159,7 @@ impl Studio {
             ingested_ms: new.ingested_ms,
             entries,
             repeats: vec![],
+            journal: Vec::new(),
         };
         let summary = encoder.finish(&catalog, &mut write).unwrap();
         for (shard, finished) in shards.iter_mut().zip(&summary.shards) {
@@ -229,6 +230,8 @@ impl Studio {
             exclude: vec![],
             without: vec![],
             name_template: None,
+            latest: false,
+            as_of: None,
         })
         .await
         .unwrap()
@@ -290,6 +293,8 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
         exclude: vec!["card/3*".into()],
         without: vec![],
         name_template: None,
+        latest: false,
+        as_of: None,
     };
     let doc = studio.restore_with(all).await.unwrap();
     assert_eq!(doc.files, 2);
@@ -304,6 +309,8 @@ async fn files_come_back_as_they_were_and_a_second_time_are_kept() {
             .restore_with(Restore {
                 first: Vec::new(),
                 name_template: None,
+                latest: false,
+                as_of: None,
                 what: one("Nobody"),
                 to: studio.to().into(),
                 include: vec![],
@@ -366,6 +373,8 @@ async fn what_cannot_be_rebuilt_is_listed_and_the_rest_comes_back() {
         exclude: vec![],
         without: vec![],
         name_template: None,
+        latest: false,
+        as_of: None,
     };
     let outcome = restore(studio.engine(), request, &reporter).await.unwrap();
     assert_eq!(outcome.exit, Exit::Attention);
@@ -388,6 +397,8 @@ async fn sites_left_out_are_not_touched() {
         exclude: vec![],
         without: vec![without.into()],
         name_template: None,
+        latest: false,
+        as_of: None,
     };
     let doc = studio.restore_with(request("STUDIO")).await.unwrap();
     assert_eq!((doc.files, doc.files_failed.len(), doc.sources.len()), (0, 4, 0));

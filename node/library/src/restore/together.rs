@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use safelight_common::Wanted;
-use safelight_core::restore::names::{is_photo, split};
+use safelight_core::files::{is_photo, split};
 
 use super::files::WantedFile;
 use crate::destination::{Place, Restored};

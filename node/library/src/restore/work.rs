@@ -12,6 +12,7 @@ use safelight_engine::fetch::{Obstacle, RollSources, Source, SourceFailures, rol
 use safelight_proto::id::{CodingId, RollId};
 use safelight_proto::vocabulary::Site;
 
+use super::Restore;
 use super::document::{RestoreDoc, SourceDoc};
 use super::error::RestoringError;
 use super::files::{WantedFile, named_files};
@@ -23,8 +24,8 @@ use super::tally::Tally;
 use super::target::Target;
 use super::together::find_places;
 use super::writer::{Results, Writer};
+use crate::listing::as_of::AsOf;
 use crate::listing::{Listing, shown};
-use crate::naming::template::Template;
 use crate::shoots::{self, ShootView};
 
 /// How often what is waited for is looked for.
@@ -99,9 +100,14 @@ impl<'a> Work<'a> {
     }
 
     /// Shows the names of a shoot's files to a filter, as far as its lists are here.
-    pub(super) async fn look(&self, shoot: &ShootView, filter: &mut Filter) -> Result<(), Failure> {
+    pub(super) async fn look(
+        &self,
+        shoot: &ShootView,
+        as_of: Option<AsOf>,
+        filter: &mut Filter,
+    ) -> Result<(), Failure> {
         let (lists, _) = self.catalogs_here(shoot.rolls.clone()).await?;
-        let listing = Listing::of(self.engine, shoot, lists).await?;
+        let listing = Listing::as_of(self.engine, shoot, lists, as_of).await?;
         listing.files(shown(shoot)).for_each(|file| filter.look(&file.name));
         Ok(())
     }
@@ -111,13 +117,16 @@ impl<'a> Work<'a> {
         &mut self,
         shoot: &ShootView,
         folder: Option<&str>,
-        template: Option<&Template>,
+        request: &Restore,
         filter: &mut Filter,
     ) -> Result<(), Failure> {
         let lists = self.lists(shoot, folder).await?;
-        let listing = Listing::of(self.engine, shoot, lists).await?;
+        let listing = Listing::as_of(self.engine, shoot, lists, request.as_of).await?;
+        let files = listing
+            .files(shown(shoot))
+            .filter(|file| !file.is_earlier || !(request.latest || request.as_of.is_some()));
         let files =
-            named_files(listing.files(shown(shoot)), (&shoots::title(shoot), template), folder, filter);
+            named_files(files, (&shoots::title(shoot), request.name_template.as_ref()), folder, filter);
         drop(listing);
         self.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
         if filter.is_empty() {
@@ -269,7 +278,7 @@ impl<'a> Work<'a> {
         Ok(true)
     }
 
-    pub(super) fn check_cancelled(&self) -> Result<(), Failure> {
+    pub(crate) fn check_cancelled(&self) -> Result<(), Failure> {
         match self.reporter.is_cancelled() {
             true => Err(RestoringError::Interrupted.into()),
             false => Ok(()),

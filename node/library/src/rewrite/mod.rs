@@ -47,7 +47,9 @@ pub async fn store_list(
             Stream::start(&engine, &shoot, placement, &mut new_rng()?)?.finish(&shoot, &list, &runtime)?;
         written.roll.replaces = replaces;
         runtime.block_on(written.record(&engine))?;
-        index::enter(&engine, written.roll.roll, written.roll.catalog_hash, &list.entries);
+        if list.journal.is_empty() {
+            index::enter(&engine, written.roll.roll, written.roll.catalog_hash, &list.entries);
+        }
         Ok(written.roll.roll)
     })
     .await

@@ -3,26 +3,31 @@
 //! Every file below the folders is looked at; what is a shard is known by its header or footer, whatever its name.
 //! Damage is expected: see [`safelight_core::restore::salvage`]. One roll is read at a time, through few open files.
 
+mod error;
 mod files;
+mod journal;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter};
+use safelight_common::{Failure, Outcome, Reporter};
 use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::names::normal_name;
 use safelight_proto::catalog::{Catalog, Entry, Extent};
 use safelight_proto::id::{CodingId, Hash, LibraryId, RollId};
-use schemars::JsonSchema;
-use serde::Serialize;
+use safelight_proto::journal::is_journal;
 use walkdir::WalkDir;
 
+use self::error::SalvagingError;
 use self::files::{Reads, ShardFile};
+use self::journal::Journal;
 use crate::destination::{RestoreError, RestoreTarget, Restored};
-use crate::listing::{Listing, Place};
+use crate::folders::FolderChoice;
+use crate::listing::as_of::AsOf;
+use crate::listing::{Lists, Place};
 use crate::naming::template::Template;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::restore::files::{Folders, WantedFile, named_files};
@@ -31,13 +36,21 @@ use crate::restore::outcome::count;
 use crate::restore::tally::Tally;
 use crate::restore::together::find_places;
 
-/// Rebuilds every file that the shard files below `dirs` and the phrase can give, each shoot in a folder of its own
-/// below `to`. Blocks.
+/// What is to come back.
+#[derive(Debug, Clone)]
+pub enum Wanted {
+    /// Each shoot in a folder of its own, named by a template if there is one. With a time, only the latest versions of then.
+    Shoots(Option<Template>, Option<AsOf>),
+    /// Working, watched and imported folders.
+    Folders(FolderChoice),
+}
+
+/// Rebuilds below `to` what the shard files below `dirs` and the phrase can give. Blocks.
 pub fn salvage(
     dirs: &[PathBuf],
     phrase: &RecoveryPhrase,
     to: &Path,
-    template: Option<&Template>,
+    wanted: &Wanted,
     reporter: &Reporter,
 ) -> Result<Outcome<RestoreDoc>, Failure> {
     let began = Instant::now();
@@ -46,42 +59,35 @@ pub fn salvage(
         .map_err(|error| Failure::caused(error, |reason| SalvagingError::Target { reason }))?;
     let mut doc = RestoreDoc::default();
     let tally = Tally::new(reporter.clone(), "restoring");
-    let mut folders = Folders::default();
     // Finding is over: what is read from now on is for files.
     found.reads.forget();
-    for (name, rolls) in found.shoots(&mut doc, reporter)? {
-        let folder = folders.name(&name);
-        let mut catalogs = Vec::new();
-        for roll in rolls {
-            match found.salvage.catalog(roll) {
-                Ok(catalog) => catalogs.push((roll, catalog)),
-                Err(error) => found.lose_roll(roll, &error, &mut doc),
+    let shoots = found.shoots(&mut doc, reporter)?;
+    match wanted {
+        Wanted::Shoots(template, as_of) => {
+            let mut folders = Folders::default();
+            for (name, rolls) in shoots {
+                let listing = Lists::bare(found.lists(rolls, &mut doc)).until(*as_of).listing();
+                let moved: BTreeSet<_> = listing
+                    .lines()
+                    .filter(|line| found.was_moved(line))
+                    .map(|line| (line.roll, line.number))
+                    .collect();
+                let files = listing
+                    .files(|roll, place| !moved.contains(&(*roll, place)))
+                    .filter(|file| as_of.is_none() || !file.is_earlier);
+                let files = named_files(
+                    files,
+                    (&name, template.as_ref()),
+                    Some(&folders.name(&name)),
+                    &mut Filter::default(),
+                );
+                drop(listing);
+                found.bring_all(files, &target, &tally, &mut doc, reporter)?;
             }
         }
-        let listing = Listing::bare(catalogs);
-        let moved: BTreeSet<(RollId, u32)> = listing
-            .lines()
-            .filter(|line| found.was_moved(line))
-            .map(|line| (line.roll, line.number))
-            .collect();
-        let files = listing.files(|roll, place| !moved.contains(&(*roll, place)));
-        let mut files = named_files(files, (&name, template), Some(&folder), &mut Filter::default());
-        drop(listing);
-        tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
-        let mut there = BTreeSet::new();
-        find_places(
-            &mut files,
-            |set| target.places(set),
-            |number, file, kept| {
-                tally.written(file.wanted.len);
-                came(file, kept, &tally, &mut doc);
-                there.insert(number);
-                !reporter.is_cancelled()
-            },
-        );
-        for (_, file) in files.iter().enumerate().filter(|(number, _)| !there.contains(number)) {
-            cancelled(reporter)?;
-            found.bring(file, &target, &tally, &mut doc)?;
+        Wanted::Folders(choice) => {
+            let files = found.folders(choice, shoots.into_values().flatten(), &target, &mut doc, reporter)?;
+            found.bring_all(files, &target, &tally, &mut doc, reporter)?;
         }
     }
     target.finish().map_err(|error| Failure::caused(error, |reason| SalvagingError::Target { reason }))?;
@@ -109,6 +115,7 @@ struct Found {
     reads: Arc<Reads>,
     /// Entries that those of another shoot stand in for, with what these say of the file.
     moved: BTreeMap<(RollId, u32), (Hash, Vec<Extent>)>,
+    journal: Journal,
 }
 
 /// Looks at every file below the folders.
@@ -116,7 +123,13 @@ fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Resul
     let library = phrase.library();
     let reads = Arc::new(Reads::new(dirs));
     let salvage = Salvage::new(library, phrase.reading_key());
-    let mut found = Found { salvage, counts: BTreeMap::new(), reads, moved: BTreeMap::new() };
+    let mut found = Found {
+        salvage,
+        counts: BTreeMap::new(),
+        reads,
+        moved: BTreeMap::new(),
+        journal: Journal::default(),
+    };
     let mut foreign: BTreeMap<LibraryId, usize> = BTreeMap::new();
     let (mut shards, mut unreadable) = (0_usize, 0_usize);
     for (dir, path) in dirs.iter().enumerate() {
@@ -177,20 +190,63 @@ impl Found {
         doc: &mut RestoreDoc,
         reporter: &Reporter,
     ) -> Result<BTreeMap<String, Vec<RollId>>, Failure> {
-        let mut shoots: BTreeMap<String, Vec<RollId>> = BTreeMap::new();
+        let mut named = Vec::new();
         let rolls: Vec<RollId> = self.salvage.rolls().map(|(roll, _)| roll).collect();
         for roll in rolls {
             cancelled(reporter)?;
             match self.salvage.catalog(roll) {
+                Ok(catalog) if is_journal(catalog.shoot) => self.journal.add(&catalog.journal),
                 Ok(catalog) => {
-                    shoots.entry(name_of(&catalog)).or_default().push(roll);
+                    named.push((catalog.shoot, name_of(&catalog), roll));
                     let moved = |entry: Entry| Some((entry.details.moved_from?, (entry.hash, entry.extents)));
                     self.moved.extend(catalog.entries.into_iter().filter_map(moved));
                 }
                 Err(error) => self.lose_roll(roll, &error, doc),
             }
         }
+        let (renamed, mut shoots) = (self.journal.names(), BTreeMap::<String, Vec<RollId>>::new());
+        for (shoot, name, roll) in named {
+            shoots.entry(renamed.get(&shoot).map_or(name, |new| new.name.clone())).or_default().push(roll);
+        }
         Ok(shoots)
+    }
+
+    fn lists(&mut self, rolls: Vec<RollId>, doc: &mut RestoreDoc) -> Vec<(RollId, Catalog)> {
+        let list = |roll| {
+            self.salvage
+                .catalog(roll)
+                .inspect_err(|error| self.lose_roll(roll, error, doc))
+                .ok()
+                .map(|list| (roll, list))
+        };
+        rolls.into_iter().filter_map(list).collect()
+    }
+
+    fn bring_all(
+        &mut self,
+        mut files: Vec<WantedFile>,
+        target: &RestoreTarget,
+        tally: &Tally,
+        doc: &mut RestoreDoc,
+        reporter: &Reporter,
+    ) -> Result<(), Failure> {
+        tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
+        let mut there = BTreeSet::new();
+        find_places(
+            &mut files,
+            |set| target.places(set),
+            |number, file, kept| {
+                tally.written(file.wanted.len);
+                came(file, kept, tally, doc);
+                there.insert(number);
+                !reporter.is_cancelled()
+            },
+        );
+        for (_, file) in files.iter().enumerate().filter(|(number, _)| !there.contains(number)) {
+            cancelled(reporter)?;
+            self.bring(file, target, tally, doc)?;
+        }
+        Ok(())
     }
 
     /// Whether the very same bytes come back with another shoot, to which the file was moved.
@@ -317,37 +373,6 @@ fn name_of(catalog: &Catalog) -> String {
     }
 }
 
-/// Why photos are not brought back from bare drives.
-#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
-#[serde(tag = "code", rename_all = "kebab-case")]
-enum SalvagingError {
-    #[error("{path} is not a folder, or cannot be read")]
-    NotAFolder { path: String },
-    #[error("there are no Safelight photos in these folders")]
-    NothingFound,
-    #[error("this phrase belongs to library {library}, and all that was found to others: {others}")]
-    OtherLibrary { library: String, others: String },
-    #[error("the disk of the target folder is full. What came back so far is whole")]
-    TargetFull,
-    #[error("{reason}")]
-    Target { reason: String },
-    #[error("interrupted. The files that came back so far are whole")]
-    Interrupted,
-}
-
-impl Explain for SalvagingError {
-    fn next(&self) -> Option<Advice> {
-        Some(match self {
-            Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
-            Self::NothingFound => "name the drives that kept photos, or copies of them".into(),
-            Self::OtherLibrary { .. } => "use the recovery phrase of that library".into(),
-            Self::TargetFull => "make room and run it again: what is there already is kept".into(),
-            Self::Target { .. } => "name another folder with --to".into(),
-            Self::Interrupted => "run it again: what is there already is kept".into(),
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -363,7 +388,7 @@ mod tests {
 
     fn run(dirs: &[PathBuf], phrase: &RecoveryPhrase, to: &Path) -> Result<(Exit, RestoreDoc), Failure> {
         let (reporter, _reports) = Reporter::new(Duration::ZERO);
-        let outcome = salvage(dirs, phrase, to, None, &reporter)?;
+        let outcome = salvage(dirs, phrase, to, &Wanted::Shoots(None, None), &reporter)?;
         Ok((outcome.exit, outcome.document))
     }
 

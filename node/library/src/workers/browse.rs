@@ -1,6 +1,6 @@
 //! Keeps the index and the thumbnails of every shoot in a studio's cache, and nothing else.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -25,15 +25,15 @@ const WHOLE: &str = "-whole";
 
 /// Runs until the node stops. A vault has no cache.
 pub async fn run(library: Arc<Library>) {
-    let mut done = None;
+    let (mut done, mut conflicts) = (None, BTreeMap::new());
     while library.reading_key.is_some() {
         tokio::time::sleep(ROUND).await;
         let Ok(version) = library.core.ask(|node| node.manifest().version()).await else { return };
-        let generation = library.cache.generation();
+        let generation = library.cache.generation() + library.names.version();
         if done == Some((version, generation)) || library.scrubs.is_busy() {
             continue;
         }
-        let outcome = round(&library).await;
+        let outcome = round(&library, &mut conflicts).await;
         blocking(memory::release_free_memory).await;
         match outcome {
             Ok(Duration::ZERO) => done = Some((version, generation)),
@@ -44,9 +44,13 @@ pub async fn run(library: Arc<Library>) {
 }
 
 /// Brings the cache up to date; gives the time spent on shoots that are not whole yet.
-async fn round(library: &Arc<Library>) -> Result<Duration, Failure> {
+async fn round(
+    library: &Arc<Library>,
+    conflicts: &mut BTreeMap<String, Vec<String>>,
+) -> Result<Duration, Failure> {
     let shoots = list_shoots(&library.engine).await?;
     let indexes: BTreeSet<String> = shoots.iter().map(index::name).collect();
+    note_conflicts(library, &shoots, &indexes, conflicts).await?;
     let rolls = shoots.iter().flat_map(|shoot| &shoot.rolls);
     let rolls: BTreeSet<RollId> =
         rolls.flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
@@ -64,6 +68,26 @@ async fn round(library: &Arc<Library>) -> Result<Duration, Failure> {
         }
     }
     Ok(in_vain)
+}
+
+/// Tells `status` of files with two edits. `known` has them by the name of each index that was read.
+async fn note_conflicts(
+    library: &Arc<Library>,
+    shoots: &[ShootView],
+    indexes: &BTreeSet<String>,
+    known: &mut BTreeMap<String, Vec<String>>,
+) -> Result<(), Failure> {
+    known.retain(|name, _| indexes.contains(name));
+    // One ingest cannot be at odds with itself.
+    let unread =
+        shoots.iter().filter(|shoot| shoot.rolls.len() > 1 && !known.contains_key(&index::name(shoot)));
+    let read = index::summaries(library, unread.cloned().collect()).await?;
+    known.extend(read.into_iter().map(|(shoot, summary)| (index::name(&shoot), summary.conflicts)));
+    let of = |shoot: &ShootView| {
+        Some((shoot.name.clone()?, known.get(&index::name(shoot)).filter(|files| !files.is_empty())?.clone()))
+    };
+    *library.conflicts.lock() = shoots.iter().filter_map(of).collect();
+    Ok(())
 }
 
 /// Caches a shoot's index and thumbnails. Returns whether all of them are cached now.

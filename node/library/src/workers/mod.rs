@@ -1,6 +1,7 @@
 //! Background work with photos: watched and landing folders, packing, pending moves, search indexes.
 
 mod browse;
+mod journal;
 pub mod landing;
 mod lists;
 mod pack;
@@ -10,6 +11,7 @@ use std::sync::Arc;
 
 use safelight_engine::tasks::Tasks;
 
+pub use self::watch::settling::USUAL_WAIT;
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
@@ -17,6 +19,7 @@ use crate::index;
 /// Starts the library's background work.
 pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.spawn("noting which photos the library has", index::run(Arc::clone(&library.engine)));
+    tasks.spawn("reading the history of folders", journal::run(Arc::clone(&library.engine)));
     tasks.spawn("running drills", schedule::run(Arc::clone(&library.engine)));
     tasks.spawn("finishing moves of photos between shoots", lists::run(Arc::clone(&library.engine)));
     tasks.spawn("freeing the room of deleted photos", pack::run(Arc::clone(&library.engine)));

@@ -8,7 +8,7 @@ use std::{fs, io};
 
 use safelight_common::failure::Cause;
 use safelight_common::units::bytes;
-use safelight_common::{Content, Failure, Reporter, blocking};
+use safelight_common::{Content, Failure, Reporter, Wanted, blocking};
 use safelight_engine::Engine;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::Space;
@@ -17,8 +17,8 @@ use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::real;
-use safelight_proto::catalog::Entry;
-use safelight_store::db::working::{Presence, WorkingFile};
+
+use safelight_store::db::working::WorkingFile;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -28,12 +28,13 @@ use super::{WorkingError, as_path};
 use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
 use crate::listing::{Listing, shown};
-use crate::restore::files::{WantedFile, system_time, wanted_files};
-use crate::restore::filter::Filter;
+use crate::restore::files::{WantedFile, sort_for_reading, system_time};
+
 use crate::restore::tally::Tally;
 use crate::restore::target::Target;
 use crate::restore::work::Work;
-use crate::shoots::{ShootView, shoot_called, title};
+use crate::shoots::{shoot_called, title};
+use crate::sqlite;
 
 /// So much of the folder's drive stays free; a fiftieth of a small one.
 const LEFT_FREE_BYTES: u64 = 2_000_000_000;
@@ -51,6 +52,15 @@ pub struct CopiedDoc {
     /// Why some are missing there; the library has them all the same.
     pub problem: Option<String>,
 }
+
+impl CopiedDoc {
+    pub fn failed(failure: Failure) -> Self {
+        Self { problem: Some(failure.message), ..Self::default() }
+    }
+}
+
+/// Says what the folder lacks, and is asked twice: people go on working while files are fetched. Blocks.
+pub type Plan = Box<dyn Fn() -> Result<Vec<Placing>, Failure> + Send + Sync>;
 
 /// A copy in the making, or why there can be none.
 pub struct WorkingCopy {
@@ -78,12 +88,17 @@ impl WorkingCopy {
         Some(Self { staging, is_polite: false })
     }
 
+    /// The working folder, or why it cannot be used.
+    pub fn folder(&self) -> Result<PathBuf, Failure> {
+        Ok(self.staging.clone()?.folder.clone())
+    }
+
     /// Where an ingest may put what it reads.
     pub fn staging(&self) -> Option<Arc<Staging>> {
         self.staging.clone().ok()
     }
 
-    /// Puts the files into the folder; those that are not staged are rebuilt from their pieces.
+    /// Puts files of a shoot into the folder; those that are not staged are rebuilt from their pieces.
     pub async fn finish(
         self,
         library: &Arc<Library>,
@@ -91,42 +106,54 @@ impl WorkingCopy {
         wish: WorkingCopyOptions,
         reporter: &Reporter,
     ) -> CopiedDoc {
-        let folder = self.staging().map(|staging| staging.folder.clone()).unwrap_or_default();
+        let planned = async {
+            let folder = self.folder()?;
+            let Some(shoot) = shoot_called(&library.engine, shoot).await? else { return Ok(None) };
+            let listing = Listing::of(
+                &library.engine,
+                &shoot,
+                wait_for_catalogs(&library.engine, &shoot.rolls, reporter).await?,
+            )
+            .await?;
+            let former = shoot
+                .ids
+                .iter()
+                .filter_map(|id| library.names.renamed(*id))
+                .flat_map(|renamed| renamed.former);
+            let (names, store) =
+                (Vec::from_iter([title(&shoot)].into_iter().chain(former)), Arc::clone(&library.store));
+            Ok(Some(move || {
+                Ok(plan(&store, &folder, &names, listing.files(shown(&shoot)).collect(), &wish)?)
+            }))
+        };
+        match planned.await {
+            Ok(Some(plan)) => self.put(library, Box::new(plan), reporter).await,
+            Ok(None) => CopiedDoc::default(),
+            Err(failure) => CopiedDoc::failed(failure),
+        }
+    }
+
+    /// Puts there what a plan says.
+    pub async fn put(&self, library: &Arc<Library>, plan: Plan, reporter: &Reporter) -> CopiedDoc {
+        let folder = self.folder().unwrap_or_default();
         let filled = tokio::select! {
-            filled = self.fill(library, shoot, wish, reporter) => filled,
+            filled = self.fill(library, plan, reporter) => filled,
             () = stops_answering(folder) => Err(WorkingError::FolderHangs.into()),
         };
-        filled.unwrap_or_else(|failure| CopiedDoc { problem: Some(failure.message), ..CopiedDoc::default() })
+        filled.unwrap_or_else(CopiedDoc::failed)
     }
 
     async fn fill(
-        self,
+        &self,
         library: &Arc<Library>,
-        shoot: &str,
-        wish: WorkingCopyOptions,
+        plan: Plan,
         reporter: &Reporter,
     ) -> Result<CopiedDoc, Failure> {
-        let staging = self.staging?;
+        let staging = self.staging.clone()?;
         if staging.hangs() {
             return Err(WorkingError::FolderHangs.into());
         }
-        let Some(shoot) = shoot_called(&library.engine, shoot).await? else {
-            return Ok(CopiedDoc::default());
-        };
-        let listing = Listing::of(
-            &library.engine,
-            &shoot,
-            wait_for_catalogs(&library.engine, &shoot.rolls, reporter).await?,
-        )
-        .await?;
-        let job = Job {
-            engine: Arc::clone(&library.engine),
-            staging,
-            shoot,
-            listing,
-            wish,
-            reporter: reporter.clone(),
-        };
+        let job = Job { engine: Arc::clone(&library.engine), staging, plan, reporter: reporter.clone() };
         let (lacking, job) = blocking(move || (job.unstaged(), job)).await;
         let (lacking, target) = lacking?;
         let mut work = Work::new(&library.engine, target, Vec::new(), reporter, "fetching the working copy");
@@ -162,32 +189,29 @@ type Staged = Option<io::Result<PathBuf>>;
 struct Job {
     engine: Arc<Engine>,
     staging: Arc<Staging>,
-    shoot: ShootView,
-    listing: Listing,
-    wish: WorkingCopyOptions,
+    plan: Plan,
     reporter: Reporter,
 }
 
 impl Job {
-    fn plan(&self) -> Result<Vec<Placing<'_>>, Failure> {
-        let files = self.listing.files(shown(&self.shoot)).collect();
-        Ok(plan(&self.engine.store, &self.staging.folder, &title(&self.shoot), files, &self.wish)?)
-    }
-
     /// What has to be rebuilt, and where to.
     fn unstaged(&self) -> Result<(Vec<WantedFile>, Target), Failure> {
         // Nothing is fetched that could not be placed.
-        let placings = self
-            .plan()?
-            .into_iter()
-            .filter(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
-        let files = placings.map(|placing| placing.file);
-        let mut hashes = HashSet::new();
-        let files = files.filter(|file| {
-            hashes.insert(file.entry().hash) && !self.staging.path(file.entry().hash).exists()
-        });
-        let mut files = wanted_files(files, None, &mut Filter::default());
-        files.iter_mut().for_each(|file| file.path = file.wanted.hash.to_string().into_bytes());
+        let (mut placings, mut hashes) = ((self.plan)()?, HashSet::new());
+        placings.retain(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
+        let mut files = Vec::new();
+        for Placing { record: WorkingFile { name, content, .. }, places, .. } in placings {
+            if hashes.insert(content.hash) && !self.staging.path(content.hash).exists() {
+                let wanted = Wanted { len: content.bytes, hash: content.hash, modified: None, rights: None };
+                files.push(WantedFile::new(
+                    String::from_utf8_lossy(&name).into_owned(),
+                    content.hash.to_string().into_bytes(),
+                    wanted,
+                    places,
+                ));
+            }
+        }
+        sort_for_reading(&mut files);
         let (needed, space) = (
             files.iter().map(|file| file.wanted.len).sum(),
             Space::of(&self.staging.dir).map_err(unwritable)?,
@@ -200,7 +224,7 @@ impl Job {
 
     /// Plans once more, since people went on working meanwhile, and does it.
     fn place(&self) -> Result<CopiedDoc, Failure> {
-        let (placings, mut copied, mut noted) = (self.plan()?, CopiedDoc::default(), Vec::new());
+        let (placings, mut copied, mut noted) = ((self.plan)()?, CopiedDoc::default(), Vec::new());
         if placings.is_empty() {
             return Ok(copied);
         }
@@ -208,17 +232,20 @@ impl Job {
         // Whoever may work in the folder may work with what comes into it.
         let mode = rights::mode(&self.staging.folder.metadata().map_err(unwritable)?);
         let mut hashes = HashSet::new();
-        let prepare = |(number, placing): (usize, &Placing<'_>)| {
-            let file = placing.needs_copy().then(|| placing.file.entry())?;
-            Some(self.prepare(file, (!hashes.insert(file.hash)).then_some(number), mode))
+        let prepare = |(number, placing): (usize, &Placing)| {
+            let twin = placing
+                .needs_copy()
+                .then(|| (!hashes.insert(placing.record.content.hash)).then_some(number))?;
+            Some(self.prepare(placing, twin, mode))
         };
         let mut staged: Vec<Staged> = placings.iter().enumerate().map(prepare).collect();
         let tally = Tally::new(self.reporter.clone(), "checking the working copy");
-        tally.expect(placings.len() as u64, placings.iter().map(|placing| placing.file.entry().bytes).sum());
+        tally
+            .expect(placings.len() as u64, placings.iter().map(|placing| placing.record.content.bytes).sum());
         folder.sync_file_system().map_err(unwritable)?;
         self.read_back(&placings, &mut staged, &tally);
         for (placing, staged) in placings.iter().zip(staged) {
-            let path = self.staging.folder.join(as_path(&placing.path));
+            let path = self.staging.folder.join(as_path(&placing.record.path));
             let named = staged.map_or(Ok(()), |staged| {
                 self.make_folders(placing).and_then(|()| self.name(placing, &staged?, &folder))
             });
@@ -226,18 +253,7 @@ impl Job {
                 Ok(written) => {
                     copied.files += u64::from(placing.needs_copy());
                     copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
-                    let (path, name, shoot) =
-                        (placing.path.clone(), placing.file.path.to_vec(), title(&self.shoot));
-                    let content = Content::of(placing.file.entry());
-                    noted.push(WorkingFile {
-                        path,
-                        content,
-                        times: Times::of(&written),
-                        presence: Presence::There,
-                        shoot,
-                        name,
-                        is_guest: placing.is_guest,
-                    });
+                    noted.push(WorkingFile { times: Times::of(&written), ..placing.record.clone() });
                 }
                 Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
             }
@@ -248,29 +264,32 @@ impl Job {
     }
 
     /// The staged copy of a file, with its time and rights. One more of the same content is a `twin`, by its number.
-    fn prepare(&self, file: &Entry, twin: Option<usize>, mode: u32) -> io::Result<PathBuf> {
-        let first = self.staging.path(file.hash);
+    fn prepare(&self, placing: &Placing, twin: Option<usize>, mode: u32) -> io::Result<PathBuf> {
+        let first = self.staging.path(placing.record.content.hash);
         let path = twin.map_or(first.clone(), |number| first.with_extension(number.to_string()));
         if twin.is_some() {
             fs::copy(first, &path)?;
         }
         let copy = File::open(&path)?;
-        rights::give(&copy, Some(mode & 0o666));
-        if let Some(Err(error)) = file.modified_ns.and_then(system_time).map(|time| copy.set_modified(time)) {
+        rights::give(&copy, placing.rights.or(Some(mode & 0o666)));
+        if let Some(Err(error)) = system_time(placing.record.times.modified_ns)
+            .filter(|_| placing.has_date)
+            .map(|time| copy.set_modified(time))
+        {
             tracing::debug!(%error, "the time of a working copy was not set");
         }
         Ok(path)
     }
 
     /// Reads the staged copies back from their drive. One that is not what it should be becomes an error.
-    fn read_back(&self, placings: &[Placing<'_>], staged: &mut [Staged], tally: &Tally) {
-        let bytes: u64 = placings.iter().map(|placing| placing.file.entry().bytes).sum();
+    fn read_back(&self, placings: &[Placing], staged: &mut [Staged], tally: &Tally) {
+        let bytes: u64 = placings.iter().map(|placing| placing.record.content.bytes).sum();
         let each =
             placings.len().div_ceil(if bytes < SMALL_BYTES * placings.len() as u64 { READERS } else { 1 });
         std::thread::scope(|threads| {
             for (placings, staged) in placings.chunks(each).zip(staged.chunks_mut(each)) {
                 threads.spawn(move || {
-                    for (file, staged) in placings.iter().map(|placing| placing.file.entry()).zip(staged) {
+                    for (file, staged) in placings.iter().map(|placing| placing.record.content).zip(staged) {
                         *staged = staged.take().map(|path| self.checked(path?, file));
                         tally.written(file.bytes);
                         tally.file();
@@ -280,7 +299,7 @@ impl Job {
         });
     }
 
-    fn checked(&self, path: PathBuf, file: &Entry) -> io::Result<PathBuf> {
+    fn checked(&self, path: PathBuf, file: Content) -> io::Result<PathBuf> {
         if self.reporter.is_cancelled() {
             return Err(io::ErrorKind::Interrupted.into());
         }
@@ -296,8 +315,13 @@ impl Job {
         }
     }
 
-    fn name(&self, placing: &Placing<'_>, staged: &Path, folder: &Dir) -> io::Result<()> {
-        let path = self.staging.folder.join(as_path(&placing.path));
+    fn name(&self, placing: &Placing, staged: &Path, folder: &Dir) -> io::Result<()> {
+        let path = self.staging.folder.join(as_path(&placing.record.path));
+        if sqlite::is_database(staged) && !sqlite::logs(&path).is_empty() {
+            return Err(io::Error::other(
+                "the log of another state of this catalog lies beside it. Close its program",
+            ));
+        }
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
             _ => folder.rename_new(staged.as_os_str(), path.as_os_str())?,
@@ -306,9 +330,9 @@ impl Job {
     }
 
     /// Makes the folders of a file. Links are not followed: edits behind them would not be found.
-    fn make_folders(&self, placing: &Placing<'_>) -> io::Result<()> {
+    fn make_folders(&self, placing: &Placing) -> io::Result<()> {
         let mut folder = self.staging.folder.clone();
-        for name in as_path(&placing.path).parent().into_iter().flatten() {
+        for name in as_path(&placing.record.path).parent().into_iter().flatten() {
             folder.push(name);
             if !folder.symlink_metadata().is_ok_and(|found| found.is_dir()) {
                 if folder.is_symlink() {

@@ -5,7 +5,7 @@
 //! the library ◀─ ingest ◀─ origin (which shoot, which name) ◀─ workers/watch ◀─ people's edits
 //! ```
 //!
-//! Safelight deletes nothing there. It replaces a file only by a later version, and only while the library has what is in it.
+//! A file there is replaced only by a later version or by going back, and only while the library has what is in it.
 
 pub mod fill;
 pub mod origin;

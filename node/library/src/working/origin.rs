@@ -4,12 +4,12 @@
 //! people bring from other shoots are guests. They speak for a folder only if there are several and it bears their shoot's name, as
 //! after a restore. In doubt a folder becomes a shoot of its own, which shows nothing to another client.
 
+use std::collections::HashMap;
 use std::collections::hash_map::Entry;
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use safelight_common::Failure;
-use safelight_core::restore::names::split;
+use safelight_core::files::split;
 use safelight_engine::Engine;
 use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};
@@ -137,7 +137,7 @@ impl<'a> Origins<'a> {
     }
 
     /// Where the library has a known file now: shoots are renamed, merged and split, on any studio.
-    pub async fn now(&mut self, file: &WorkingFile) -> Result<(String, Vec<u8>), Failure> {
+    async fn now(&mut self, file: &WorkingFile) -> Result<(String, Vec<u8>), Failure> {
         if let Some(name) = self.name_in(&file.shoot, file).await? {
             return Ok((file.shoot.clone(), name));
         }
@@ -170,15 +170,6 @@ impl<'a> Origins<'a> {
         let known = self.spellings.get(&(shoot.to_owned(), name.to_ascii_lowercase()));
         known.filter(|known| split(known).0 == split(&name).0).cloned().unwrap_or(name)
     }
-}
-
-/// The shoots that have these files now.
-pub async fn shoots_of(engine: &Arc<Engine>, files: &[WorkingFile]) -> Result<HashSet<String>, Failure> {
-    let (mut origins, mut shoots) = (Origins::new(engine, std::iter::empty()), HashSet::new());
-    for file in files {
-        shoots.insert(origins.now(file).await?.0);
-    }
-    Ok(shoots)
 }
 
 /// The folders that a file lies in, the innermost first.

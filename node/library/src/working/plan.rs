@@ -5,7 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use safelight_common::Content;
-use safelight_core::restore::names::split;
+use safelight_core::files::{is_litter, split};
+use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};
 use safelight_store::{Store, StoreError};
@@ -14,6 +15,7 @@ use super::as_path;
 use crate::listing::Listed;
 use crate::listing::kind::Kind;
 use crate::naming::{NamedGroup, Rules, Stems, caseless};
+use crate::restore::files::{Part, parts};
 
 /// Selects and names the files of a working copy.
 pub struct WorkingCopyOptions {
@@ -25,39 +27,44 @@ pub struct WorkingCopyOptions {
 }
 
 /// One file for the working folder.
-pub struct Placing<'a> {
-    pub file: Listed<'a>,
-    /// Below the folder.
-    pub path: Vec<u8>,
-    /// What lies there now: this very file, or an earlier version of it.
+pub struct Placing {
+    /// As it will be recorded, but for the time of its last change.
+    pub record: WorkingFile,
+    /// Where its bytes lie, for each time that it was taken in.
+    pub places: Vec<Vec<Part>>,
+    /// Those of the folder, unless it had its own.
+    pub rights: Option<u32>,
+    /// Whether it gets the date of its record.
+    pub has_date: bool,
+    /// What lies there now: this very file, or another version of it.
     pub found: Option<Hash>,
-    /// It goes beside a [guest](WorkingFile::is_guest).
-    pub is_guest: bool,
 }
 
-impl Placing<'_> {
+impl Placing {
     pub fn needs_copy(&self) -> bool {
-        self.found != Some(self.file.entry().hash)
+        self.found != Some(self.record.content.hash)
     }
 }
 
-/// Plans the working copy of a shoot's `files`, including earlier versions. Blocks.
-pub fn plan<'a>(
+/// Plans the working copy of a shoot's `files`, including earlier versions. `names` are the shoot's, the present one first. Blocks.
+pub fn plan(
     store: &Store,
     folder: &Path,
-    shoot: &str,
-    files: Vec<Listed<'a>>,
+    names: &[String],
+    files: Vec<Listed<'_>>,
     wish: &WorkingCopyOptions,
-) -> Result<Vec<Placing<'a>>, StoreError> {
+) -> Result<Vec<Placing>, StoreError> {
+    let shoot = names[0].as_str();
     // A file that was moved to this shoot keeps the copy that it had in the other.
     let was_moved =
         |file: &Listed<'_>| file.places.iter().any(|place| place.entry.details.moved_from.is_some());
     let own: HashMap<Hash, bool> = files.iter().map(|file| (file.entry().hash, was_moved(file))).collect();
     let copies = store.working_files(|copy| {
-        own.get(&copy.content.hash).is_some_and(|moved| *moved || copy.shoot == shoot)
+        own.get(&copy.content.hash).is_some_and(|moved| *moved || names.contains(&copy.shoot))
     })?;
     let mut planner = Planner {
         folder,
+        shoot,
         wish,
         files: &files,
         versions: HashMap::new(),
@@ -65,18 +72,30 @@ pub fn plan<'a>(
         by_name: copies.iter().map(|copy| ((copy.content.hash, copy.name.as_slice()), copy)).collect(),
         by_hash: copies.iter().map(|copy| (copy.content.hash, copy)).collect(),
     };
+    // The other of two edits is never replaced.
     files
         .iter()
+        .filter(|file| file.is_earlier || file.version_of.is_none())
         .for_each(|file| planner.versions.entry(file.latest_path()).or_default().push(file.entry().hash));
     let (mut stems, mut taken, mut placings) = (Stems::default(), TakenStems::default(), Vec::new());
     for group in wish.rules.groups(shoot, &files) {
         let (photo, ending) = (&files[group.files[0].0], &group.files[0].1);
-        if photo.is_earlier || !group.files.iter().any(|(at, _)| planner.is_wished(&files[*at])) {
+        if photo.version_of.is_some()
+            || is_litter(photo.path)
+            || !group.files.iter().any(|(at, _)| planner.is_wished(&files[*at]))
+        {
             continue;
         }
         let stem = match planner.copy_in(&group) {
             Some(copy) if copy.presence != Presence::There && !wish.again => continue,
-            Some(copy) => split(&copy.path).0.to_vec(),
+            Some(copy) => {
+                // The files of a video card differ in all that is below its root.
+                let mut roots = group.files.iter().filter(|(_, below)| below.starts_with(b"/"));
+                roots
+                    .find_map(|(_, below)| copy.path.strip_suffix(below.as_slice()))
+                    .unwrap_or(split(&copy.path).0)
+                    .to_vec()
+            }
             None => stems.claim(&group.stem, |stem| {
                 !taken.has(&folder.join(as_path(stem)))
                     || planner.version_at(photo, &[stem, ending].concat()).is_some()
@@ -85,12 +104,13 @@ pub fn plan<'a>(
         placings.extend(planner.placings(&group, &stem));
     }
     let mut paths = HashSet::new();
-    placings.retain(|placing| paths.insert(placing.path.clone()));
+    placings.retain(|placing| paths.insert(placing.record.path.clone()));
     Ok(placings)
 }
 
 struct Planner<'p, 'a> {
     folder: &'p Path,
+    shoot: &'p str,
     wish: &'p WorkingCopyOptions,
     files: &'p [Listed<'a>],
     /// The contents that each path of the shoot has had.
@@ -128,7 +148,7 @@ impl<'p, 'a> Planner<'p, 'a> {
         self.versions.get(file.path)?.contains(&found).then_some(found)
     }
 
-    fn placings(&self, group: &NamedGroup, stem: &[u8]) -> Vec<Placing<'a>> {
+    fn placings(&self, group: &NamedGroup, stem: &[u8]) -> Vec<Placing> {
         let is_beside_guest = self.copy_in(group).is_some_and(|copy| copy.is_guest);
         let placing = |(at, ending): &(usize, Vec<u8>)| {
             let (file, beside) =
@@ -143,12 +163,18 @@ impl<'p, 'a> Planner<'p, 'a> {
             }
             // Anything else at that path is somebody's edit. It stays, and becomes the latest version.
             let found = if is_there() { Some(self.version_at(file, &path)?) } else { None };
-            Some(Placing {
-                file: file.clone(),
+            let entry = file.entry();
+            let record = WorkingFile {
                 path,
-                found,
+                content: Content::of(entry),
+                times: Times { modified_ns: entry.modified_ns.unwrap_or(0), changed_ns: 0 },
+                presence: Presence::There,
+                shoot: self.shoot.to_owned(),
+                name: file.path.to_vec(),
                 is_guest: copy.map_or(is_beside_guest, |copy| copy.is_guest),
-            })
+            };
+            let places = file.places.iter().map(|place| parts(place.roll, place.entry)).collect();
+            Some(Placing { record, places, rights: None, has_date: entry.modified_ns.is_some(), found })
         };
         group.files.iter().filter_map(placing).collect()
     }

@@ -67,13 +67,16 @@ pub fn wipe(path: &Path, secrets: &[[u8; 32]]) -> io::Result<()> {
     let mut file = File::options().read(true).write(true).open(path)?;
     let length = file.metadata()?.len();
     let mut block = Vec::with_capacity(BLOCK + 31);
+    let mut firsts = [false; 256];
+    secrets.iter().for_each(|secret| firsts[usize::from(secret[0])] = true);
+    let secrets: std::collections::BTreeSet<&[u8]> = secrets.iter().map(|secret| &secret[..]).collect();
     for at in (0..length).step_by(BLOCK) {
         block.clear();
         file.seek(SeekFrom::Start(at))?;
         // One may begin in this part and end in the next.
         (&file).take(BLOCK as u64 + 31).read_to_end(&mut block)?;
         for (offset, found) in (at..).zip(block.windows(32)) {
-            if secrets.iter().any(|secret| found == secret) {
+            if firsts[usize::from(found[0])] && secrets.contains(found) {
                 file.write_all_at(&[0; 32], offset)?;
             }
         }

@@ -2,6 +2,9 @@
 
 mod owner;
 
+use super::history::{TimeArgs, never_kept};
+use safelight_library::folders::FolderChoice;
+use safelight_library::folders::export::RestoreFolders;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
@@ -26,11 +29,11 @@ const MAX_TOLD: usize = 50;
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  safelight restore \"Smith wedding\" --to /photos/smith\n  safelight restore --all --to /photos\n  \
-                        safelight restore Smith --to /photos --include '*.CR3'"
+                        safelight restore Smith --to /photos --include '*.CR3'\n  safelight restore --folder Photos --as-of yesterday --to /photos/yesterday"
 )]
 pub struct RestoreArgs {
     /// The shoot, by name or id
-    #[arg(required_unless_present = "all", conflicts_with = "all", value_parser = values::shoot, add = complete::shoots())]
+    #[arg(required_unless_present_any = ["all", "folder", "folders"], conflicts_with = "all", value_parser = values::shoot, add = complete::shoots())]
     shoot: Option<String>,
     /// All shoots, each in a folder of its own
     #[arg(long)]
@@ -53,10 +56,35 @@ pub struct RestoreArgs {
     /// Name folders and files by this, not as on the card; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
+    /// Only the latest version of each file
+    #[arg(long)]
+    latest: bool,
+    #[command(flatten)]
+    time: TimeArgs,
+    /// A working, watched or imported folder with its own paths, as `history` names it
+    #[arg(long, value_name = "FOLDER", group = "by_folder", conflicts_with_all = BY_SHOOT)]
+    folder: Option<String>,
+    /// All such folders, each in a folder of its own
+    #[arg(long, group = "by_folder", conflicts_with_all = BY_SHOOT)]
+    folders: bool,
+    /// With --folder or --folders: those of this computer
+    #[arg(long, value_name = "COMPUTER", requires = "by_folder")]
+    from: Option<String>,
 }
 
+/// The arguments that are about shoots.
+const BY_SHOOT: [&str; 5] = ["shoot", "all", "first", "without", "name_template"];
+
 pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    if args.folders || args.folder.is_some() {
+        let choice = FolderChoice { folder: args.folder, from: args.from, as_of: args.time.as_of };
+        let request =
+            RestoreFolders { choice, to: absolute(&args.to)?, include: args.include, exclude: args.exclude };
+        return Ok(global.ask(request, page)?.with(|document| note_owner(document, &args.to)));
+    }
     let request = Restore {
+        latest: args.latest,
+        as_of: args.time.as_of,
         what: args.shoot.map_or(Selection::All, Selection::Shoot),
         to: absolute(&args.to)?,
         name_template: args.name_template,
@@ -95,6 +123,7 @@ pub(super) fn came_back(document: &RestoreDoc) -> String {
     if document.renamed.len() > MAX_TOLD {
         text.push_str(&format!("  and {} more under other names\n", document.renamed.len() - MAX_TOLD));
     }
+    text.push_str(&never_kept(&document.left_out));
     let sources = document.sources.iter();
     let sources: Vec<_> =
         sources.map(|source| format!("{} from {}", bytes(source.bytes), plain(&source.site))).collect();

@@ -1,23 +1,68 @@
-//! Links for clients. They are no settings, so nothing that lists settings shows their secrets.
+//! Links for clients. Their rows are sealed, so a copy of the database opens none of them.
 
 use std::cell::Cell;
-use std::collections::HashSet;
 
 use redb::{ReadableTable, TableDefinition};
-use safelight_proto::id::Hash;
+use safelight_common::Content;
+use safelight_proto::id::{FileId, Hash};
 use serde::{Deserialize, Serialize};
 
 use super::{Result, Store, StoreError, optional};
+use crate::sealed::SecretKey;
 
-/// By id, as JSON.
-const LINKS: TableDefinition<&str, &[u8]> = TableDefinition::new("links");
-/// The marks of each link's files, one after the other.
-const LINK_FILES: TableDefinition<&str, &[u8]> = TableDefinition::new("link files");
+/// By id, as sealed JSON.
+const LINKS: TableDefinition<&str, &[u8]> = TableDefinition::new("sealed links");
+/// The same in plain, as versions before 0.3.0 kept it. The table stands until its secrets are wiped from the file.
+const PLAIN_LINKS: TableDefinition<&str, &[u8]> = TableDefinition::new("links");
+/// The files of each link, one after the other.
+const LINK_FILES: TableDefinition<&str, &[u8]> = TableDefinition::new("link versions");
+/// Only their marks, as versions before 0.3.0 kept them.
+const LINK_MARKS: TableDefinition<&str, &[u8]> = TableDefinition::new("link files");
 /// The CRC-32 of files whose lists have none, by their hash.
 const CRCS: TableDefinition<&[u8; 32], u32> = TableDefinition::new("crcs");
 
 /// Stands for one version of one file.
 pub type FileMark = [u8; 16];
+
+/// The version of a file that a link shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SentFile {
+    pub mark: FileMark,
+    /// Nothing in a link of an earlier version, until its shoot was opened.
+    pub version: Option<(FileId, Content)>,
+}
+
+const SENT_BYTES: usize = 88;
+
+impl SentFile {
+    pub fn encode(files: &[Self]) -> Vec<u8> {
+        let row = |file: &Self| match file.version {
+            Some((id, Content { bytes, head, hash })) => {
+                [&file.mark[..], &id.0, &head, &hash.0, &bytes.to_le_bytes()].concat()
+            }
+            None => [&file.mark[..], &[0; SENT_BYTES - 16]].concat(),
+        };
+        files.iter().flat_map(row).collect()
+    }
+
+    pub fn decode(bytes: &[u8]) -> Vec<Self> {
+        fn part<const N: usize>(row: &[u8; SENT_BYTES], start: usize) -> [u8; N] {
+            std::array::from_fn(|at| row[start + at])
+        }
+        let file = |row| {
+            let content = Content {
+                head: part(row, 32),
+                hash: Hash(part(row, 48)),
+                bytes: u64::from_le_bytes(part(row, 80)),
+            };
+            Self {
+                mark: part(row, 0),
+                version: (content.hash.0 != [0; 32]).then_some((FileId(part(row, 16)), content)),
+            }
+        };
+        bytes.as_chunks().0.iter().map(file).collect()
+    }
+}
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Link {
@@ -34,6 +79,12 @@ pub struct Link {
     /// Its files and their bytes, as long as the shoot's index has the name `measured_at`.
     pub size: (u64, u64),
     pub measured_at: String,
+    /// How many of these had a later version then.
+    #[serde(default)]
+    pub outdated: u64,
+    /// Grows when it is given other versions of its files.
+    #[serde(default)]
+    pub revision: u64,
     pub made_ms: u64,
     pub expires_ms: u64,
     pub downloads: u64,
@@ -45,48 +96,82 @@ pub struct Link {
 impl Store {
     /// All, also those that have expired.
     pub fn links(&self) -> Result<Vec<Link>> {
+        let key = self.studio_key()?;
         self.db.read(|read| {
-            let Some(table) = optional(read, LINKS)? else { return Ok(Vec::new()) };
-            table.iter()?.map(|row| decode(row?.1.value())).collect()
+            let mut links = Vec::new();
+            for row in
+                optional(read, LINKS)?.map(|table| table.range::<&str>(..)).transpose()?.into_iter().flatten()
+            {
+                let (id, row) = row?;
+                links.push(open(key, id.value(), row.value())?);
+            }
+            Ok(links)
         })
     }
 
     pub fn link(&self, id: &str) -> Result<Option<Link>> {
+        let key = self.studio_key()?;
         self.db.read(|read| {
             let Some(table) = optional(read, LINKS)? else { return Ok(None) };
-            table.get(id)?.map(|row| decode(row.value())).transpose()
+            table.get(id)?.map(|row| open(key, id, row.value())).transpose()
         })
     }
 
-    pub fn link_files(&self, id: &str) -> Result<HashSet<FileMark>> {
+    pub fn link_files(&self, id: &str) -> Result<Vec<SentFile>> {
         self.db.read(|read| {
-            let Some(table) = optional(read, LINK_FILES)? else { return Ok(HashSet::new()) };
-            let row = table.get(id)?;
-            Ok(row.iter().flat_map(|row| row.value().as_chunks().0).copied().collect())
+            let row = |table| {
+                Ok::<_, StoreError>(optional(read, table)?.map(|table| table.get(id)).transpose()?.flatten())
+            };
+            if let Some(files) = row(LINK_FILES)? {
+                return Ok(SentFile::decode(files.value()));
+            }
+            let marks = row(LINK_MARKS)?;
+            Ok(marks
+                .iter()
+                .flat_map(|row| row.value().as_chunks().0)
+                .map(|mark| SentFile { mark: *mark, version: None })
+                .collect())
         })
     }
 
     /// Adds a link, durably.
-    pub fn add_link(&self, link: &Link, files: &[FileMark]) -> Result<()> {
+    pub fn add_link(&self, link: &Link, files: &[SentFile]) -> Result<()> {
+        let row = seal(self.studio_key()?, link);
         self.db.write(|write| {
-            write.open_table(LINKS)?.insert(link.id.as_str(), encode(link).as_slice())?;
-            write.open_table(LINK_FILES)?.insert(link.id.as_str(), files.as_flattened())?;
+            write.open_table(LINKS)?.insert(link.id.as_str(), row.as_slice())?;
+            write.open_table(LINK_FILES)?.insert(link.id.as_str(), SentFile::encode(files).as_slice())?;
             Ok(())
-        })
+        })?;
+        self.note_change();
+        Ok(())
     }
 
     /// Changes a link durably, if it is there and `change` says yes; whether it did.
     pub fn change_link(&self, id: &str, change: impl Fn(&mut Link) -> bool) -> Result<bool> {
-        let is_changed = Cell::new(false);
+        self.change_link_with(id, None, change)
+    }
+
+    /// The same, and gives it other `files`.
+    pub fn change_link_with(
+        &self,
+        id: &str,
+        files: Option<&[SentFile]>,
+        change: impl Fn(&mut Link) -> bool,
+    ) -> Result<bool> {
+        let (key, is_changed) = (self.studio_key()?, Cell::new(false));
         self.db.write(|write| {
             let mut table = write.open_table(LINKS)?;
-            let mut link = table.get(id)?.map(|row| decode(row.value())).transpose()?;
+            let mut link = table.get(id)?.map(|row| open(key, id, row.value())).transpose()?;
             is_changed.set(link.as_mut().is_some_and(&change));
             if let Some(link) = link.filter(|_| is_changed.get()) {
-                table.insert(id, encode(&link).as_slice())?;
+                table.insert(id, seal(key, &link).as_slice())?;
+                if let Some(files) = files {
+                    write.open_table(LINK_FILES)?.insert(id, SentFile::encode(files).as_slice())?;
+                }
             }
             Ok(())
         })?;
+        self.note_change();
         Ok(is_changed.get())
     }
 
@@ -94,12 +179,42 @@ impl Store {
     pub fn remove_links(&self, is_over: impl Fn(&Link) -> bool) -> Result<()> {
         let over: Vec<Link> = self.links()?.into_iter().filter(is_over).collect();
         self.db.write(|write| {
-            for link in &over {
-                write.open_table(LINKS)?.remove(link.id.as_str())?;
-                write.open_table(LINK_FILES)?.remove(link.id.as_str())?;
+            for table in [LINKS, LINK_FILES, LINK_MARKS] {
+                let mut table = write.open_table(table)?;
+                over.iter().try_for_each(|link| table.remove(link.id.as_str()).map(drop))?;
             }
             Ok(())
-        })
+        })?;
+        self.note_change();
+        Ok(())
+    }
+
+    /// Seals the links of an earlier version, and wipes their secrets from the file. After a crash it goes on.
+    pub fn seal_plain_links(&self) -> Result<()> {
+        if !self.db.read(|read| Ok(optional(read, PLAIN_LINKS)?.is_some()))? {
+            return Ok(());
+        }
+        let key = self.studio_key()?;
+        // Twice, for the database may go back to the commit before its last.
+        for _ in 0..2 {
+            self.db.write(|write| {
+                let (mut plain, mut sealed) = (write.open_table(PLAIN_LINKS)?, write.open_table(LINKS)?);
+                while let Some((id, row)) = plain.pop_first()? {
+                    sealed.insert(id.value(), key.seal(id.value().as_bytes(), row.value()).as_slice())?;
+                }
+                Ok(())
+            })?;
+        }
+        let mut secrets = Vec::new();
+        for link in self.links()? {
+            for text in
+                [format!("\"secret\":\"{}\",", link.secret), format!("{:?}", link.key).replace(' ', "")]
+            {
+                secrets.extend(text.as_bytes().as_chunks::<32>().0);
+            }
+        }
+        self.db.wipe(&secrets)?;
+        self.db.write(|write| Ok(write.delete_table(PLAIN_LINKS).map(drop)?))
     }
 
     /// The CRC-32 that was noted for a file.
@@ -118,10 +233,11 @@ impl Store {
     }
 }
 
-fn encode(link: &Link) -> Vec<u8> {
-    serde_json::to_vec(link).expect("a link is plain JSON")
+fn seal(key: &SecretKey, link: &Link) -> Vec<u8> {
+    key.seal(link.id.as_bytes(), &serde_json::to_vec(link).expect("a link is plain JSON"))
 }
 
-fn decode(row: &[u8]) -> Result<Link> {
-    serde_json::from_slice(row).map_err(|_| StoreError::Damaged("link"))
+fn open(key: &SecretKey, id: &str, row: &[u8]) -> Result<Link> {
+    let json = key.open(id.as_bytes(), row);
+    json.and_then(|json| serde_json::from_slice(&json).ok()).ok_or(StoreError::Damaged("link"))
 }

@@ -6,6 +6,7 @@ pub mod backlog;
 mod database;
 pub mod files;
 pub(crate) mod identity;
+mod journal;
 pub mod landing;
 pub mod links;
 mod rows;
@@ -17,7 +18,8 @@ pub mod working;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::RwLock;
 use redb::{
@@ -33,6 +35,7 @@ use self::database::Database;
 use self::identity::Identity;
 use self::rows::{InviteRow, ShardRow};
 use crate::keys::KeysError;
+use crate::sealed::SecretKey;
 
 /// So much must be free before what found no room is tried again.
 const ROOM_AGAIN: u64 = 4 << 20;
@@ -119,6 +122,9 @@ pub struct Store {
     reserve: Arc<Reserve>,
     /// As they are on the disk: whoever needs one does not wait for it.
     settings: RwLock<BTreeMap<String, String>>,
+    /// Counts the changes of settings and links.
+    changes: AtomicU64,
+    pub(crate) studio_key: OnceLock<SecretKey>,
 }
 
 impl Store {
@@ -171,7 +177,14 @@ impl Store {
         let settings = db.read(|read| {
             collect(&read.open_table(SETTINGS)?, |key, value| Ok((key.to_owned(), value.to_owned())))
         })?;
-        let store = Self { db, home: home_of(path).to_owned(), reserve, settings: RwLock::new(settings) };
+        let store = Self {
+            db,
+            home: home_of(path).to_owned(),
+            reserve,
+            settings: RwLock::new(settings),
+            changes: AtomicU64::new(0),
+            studio_key: OnceLock::new(),
+        };
         match store.version()? {
             1..=VERSION => Ok(store),
             other => Err(StoreError::Version(other)),
@@ -196,7 +209,7 @@ impl Store {
     /// Has every write find the disk full, or not any more.
     #[cfg(feature = "test-support")]
     pub fn set_full(&self, full: bool) {
-        self.db.no_room.store(full, std::sync::atomic::Ordering::Relaxed);
+        self.db.no_room.store(full, Ordering::Relaxed);
     }
 
     /// All records. They were verified before they were written.
@@ -269,7 +282,17 @@ impl Store {
             Ok(())
         })?;
         self.settings.write().insert(key.to_owned(), value.to_owned());
+        self.note_change();
         Ok(())
+    }
+
+    /// Grows whenever a setting or a link has changed.
+    pub fn changes(&self) -> u64 {
+        self.changes.load(Ordering::Acquire)
+    }
+
+    fn note_change(&self) {
+        self.changes.fetch_add(1, Ordering::Release);
     }
 
     /// A setting that has parts; the default where it was never made.

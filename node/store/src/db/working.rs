@@ -1,11 +1,13 @@
 //! Which file of the library each file in the working folder or a watched one is. Should this be lost, photos are recognised by their content.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use redb::{ReadableTable, TableDefinition};
 use safelight_common::Content;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
+pub use safelight_proto::journal::Presence;
 
 use super::{Result, Store, optional};
 
@@ -36,53 +38,73 @@ pub struct WorkingFile {
     pub is_guest: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Presence {
-    There = 0,
-    /// It went with many others, and people have not said whether that was meant.
-    Missing = 1,
-    /// People removed it, so it is not put back.
-    Removed = 2,
-}
-
 fn table_of(watched: &Path) -> String {
     format!("watched {}", Hash::of(watched.as_os_str().as_encoded_bytes()))
+}
+
+fn file_of(path: &[u8], (bytes, head, hash, times, presence, shoot, name): Columns<'_>) -> WorkingFile {
+    WorkingFile {
+        path: path.to_vec(),
+        content: Content { bytes, head: *head, hash: Hash(*hash) },
+        times: Times { modified_ns: times.0, changed_ns: times.1 },
+        presence: Presence::from_number((presence & !(AT_HOME | GUEST)).into()),
+        shoot: shoot.to_owned(),
+        name: name.to_vec(),
+        // Without a flag: a photo that was only recognised got its path for a name.
+        is_guest: presence & GUEST != 0 || (presence & AT_HOME == 0 && name == path),
+    }
 }
 
 impl Store {
     /// The files that are `wanted`, by path.
     pub fn working_files(&self, wanted: impl Fn(&WorkingFile) -> bool) -> Result<Vec<WorkingFile>> {
-        self.folder_files(WORKING, wanted)
+        self.folder_files(WORKING, None, wanted)
     }
 
-    /// The files of a watched folder that went to `shoot`, by path.
-    pub fn watched_files(&self, folder: &Path, shoot: &str) -> Result<Vec<WorkingFile>> {
-        self.folder_files(&table_of(folder), |file| file.shoot == shoot)
+    /// The files of the working folder, or those of a watched one that went to a shoot, by path. With `within`, only those right
+    /// in these folders below it.
+    pub fn files_within(
+        &self,
+        watched: Option<(&Path, &str)>,
+        within: Option<&BTreeSet<Vec<u8>>>,
+    ) -> Result<Vec<WorkingFile>> {
+        match watched {
+            Some((folder, shoot)) => self.folder_files(&table_of(folder), within, |file| file.shoot == shoot),
+            None => self.folder_files(WORKING, within, |_| true),
+        }
     }
 
-    fn folder_files(&self, table: &str, wanted: impl Fn(&WorkingFile) -> bool) -> Result<Vec<WorkingFile>> {
+    fn folder_files(
+        &self,
+        table: &str,
+        within: Option<&BTreeSet<Vec<u8>>>,
+        wanted: impl Fn(&WorkingFile) -> bool,
+    ) -> Result<Vec<WorkingFile>> {
         self.db.read(|read| {
             let Some(table) = optional(read, Table::new(table))? else { return Ok(Vec::new()) };
             let mut files = Vec::new();
-            for row in table.iter()? {
-                let (path, columns) = row?;
-                let (bytes, head, hash, times, presence, shoot, name) = columns.value();
-                let file = WorkingFile {
-                    path: path.value().to_vec(),
-                    content: Content { bytes, head: *head, hash: Hash(*hash) },
-                    times: Times { modified_ns: times.0, changed_ns: times.1 },
-                    presence: match presence & !(AT_HOME | GUEST) {
-                        0 => Presence::There,
-                        1 => Presence::Missing,
-                        _ => Presence::Removed,
-                    },
-                    shoot: shoot.to_owned(),
-                    name: name.to_vec(),
-                    // Without a flag: a photo that was only recognised got its path for a name.
-                    is_guest: presence & GUEST != 0 || (presence & AT_HOME == 0 && name == path.value()),
-                };
-                files.extend(Some(file).filter(&wanted));
+            let Some(within) = within else {
+                for row in table.iter()? {
+                    let (path, columns) = row?;
+                    files.extend(Some(file_of(path.value(), columns.value())).filter(&wanted));
+                }
+                return Ok(files);
+            };
+            for folder in within {
+                let start = if folder.is_empty() { Vec::new() } else { [folder, &b"/"[..]].concat() };
+                let mut rows = table.range(start.as_slice()..)?;
+                while let Some((path, columns)) = rows.next().transpose()? {
+                    let Some(name) = path.value().strip_prefix(start.as_slice()) else { break };
+                    match name.iter().position(|byte| *byte == b'/') {
+                        // Skips a folder inside: '0' comes right after '/'.
+                        Some(end) => {
+                            rows = table.range([&start, &name[..end], b"0"].concat().as_slice()..)?
+                        }
+                        None => files.extend(Some(file_of(path.value(), columns.value())).filter(&wanted)),
+                    }
+                }
             }
+            files.sort_by(|a, b| a.path.cmp(&b.path));
             Ok(files)
         })
     }

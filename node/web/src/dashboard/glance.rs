@@ -94,8 +94,9 @@ impl Glances {
 
 async fn basis(app: &Arc<App>) -> Result<Basis, Failure> {
     let (local, is_held_up, backlog) = (local_state(app), app.core.is_held_up(), app.backlog.version());
+    let renames = app.names.version();
     let basis = app.core.ask(move |node| Basis {
-        records: node.manifest().version(),
+        records: node.manifest().version() + renames,
         backlog,
         nodes: nodes(node, &local).iter().map(|node| node.state).collect(),
         volumes: volumes(node, &local).iter().map(|volume| volume.state).collect(),

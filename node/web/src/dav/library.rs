@@ -12,7 +12,7 @@ use axum::http::Method;
 use axum::response::Response;
 use safelight_commands::App;
 use safelight_common::{Failure, blocking};
-use safelight_core::restore::names::{split, with_mark};
+use safelight_core::files::{split, with_mark};
 use safelight_library::browse::album;
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::destination::names::tame_name;

@@ -1,17 +1,17 @@
-//! What a link shows of its shoot now. All its visitors share one of these.
+//! What a link shows now. All its visitors share one of these.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use safelight_commands::App;
-use safelight_commands::links::{shows, with_store};
-use safelight_common::Failure;
-use safelight_library::browse::album;
+use safelight_commands::links::sent::Sent;
+use safelight_common::{Failure, blocking};
 use safelight_library::cache::albums::{Album, AlbumFile, KEPT_FILES};
 use safelight_library::cache::recent::Recent;
 use safelight_library::listing::date::Date;
-use safelight_store::db::links::{FileMark, Link};
+use safelight_store::db::links::Link;
 
 use super::zip::Archive;
 use crate::files::is_jpeg;
@@ -25,8 +25,11 @@ pub struct Galleries {
 
 /// Files are told by where they stand in the album.
 pub struct Gallery {
-    /// The whole shoot, of which the link may show a part only.
+    /// The versions that were sent, each under the name of its file.
     pub album: Arc<Album>,
+    sent: Sent,
+    /// That of the library and the link when they last agreed with it.
+    version: AtomicU64,
     by_id: HashMap<String, usize>,
     /// In the order in which they were taken; of each its files, first the one that is shown.
     pub photos: Vec<Vec<usize>>,
@@ -40,24 +43,35 @@ pub struct Gallery {
 impl Galleries {
     /// Nothing where none of the link's files is left.
     pub async fn of(&self, app: &Arc<App>, link: &Link) -> Result<Option<Arc<Gallery>>, Failure> {
-        let Some(album) = album::find(&app.library, &link.shoot).await? else { return Ok(None) };
+        let version =
+            app.core.ask(|node| node.manifest().version()).await? + app.names.version() + link.revision;
         let _making = self.making.lock().await;
-        let gallery = match self.kept.get(&link.id).filter(|gallery| Arc::ptr_eq(&gallery.album, &album)) {
+        let kept = self.kept.get(&link.id);
+        if let Some(gallery) =
+            kept.clone().filter(|gallery| gallery.version.load(Ordering::Relaxed) == version)
+        {
+            return Ok(Some(gallery));
+        }
+        let sent = Sent::of(&app.library, link).await?;
+        let Some(shoot) = sent.albums.first().map(|(album, _)| album.shoot.clone()) else { return Ok(None) };
+        let gallery = match kept.filter(|gallery| gallery.sent.is_same(&sent)) {
             Some(gallery) => gallery,
             None => {
-                let (id, weight) = (link.id.clone(), album.files.len());
-                let made = with_store(app, move |store| Ok(Gallery::new(album, &store.link_files(&id)?)));
-                self.kept.put(link.id.clone(), made.await?, weight)
+                let weight = sent.albums.iter().map(|(album, files)| album.files.len() + files.len()).sum();
+                let made =
+                    blocking(move || Gallery::new(Arc::new(Album::of_versions(shoot, &sent.albums)), sent));
+                self.kept.put(link.id.clone(), made.await, weight)
             }
         };
-        Ok(Some(gallery).filter(|gallery| !gallery.by_id.is_empty()))
+        gallery.version.store(version, Ordering::Relaxed);
+        Ok(Some(gallery))
     }
 }
 
 impl Gallery {
-    fn new(album: Arc<Album>, marks: &HashSet<FileMark>) -> Self {
+    fn new(album: Arc<Album>, sent: Sent) -> Self {
         let files = &album.files;
-        let shown: Vec<usize> = (0..files.len()).filter(|at| shows(marks, &files[*at])).collect();
+        let shown: Vec<usize> = (0..files.len()).collect();
         let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
         for at in &shown {
             groups.entry(files[*at].photo).or_default().push(*at);
@@ -77,6 +91,8 @@ impl Gallery {
             others: others.concat(),
             archive: Arc::new(Archive::new(Arc::clone(&album), &shown)),
             pages: Default::default(),
+            sent,
+            version: u64::MAX.into(),
             album,
         }
     }

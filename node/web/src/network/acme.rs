@@ -1,6 +1,7 @@
 //! Certificates from a public authority, which checks the name by a handshake on port 443 (TLS-ALPN-01). That handshake passes
 //! through a gateway like any other, so the key is made here and stays here.
 
+use safelight_store::sealed::Sealed;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +22,7 @@ use zeroize::Zeroizing;
 
 use super::certificate::{self, ACME_PROTOCOL, Certificate, Pem};
 use super::error::{Reason, Trouble};
-use super::sealed::Sealed;
+
 use super::{Network, authority};
 
 /// Slots in the store.
@@ -106,7 +107,7 @@ impl Wish {
             return Err("the authority sent one for another name".into());
         }
         let (sealed, purpose) = (sealed.clone(), self.purpose());
-        blocking(move || sealed.put(ISSUED, &purpose, &pem)).await
+        Ok(blocking(move || sealed.put(ISSUED, &purpose, &pem)).await?)
     }
 
     async fn account(&self, sealed: &Sealed) -> Result<Account, Reason> {

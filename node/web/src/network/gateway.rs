@@ -32,6 +32,8 @@ const OFFER_TIME: Duration = Duration::from_secs(60);
 const MAX_CLIENTS: usize = PASSAGES_PER_PEER - 4;
 /// Of those from one address: three browsers.
 const MAX_EACH: usize = 18;
+/// Earlier studios whose links lead to one.
+pub const MAX_FORMER: usize = 16;
 
 /// The studios that want clients passed on: no more than the library has.
 #[derive(Default)]
@@ -40,6 +42,8 @@ pub struct Studios(Mutex<BTreeMap<NodeId, Studio>>);
 #[derive(Clone)]
 struct Studio {
     node: NodeId,
+    /// The labels of the studios that it replaces.
+    former: Vec<String>,
     through: Origin,
     offered: Instant,
     clients: Arc<Room>,
@@ -67,7 +71,13 @@ pub fn label(studio: NodeId) -> String {
 }
 
 /// Answers a member's offer.
-pub async fn take_on(network: &Network, node: NodeId, name: Option<String>) -> Answer {
+pub async fn take_on(
+    network: &Network,
+    node: NodeId,
+    name: Option<String>,
+    mut former: Vec<String>,
+) -> Answer {
+    former.truncate(MAX_FORMER);
     let state = network.state();
     let Some(gateway) = &state.gateway else {
         return if state.troubles.contains(&Trouble::NoGatewayAddress) {
@@ -89,11 +99,14 @@ pub async fn take_on(network: &Network, node: NodeId, name: Option<String>) -> A
     }
     let mut studios = network.studios.current();
     let known = studios.remove(&node);
+    studios.retain(|other, _| {
+        !former.contains(&label(*other)) || network.engine.net.connected().contains_key(other)
+    });
     if is_gateways_name || studios.values().any(|other| other.through.host == through.host) {
         return Answer::NameTaken;
     }
     let clients = known.map_or_else(|| Arc::new(Room::new(MAX_CLIENTS, MAX_EACH)), |known| known.clients);
-    studios.insert(node, Studio { node, through: through.clone(), offered: Instant::now(), clients });
+    studios.insert(node, Studio { node, former, through: through.clone(), offered: Instant::now(), clients });
     Answer::Welcome(Welcome { front: gateway.front.clone(), through })
 }
 
@@ -136,7 +149,8 @@ async fn front_door(network: Arc<Network>, request: Request, ip: IpAddr) -> Resp
         network.engine.net.connected().get(&node).is_some_and(|way| way.member)
             && !network.engine.net.is_silent(&node)
     };
-    match network.studios.find(|studio| label(studio.node) == named) {
+    let heir = || network.studios.find(|studio| studio.former.iter().any(|former| *former == named));
+    match network.studios.find(|studio| label(studio.node) == named).or_else(heir) {
         Some(studio) if is_on(studio.node) => pages::redirect(&studio.through, path),
         _ => pages::studio_is_off(),
     }

@@ -1,5 +1,6 @@
 //! Makes the settings come true, again and again: ports, certificates, the place at a gateway.
 
+use safelight_store::sealed::{AUTHORITY, Sealed};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -12,12 +13,11 @@ use super::acme::{Order, Wish};
 use super::certificate::{self, Certificate, Pem};
 use super::error::{Reason, Trouble};
 use super::port::Port;
-use super::sealed::Sealed;
+
 use super::state::{Behind, Dashboard, Gateway, Origin, State};
 use super::{Network, authority, dashboard, gateway, studio};
 
 /// Slots in the store. Servers' certificates are kept too: whoever went past a browser's warning is not asked again.
-const AUTHORITY: &str = "sealed.web.authority";
 const OWN: &str = "sealed.web.own";
 const FOR_CLIENTS: &str = "sealed.web.clients";
 /// What the public certificate is remembered as, in memory.
@@ -124,7 +124,7 @@ impl Keeper {
         hosts.extend(name.map(Endpoint::host));
         hosts.extend(settings.setup_host.clone());
         let certified: Vec<_> = hosts.iter().filter(|host| authority::is_private(host)).cloned().collect();
-        let (me, named) = (network.engine.me, certified.clone());
+        let (me, named) = (network.engine.store.authority_founder(network.engine.me), certified.clone());
         let (pem, authority) =
             self.kept(network, AUTHORITY, String::new(), |_| true, move || authority::found(me)).await?;
         let fits = |own: &Certificate| !own.is_due() && certified.iter().all(|host| own.covers(host));
@@ -208,7 +208,8 @@ impl Keeper {
         let pem = match kept.filter(|pem| self.parse(slot, pem.clone()).is_ok_and(|found| fits(&found))) {
             Some(pem) => pem,
             None => {
-                let keep = move || make().and_then(|pem| sealed.put(slot, &purpose, &pem).map(|()| pem));
+                let keep =
+                    move || make().and_then(|pem| Ok(sealed.put(slot, &purpose, &pem).map(|()| pem)?));
                 blocking(keep).await.map_err(no_certificate)?
             }
         };

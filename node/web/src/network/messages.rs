@@ -23,7 +23,12 @@ const MAX_UNANSWERED: usize = 64;
 #[serde(tag = "ask", rename_all = "kebab-case")]
 pub enum Question {
     /// A studio, every few seconds: pass me the clients that ask for this name, or for none.
-    Offer { name: Option<String> },
+    Offer {
+        name: Option<String>,
+        /// What links call the studios that it replaces.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        former: Vec<String>,
+    },
     /// A studio: no more.
     Leave,
     /// A gateway: this client's connection follows.
@@ -75,7 +80,7 @@ async fn answer_one(
     let behind = state.behind.as_ref().filter(|behind| behind.gateway == from);
     let mut client = None;
     let answer = match serde_json::from_slice(&passage.hear().await?) {
-        Ok(Question::Offer { name }) => gateway::take_on(&network, from, name).await,
+        Ok(Question::Offer { name, former }) => gateway::take_on(&network, from, name, former).await,
         Ok(Question::Leave) => {
             network.studios.forget(from);
             Answer::Yes

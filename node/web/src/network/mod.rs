@@ -19,7 +19,7 @@ mod messages;
 mod pages;
 mod port;
 mod room;
-mod sealed;
+
 mod state;
 mod studio;
 mod wire;

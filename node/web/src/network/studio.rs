@@ -1,5 +1,8 @@
 //! A studio behind a gateway. It trusts the gateway with nothing: what comes through is a stranger, who gets links alone.
 
+use super::gateway::{MAX_FORMER, label};
+use safelight_engine::settings::web::WELCOME;
+use safelight_library::journal::lineage;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -18,8 +21,6 @@ use super::wire::{self, Wire};
 use super::{Network, pages};
 use crate::caller::{Caller, Via};
 
-/// In the store: the last gateway and its welcome, so that links can be made while it is away.
-const WELCOME: &str = "known.web.gateway";
 /// Bytes between TLS and the passage, each way.
 const BUFFER: usize = 64 << 10;
 
@@ -31,7 +32,16 @@ pub async fn offer(
 ) -> (Option<Welcome>, Result<(), Trouble>) {
     let known: Option<(String, Welcome)> = network.engine.store.document(WELCOME);
     let known = known.filter(|(node, _)| *node == gateway.to_string()).map(|(_, welcome)| welcome);
-    let welcome = match ask(network, gateway, Question::Offer { name }).await.map(|(answer, _)| answer) {
+    let former = lineage(&network.engine.store, network.engine.me)
+        .into_iter()
+        .skip(1)
+        .take(MAX_FORMER)
+        .map(label)
+        .collect();
+    let welcome = match ask(network, gateway, Question::Offer { name, former })
+        .await
+        .map(|(answer, _)| answer)
+    {
         Ok(Answer::Welcome(welcome)) if welcome.front.is_sound() && welcome.through.is_sound() => welcome,
         Ok(Answer::NameTaken) => return (None, Err(Trouble::NameTaken)),
         Ok(Answer::NoAddress) => return (known, Err(Trouble::NoGatewayAddress)),

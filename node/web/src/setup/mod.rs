@@ -158,6 +158,9 @@ impl Setup {
         });
         let people = People::new(Arc::new(store.await?));
         let signed_in = people.change(|roster| {
+            if let Some(owner) = &owner {
+                roster.remove(&owner.name);
+            }
             roster.sign_in(self.cookie.as_str(), owner.as_ref().map(|owner| owner.name.clone()));
             roster.people.extend(owner);
             Ok(())

@@ -107,6 +107,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         (input("Address of a computer that is left", "address").typed(&typed).optional()
             .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
         (this_computer(&setup, caller, "studio").await)
+        (checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
         button.button.main { "Find my library" }
         small { "No computer is left, but drives are? " code { (Step::Salvage.to_string()) " --help" } " shows the way." }
     };

@@ -143,7 +143,14 @@ pub async fn recover(
 ) -> Next {
     let (plan, wishes) = read(&setup, &fields, caller).await?;
     let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
-    let recovery = Recovery { home: setup.dir.clone(), plan, peers, to: None, name_template: None };
+    let recovery = Recovery {
+        home: setup.dir.clone(),
+        plan,
+        peers,
+        to: None,
+        name_template: None,
+        stolen: fields.has("stolen"),
+    };
     begin(&setup, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
         recovery.plan.limits().for_each(|limit| reporter.notice(limit));
         recover::recover(recovery, &phrase, &reporter).await

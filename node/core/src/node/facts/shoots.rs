@@ -27,7 +27,9 @@ impl Names {
 
     /// `name` is `None` if it could not be decrypted.
     pub(crate) fn insert(&mut self, shoot: ShootId, name: Option<String>) {
-        self.of.insert(shoot, name.clone());
+        if let Some(Some(before)) = self.of.insert(shoot, name.clone()) {
+            self.ids.entry(before).or_default().remove(&shoot);
+        }
         if let Some(name) = name {
             self.ids.entry(name).or_default().insert(shoot);
         }

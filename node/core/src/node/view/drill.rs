@@ -1,5 +1,6 @@
 //! When the loss of a site is to be rehearsed, and by whom: from the records, the clock and the settings alone.
 
+use safelight_proto::journal::is_journal;
 use std::collections::BTreeSet;
 
 use safelight_proto::id::NodeId;
@@ -85,8 +86,11 @@ impl State {
         }
         let there = topology.volumes().iter().filter(|view| view.site != *site && !away(view));
         let there = Topology::new(there.cloned());
-        let standing =
-            self.manifest().rolls().map(|(roll, _)| roll).filter(|roll| self.manifest().is_shown(roll));
+        let standing = self
+            .manifest()
+            .rolls()
+            .map(|(roll, _)| roll)
+            .filter(|roll| self.manifest().is_shown(roll) && !is_journal(roll.shoot));
         standing.into_iter().all(|roll| self.is_readable(&roll.roll, &there))
     }
 

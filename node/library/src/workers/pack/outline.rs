@@ -116,6 +116,7 @@ mod tests {
             ingested_ms: 7,
             entries,
             repeats: vec![],
+            journal: Vec::new(),
         }
     }
 

@@ -6,12 +6,12 @@ use std::time::Instant;
 
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::Gap;
-use safelight_store::db::working::{Presence, WorkingFile};
+use safelight_store::db::working::WorkingFile;
 
-use super::look::{Lock, Look, Seen};
-use super::round::record_of;
+use super::catalogs::{is_paused, open_note};
 use super::settling::{Delay, Settling};
 use crate::backlog::{Gaps, file_gap};
+use crate::folders::look::{Lock, Look, Seen, record_of};
 use crate::lookup::custody::Custody;
 use crate::tally::{Fate, FileTally};
 use crate::working::as_path;
@@ -19,6 +19,7 @@ use crate::working::as_path;
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
+const HELD: &str = "many photos here were damaged, so no change in this folder is taken in until you decide";
 const QUEUED: &str = "new files in this folder are still being taken in";
 
 pub struct Account<'a> {
@@ -30,8 +31,10 @@ pub struct Account<'a> {
     /// Neither of these two has the files that are settling.
     pub tally: FileTally,
     gaps: Gaps,
-    /// A catalog whose changes wait until its program is closed.
+    /// Of a catalog whose changes wait.
     pub open_catalog: Option<String>,
+    /// One of those is due after a time, also if nothing changes.
+    pub is_paused: bool,
 }
 
 impl<'a> Account<'a> {
@@ -45,16 +48,21 @@ impl<'a> Account<'a> {
         let at_home = known.iter().filter(|file| !file.is_guest);
         let shoots =
             at_home.filter_map(|file| Some((as_path(&file.path).parent()?, file.shoot.as_str()))).collect();
-        let mut account =
-            Self { look, shoot, shoots, tally: look.left_out.clone(), gaps: Gaps::new(), open_catalog: None };
+        let mut account = Self {
+            look,
+            shoot,
+            shoots,
+            tally: look.left_out.clone(),
+            gaps: Gaps::new(),
+            open_catalog: None,
+            is_paused: false,
+        };
         let mut gaps: Gaps =
             look.failed.iter().map(|(path, why)| account.gap(Path::new(path), why)).collect();
         let mut changed = Vec::new();
         for file in &look.files {
-            let recorded = record_of(known, &file.source).filter(|known| {
-                (known.presence, known.content.bytes, known.times)
-                    == (Presence::There, file.source.len, file.times)
-            });
+            let before = record_of(known, file.source.name_bytes());
+            let recorded = before.filter(|known| file.matches(known));
             let custody = recorded.map(|known| *lacking.get(&known.content.hash).unwrap_or(&Custody::Kept));
             match (custody, file.lock) {
                 (Some(Custody::Kept), _) => account.tally.count(Fate::Known, 1),
@@ -62,14 +70,30 @@ impl<'a> Account<'a> {
                     gaps.extend([account.gap(&file.source.path, DELETED)])
                 }
                 (_, Some(Lock::Stale)) => gaps.extend([account.gap(&file.source.path, STALE_LOCK)]),
-                (_, Some(Lock::Fresh)) => {
+                (_, lock) if lock.is_some() || is_paused(file, before) => {
                     account.tally.count(Fate::Waiting, 1);
-                    account.open_catalog.get_or_insert_with(|| file.source.path.display().to_string());
+                    account.is_paused |= lock.is_none();
+                    account.open_catalog.get_or_insert_with(|| open_note(file, before));
                 }
-                (_, None) => changed.push(file),
+                _ => changed.push(file),
             }
         }
+        let busy = changed.iter().find(|file| file.has_log);
+        account.open_catalog = account
+            .open_catalog
+            .or_else(|| busy.map(|file| open_note(file, record_of(known, file.source.name_bytes()))));
         (Self { gaps, ..account }, changed)
+    }
+
+    /// Whether every file is in the library, left out, or about to be taken in.
+    pub fn is_plain(&self) -> bool {
+        self.gaps.is_empty() && self.open_catalog.is_none()
+    }
+
+    /// Counts so many changed files as not backed up because of an alarm.
+    pub fn hold(&mut self, files: u64) {
+        let (path, gap) = self.gap(&self.look.folder, HELD);
+        self.gaps.insert(path, Gap { files: files.max(1), ..gap });
     }
 
     /// The gaps as of now, and the tally of all other files. What was a gap `before` stays one until it is in.

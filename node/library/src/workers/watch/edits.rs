@@ -6,8 +6,8 @@ use std::sync::Arc;
 use safelight_common::{Failure, blocking};
 use safelight_store::db::working::{Presence, WorkingFile};
 
-use super::look::Seen;
-use super::round::{Round, read, record_of};
+use super::round::{Round, read};
+use crate::folders::look::{Seen, record_of};
 use crate::ingest::options::Options;
 use crate::ingest::survey::Source;
 use crate::listing::kind::Kind;
@@ -20,15 +20,24 @@ const MANY_FILES: usize = 50;
 /// Fewer than these never are.
 const FEW_FILES: usize = 5;
 
-/// Takes in the files that have `settled`. Files count as gone only once all of the folder `is_settled`.
-pub async fn take_in(round: &mut Round<'_>, settled: &[Seen], is_settled: bool) -> Result<(), Failure> {
+/// Takes in the files that have `settled`.
+pub async fn take_in(round: &mut Round<'_>, settled: &[Seen]) -> Result<(), Failure> {
+    let is_settled = round.is_at_rest;
     let (library, known, unseen) = (round.library, round.known, round.unseen());
-    let mut edits = Edits { round, unseen: &unseen, noted: Vec::new() };
+    let changed =
+        round.look.files.iter().filter_map(|file| {
+            record_of(known, file.source.name_bytes()).filter(|record| !file.matches(record))
+        });
+    let left = changed.chain(unseen.values().copied()).chain(round.displaced.iter()).cloned().collect();
+    let mut edits = Edits { round, unseen: &unseen, left, noted: Vec::new() };
     let edited = edits.recognise(settled).await?;
     // Until they are noted, `keep.local` would take them for missing here.
     let _busy = (!edited.is_empty()).then(|| library.scrubs.busy());
     edits.ingest(edited).await?;
     let mut noted = edits.noted;
+    let taken_over =
+        |file: &WorkingFile| record_of(known, &file.path).filter(|before| before.name != file.name).cloned();
+    round.displaced.extend(noted.iter().filter_map(taken_over));
     let unseen: Vec<WorkingFile> = unseen.into_values().cloned().collect();
     let (store, folder) = (Arc::clone(&library.store), round.folder.to_owned());
     let there = known.iter().filter(|file| file.presence == Presence::There).count();
@@ -59,6 +68,8 @@ struct Edits<'r, 'a> {
     round: &'r mut Round<'a>,
     /// The recorded files that are not there.
     unseen: &'r HashMap<&'a [u8], &'a WorkingFile>,
+    /// Records whose files are not at their paths as they were. They may have been moved, also onto the path of another.
+    left: Vec<WorkingFile>,
     /// Files that the library has as they are now.
     noted: Vec<WorkingFile>,
 }
@@ -72,7 +83,7 @@ impl<'r, 'a> Edits<'r, 'a> {
     /// Reads the files. Notes those that were only rewritten, or moved, or that the library has from elsewhere; gives the others.
     async fn recognise(&mut self, changed: &[Seen]) -> Result<Vec<(Source, WorkingFile)>, Failure> {
         let left: HashMap<_, _> =
-            self.unseen.values().map(|file| ((file.content.hash, file.times.modified_ns), *file)).collect();
+            self.left.iter().map(|file| ((file.content.hash, file.times.modified_ns), file)).collect();
         // A second copy of a photo is a file of its own, with edits of its own.
         let mut here: HashSet<_> = self.present().map(|file| file.content.hash).collect();
         let (mut edited, mut moves) = (Vec::new(), None);
@@ -84,12 +95,15 @@ impl<'r, 'a> Edits<'r, 'a> {
                     continue;
                 }
             };
-            let (before, kind) = (record_of(self.round.known, source), Kind::of(source.name_bytes()));
+            let (before, kind) =
+                (record_of(self.round.known, source.name_bytes()), Kind::of(source.name_bytes()));
             // Sidecars go by their photos: many are equal.
             let moved =
                 left.get(&(content.hash, times.modified_ns)).copied().filter(|_| kind != Kind::Sidecar);
-            let same =
-                before.or(moved).filter(|known| known.content == content && !self.round.is_lost(&content));
+            let same = before
+                .filter(|known| known.content == content)
+                .or(moved)
+                .filter(|_| !self.round.is_lost(&content));
             let mut file = seen.record(content, "");
             if let Some(same) = same {
                 (file.shoot, file.name) = (same.shoot.clone(), same.name.clone());
@@ -118,12 +132,17 @@ impl<'r, 'a> Edits<'r, 'a> {
         if edited.is_empty() {
             return Ok(());
         }
-        let mut origins =
-            Origins::new(&self.round.library.engine, self.round.known.iter().chain(&self.noted));
-        origins.reserve(self.present().chain(&self.noted));
+        let renewed: HashSet<&[u8]> = self.noted.iter().map(|file| file.path.as_slice()).collect();
+        let is_current = |file: &&WorkingFile| !renewed.contains(file.path.as_slice());
+        let mut origins = Origins::new(
+            &self.round.library.engine,
+            self.round.known.iter().filter(is_current).chain(&self.noted),
+        );
+        origins.reserve(self.present().filter(is_current).chain(&self.noted));
         let left: HashSet<_> = self
-            .unseen
-            .values()
+            .left
+            .iter()
+            .filter(|file| !self.round.is_lost(&file.content))
             .map(|file| (&file.name, file.content.hash, file.times.modified_ns))
             .collect();
         let mut moved = Vec::new();
@@ -143,7 +162,15 @@ impl<'r, 'a> Edits<'r, 'a> {
         for (shoot, mut files) in by_shoot {
             files.sort_by(|a, b| a.1.name.cmp(&b.1.name));
             let sources = files.iter().map(|(source, _)| source.clone()).collect();
-            let options = Options { no_working_copy: true, are_edits: true, ..Options::default() };
+            let parent = |(_, file): &(Source, WorkingFile)| {
+                Some((file.name.clone(), record_of(self.round.known, &file.path)?.content.hash))
+            };
+            let options = Options {
+                no_working_copy: true,
+                are_edits: true,
+                parents: files.iter().filter_map(parent).collect(),
+                ..Options::default()
+            };
             let taken = self.round.ingest(&shoot, sources, options).await;
             self.noted.extend(
                 files

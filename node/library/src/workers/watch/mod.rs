@@ -4,9 +4,10 @@
 
 mod account;
 mod cards;
+mod catalogs;
 mod edits;
 mod folder;
-mod look;
+mod guard;
 mod recent;
 mod round;
 pub(crate) mod settling;
@@ -21,6 +22,7 @@ use safelight_store::db::backlog::Inlet;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::context::Library;
+use crate::folders::alarm::Alarm;
 use crate::watches::{CardWatch, WatchSettings, WatchTarget, WatchedFolder};
 
 /// One task, with all that it goes by.
@@ -38,6 +40,14 @@ impl Job {
         let recent = Some(keep_local(store)).filter(|span| !span.is_zero()).map(Self::Recent);
         let others = [working_folder(store).map(Self::Working), recent, cards.map(Self::Cards)];
         folders.into_iter().map(Self::Folder).chain(others.into_iter().flatten()).collect()
+    }
+
+    fn folder(&self) -> Option<String> {
+        match self {
+            Self::Folder(folder) => Some(folder.path.as_path().display().to_string()),
+            Self::Working(path) => Some(path.display().to_string()),
+            _ => None,
+        }
     }
 
     fn subject(&self) -> WatchTarget {
@@ -72,15 +82,27 @@ pub async fn run(library: Arc<Library>) {
             .courses
             .lock()
             .retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
-        let folders = jobs.iter().filter(|job| matches!(job, Job::Folder(_) | Job::Working(_)));
+        let folders = jobs.iter().filter(|job| job.folder().is_some());
         let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
         library
             .backlog
             .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
             .await;
+        let paths: Vec<String> = jobs.iter().filter_map(Job::folder).collect();
+        if let Err(failure) =
+            Alarm::change(&library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
+        {
+            tracing::debug!(%failure, "the alarm of a folder that is not watched any more stays for now");
+        }
         jobs.retain(|job| running.iter().all(|(known, _)| known != job));
-        let start =
-            |job: Job| (job.clone(), AbortOnDropHandle::new(tokio::spawn(job.run(Arc::clone(&library)))));
+        let start = |job: Job| {
+            (
+                job.clone(),
+                AbortOnDropHandle::new(tokio::spawn(
+                    library.crashes.clone().guard("watching a folder", job.run(Arc::clone(&library))),
+                )),
+            )
+        };
         running.extend(jobs.into_iter().map(start));
         library.watches.bell.notified().await;
     }

@@ -24,6 +24,7 @@ const LONGEST: Duration = Duration::from_secs(3600);
 pub async fn keep(library: &Arc<Library>, span: Duration) {
     let (mut done, mut seen, mut backoff) = (HashSet::new(), None, AGAIN);
     while let Ok(version) = library.core.ask(|node| node.manifest().version()).await {
+        let version = version + library.names.version();
         // An ingest makes its own copy, with the names that it was asked for.
         if seen != Some(version) && !library.scrubs.is_busy() {
             let outcome = round(library, span, &mut done).await;

@@ -8,10 +8,10 @@ use safelight_common::{Content, Failure, blocking};
 use safelight_engine::Engine;
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_proto::id::Hash;
-use safelight_store::db::working::{Presence, WorkingFile};
+use safelight_store::db::working::WorkingFile;
 
-use super::look::{Look, Seen};
 use crate::context::Library;
+use crate::folders::look::{Look, Seen, record_of};
 use crate::ingest::ingest_files;
 use crate::ingest::listed::Listed;
 use crate::ingest::options::Options;
@@ -27,30 +27,13 @@ pub struct Round<'a> {
     pub known: &'a [WorkingFile],
     /// Contents among them that the library no longer has.
     pub lacking: &'a HashMap<Hash, Custody>,
+    /// Nothing else is about to change, so what is not there is gone.
+    pub is_at_rest: bool,
+    /// Records whose paths other files have taken since the folder was last at rest. Their own files may still turn up.
+    pub displaced: &'a mut Vec<WorkingFile>,
     /// Why files were not taken in.
     pub failed: HashMap<PathBuf, String>,
     pub course: WatchState,
-}
-
-/// The record of a file among records that are sorted by path.
-pub fn record_of<'a>(known: &'a [WorkingFile], file: &Source) -> Option<&'a WorkingFile> {
-    known.binary_search_by(|known| known.path.as_slice().cmp(file.name_bytes())).ok().map(|at| &known[at])
-}
-
-impl Seen {
-    /// Its record, under the name that it has in the folder.
-    pub fn record(&self, content: Content, shoot: &str) -> WorkingFile {
-        let (path, shoot) = (self.source.name_bytes().to_vec(), shoot.to_owned());
-        WorkingFile {
-            name: path.clone(),
-            path,
-            content,
-            times: self.times,
-            presence: Presence::There,
-            shoot,
-            is_guest: false,
-        }
-    }
 }
 
 impl<'a> Round<'a> {
@@ -72,7 +55,7 @@ impl<'a> Round<'a> {
             new.iter().filter_map(|file| Some(file.record(*taken.get(&file.source.path)?, &watched.shoot))),
         );
         // A drive that is not mounted looks empty, and its records are needed again.
-        let is_whole = self.look.failed.is_empty() && !self.look.files.is_empty();
+        let is_whole = self.is_at_rest && self.look.failed.is_empty() && !self.look.files.is_empty();
         let gone: Vec<_> = self.unseen().into_keys().filter(|_| is_whole).map(<[u8]>::to_vec).collect();
         let (store, folder) = (Arc::clone(&self.library.store), self.folder.to_owned());
         Ok(blocking(move || store.note_watched_files(&folder, &noted, &gone)).await?)
@@ -80,7 +63,7 @@ impl<'a> Round<'a> {
 
     /// The content of a file of which only dates or rights have changed.
     async fn unchanged(&self, file: &Seen) -> Option<Content> {
-        let before = record_of(self.known, &file.source).map(|known| known.content);
+        let before = record_of(self.known, file.source.name_bytes()).map(|known| known.content);
         let before = before.filter(|content| content.bytes == file.source.len && !self.is_lost(content))?;
         read(&file.source).await.ok().filter(|content| *content == before)
     }

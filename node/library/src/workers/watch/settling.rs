@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::look::Seen;
+use crate::folders::look::Seen;
 
 /// A file that has stayed the same for so long is finished.
 pub const SETTLED: Duration = Duration::from_secs(5);
@@ -92,6 +92,13 @@ impl Settling {
         self.0.values().any(|file| !file.was_given)
     }
 
+    /// Whether nothing waits but files that never stand still. They do not hold up the rest of the folder.
+    pub fn is_at_rest(&self, now: Instant) -> bool {
+        self.0.values().all(|file| {
+            file.was_given || (now - file.first_seen >= USUAL_WAIT && now - file.last_changed < SETTLED)
+        })
+    }
+
     pub fn has_failures(&self) -> bool {
         self.0.values().any(|file| file.was_given)
     }
@@ -107,8 +114,8 @@ mod tests {
     use std::fs;
     use std::time::SystemTime;
 
-    use super::super::look::{Scope, look};
     use super::*;
+    use crate::folders::look::{Scope, look};
 
     #[test]
     fn a_file_waits_while_it_grows_whatever_its_date() {
@@ -118,7 +125,8 @@ mod tests {
             fs::File::open(dir.path().join(name)).unwrap().set_modified(time).unwrap();
         };
         let settled = |settling: &mut Settling, now| {
-            let files = settling.settled(look(dir.path(), &Scope::default()).files.iter().collect(), now);
+            let files =
+                settling.settled(look(dir.path(), &Scope::default(), None).files.iter().collect(), now);
             files.into_iter().map(|file| file.source.name).collect::<Vec<_>>()
         };
         put("tomorrow.CR3", "photo", SystemTime::now() + Duration::from_secs(86_400));

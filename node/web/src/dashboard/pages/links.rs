@@ -4,7 +4,7 @@ use axum::Router;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::Reach;
-use safelight_commands::links::{ClientLinkDoc, LinkEnd, LinkList};
+use safelight_commands::links::{ClientLinkDoc, LinkEnd, LinkList, LinkUpdate};
 use safelight_common::units::{counted, moment};
 
 use crate::dashboard::Routes;
@@ -16,7 +16,9 @@ use crate::widgets::{Tone, answer, files_and_bytes, heading, to_copy};
 pub fn routes() -> Routes {
     let end =
         act(|fields| Ok(Task::new("Ending a link", "/links", LinkEnd { id: fields.required("link")? })));
-    Router::new().route("/links", get(links)).route("/links/end", end)
+    let update =
+        act(|fields| Ok(Task::new("Updating a link", "/links", LinkUpdate { id: fields.required("link")? })));
+    Router::new().route("/links", get(links)).route("/links/update", update).route("/links/end", end)
 }
 
 async fn links(page: Page) -> Shown {
@@ -31,6 +33,12 @@ async fn links(page: Page) -> Shown {
             section.card.stack {
                 h2 { (link.shoot) }
                 small { (terms(link)) " " (counted(link.downloads, "download", "downloads")) " so far." }
+                @if link.outdated > 0 {
+                    div.row {
+                        p { (counted(link.outdated, "file has", "files have")) " a newer version than your client sees." }
+                        (page.button("Show the newer versions", "/links/update", &[("link", &link.id)]))
+                    }
+                }
                 div.row { (to_copy(&link.url)) (page.button("End this link", "/links/end", &[("link", &link.id)])) }
             }
         }

@@ -3,6 +3,7 @@
 mod activity;
 mod add;
 mod card;
+mod history;
 mod job;
 mod links;
 mod overview;
@@ -31,6 +32,7 @@ pub fn routes() -> Routes {
         .merge(places::routes())
         .merge(links::routes())
         .merge(recover::routes())
+        .merge(history::routes())
         .merge(trash::routes())
         .merge(settings::routes())
         .merge(job::routes())

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
 use safelight_commands::overview::document::SilentKind;
 use safelight_commands::recover::much_deleted;
+use safelight_commands::{Action, Command};
 use safelight_common::container;
 use safelight_common::units::{counted, number};
 use safelight_library::drill::document::DrillDoc;
@@ -16,7 +17,7 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{job, places, settings, shoots};
+use super::{history, job, places, settings, shoots};
 use crate::dashboard::Routes;
 use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
@@ -45,6 +46,11 @@ async fn what_happened(page: Page) -> Shown {
     let cases = [
         ("/trash", "I deleted photos", "Take them back from the trash."),
         ("/recover/photos", "I need my photos back", "See what survives, and choose what comes first."),
+        (
+            "/recover/history",
+            "I need a folder as it was",
+            "Go back to any earlier day, also after ransomware.",
+        ),
         ("/places", "A drive, computer or place is gone", "Choose it, and say whether it is lost or stolen."),
     ];
     let body = html! {
@@ -104,6 +110,7 @@ async fn what_survives(page: Page) -> Shown {
                 a.button href={ "/places/computer/" (one.id) } { "It is gone" }
             }))
         }
+        (history::taken_over(&page))
         section.card { (page.form("/recover/restore", form)) (shoots::suggestions(&glance)) }
         section #look .stack data-live {
             div.row { h2 { "Look through them meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
@@ -143,7 +150,11 @@ pub fn target(shoot: Option<&str>) -> Markup {
 }
 
 pub fn everything(fields: &Fields) -> Result<Restore, Refusal> {
-    Ok(Restore { name_template: fields.optional("naming_rule")?, ..Restore::all(fields.path("folder")?) })
+    Ok(Restore {
+        latest: true,
+        name_template: fields.optional("naming_rule")?,
+        ..Restore::all(fields.path("folder")?)
+    })
 }
 
 async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
@@ -157,7 +168,15 @@ async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 }
 
 pub fn restoring(title: String, back: &str, request: Restore) -> Task {
-    let folder = request.to.as_path().display().to_string();
+    restoring_into(request.to.as_path().display().to_string(), title, back, request)
+}
+
+pub fn restoring_into(
+    folder: String,
+    title: String,
+    back: &str,
+    request: impl Action<Document = RestoreDoc> + Into<Command>,
+) -> Task {
     Task::shown(title, back, request, move |done: &RestoreDoc, _| {
         let size = files_and_bytes(done.files, done.bytes);
         let about = format!("{size}, checked against the originals, in {folder}.");
@@ -167,6 +186,7 @@ pub fn restoring(title: String, back: &str, request: Restore) -> Task {
                 (failed_files("Turn on what is silent, then restore again to get these", &done.files_failed))
             }
             (list("Written under another name", &done.renamed, |file| item(&file.written_as, format!("for {}", file.path))))
+            (history::never_kept(&done.left_out))
         }
     })
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use safelight_core::restore::names::{split, with_mark};
+use safelight_core::files::{split, with_mark};
 use safelight_core::shown::is_unseen;
 use safelight_library::destination::names::SafePath;
 use unicode_normalization::UnicodeNormalization;

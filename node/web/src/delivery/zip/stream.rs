@@ -9,10 +9,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use safelight_commands::App;
-use safelight_commands::links::with_store;
 use safelight_common::{Failure, NodeError};
 use safelight_library::browse::stream::{ByteStream, bytes, joined, slice};
 use safelight_library::cache::albums::AlbumFile;
+use safelight_library::journal::with_store;
 use safelight_proto::id::Hash;
 
 use super::{Archive, Member, records};

@@ -13,6 +13,7 @@ use safelight_library::naming::Rules;
 use safelight_library::naming::template::TOKENS;
 use safelight_library::watches::{CardWatch, WatchedFolder};
 
+use super::super::history;
 use super::{NAMING_HINT, setting};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -20,7 +21,7 @@ use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::input;
 use crate::text::{in_url, sentence};
-use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item};
+use crate::widgets::{fold, heading, item};
 
 const HERE: &str = "/settings/folders";
 
@@ -133,6 +134,7 @@ fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&Workin
             p { (counted(state.missing, "file", "files")) " disappeared from there at once. Your library still has them." }
             div.row { (step("Put them back", "restore-missing")) (step("I meant that", "forget-missing")) }
         }
+        @if state.is_some() { a.button href="/recover/history" { "Go back to…" } }
         (fold("naming", "How files are named there", page.form("/settings/folders/naming", html! {
             @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
             (input("Naming rule", "naming_rule").value(&rules.template).optional()
@@ -152,13 +154,5 @@ fn change_naming(fields: &Fields) -> Asked {
 fn fill_working(fields: &Fields) -> Asked {
     let step =
         fields.text("shoot").map_or_else(|| fields.value("step"), |shoot| Ok(WorkingStep::Shoot(shoot)))?;
-    Ok(Task::shown("Updating the working folder", HERE, Working { first: Some(step) }, filled))
-}
-
-fn filled(done: &WorkingDoc, _: &Page) -> Markup {
-    let about = format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes));
-    match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
-        Some(problem) => answer(Tone::Risk, "The working folder", "needs you", sentence(problem)),
-        None => answer(Tone::Safe, "The working folder is", "ready", about),
-    }
+    Ok(Task::shown("Updating the working folder", HERE, Working { first: Some(step) }, history::filled))
 }

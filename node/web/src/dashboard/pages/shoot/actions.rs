@@ -153,7 +153,13 @@ fn restore_form(page: &Page, choice: &Choice) -> Markup {
 
 fn restore(choice: &Choice) -> Asked {
     let what = Selection::Shoot(choice.shoot.name.clone());
-    let request = Restore { what, include: choice.paths(), ..recover::everything(&choice.fields)? };
+    // Who names files may name earlier versions.
+    let request = Restore {
+        what,
+        latest: choice.paths().is_empty(),
+        include: choice.paths(),
+        ..recover::everything(&choice.fields)?
+    };
     Ok(recover::restoring(choice.title("Restoring"), &choice.shoot.url(), request))
 }
 

@@ -1,10 +1,12 @@
 //! `send`, `links`, `links end`: links with which clients look at photos and download them.
 //!
-//! A link shows the very files that were chosen, as long as each is the latest version in its shoot. Nothing that comes later
-//! joins it, not even under the same name: the next `001.jpg` may be another client's.
+//! A link names the very versions that were chosen, whatever shoot they are in by now. Nothing that comes later joins it, not even
+//! under the same name: the next `001.jpg` may be another client's.
+
+pub mod sent;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
@@ -18,14 +20,16 @@ use safelight_engine::rights::studio_only;
 use safelight_library::Library;
 use safelight_library::browse::{album, index};
 use safelight_library::cache::albums::{Album, AlbumFile};
+use safelight_library::journal::with_store;
 use safelight_library::restore::filter::Pattern;
 use safelight_library::shoots::{shoot_called, shoot_of, title};
-use safelight_store::db::links::{FileMark, Link};
-use safelight_store::{Store, StoreError};
+use safelight_store::Store;
+use safelight_store::db::links::{Link, SentFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
+use self::sent::{Sent, sent_file};
 use crate::accounts::passwords;
 use crate::action::Action;
 use crate::app::App;
@@ -64,6 +68,13 @@ pub struct LinkEnd {
     pub id: String,
 }
 
+/// Has a link show the latest versions of its files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LinkUpdate {
+    /// As `links` lists it.
+    pub id: String,
+}
+
 /// `send`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ClientLinkDoc {
@@ -81,6 +92,9 @@ pub struct ClientLinkDoc {
     pub files: u64,
     /// Their bytes.
     pub bytes: u64,
+    /// Of those files, the ones that have a later version than it shows.
+    #[serde(default)]
+    pub outdated: u64,
     /// When it ends: RFC 3339, UTC.
     pub expires: String,
     /// How often a browser has taken its photos, as a ZIP or one by one.
@@ -112,8 +126,11 @@ impl Action for LinkAdd {
         let shoot = title(&shoot_of(&app.engine, self.shoot).await?);
         let album = album::open(&app.library, &shoot).await?;
         let measured_at = index::name(&album.shoot);
-        let (size, marks) =
-            blocking(move || choose(&album, &self.files).map(|marks| (size(&album, &marks), marks))).await?;
+        let files = blocking(move || choose(&album, &self.files)).await?;
+        let size = (
+            files.len() as u64,
+            files.iter().filter_map(|file| file.version).map(|(_, content)| content.bytes).sum(),
+        );
         let password_hash = match password {
             Some(password) => Some(passwords::hash(password).await?),
             None => None,
@@ -128,6 +145,8 @@ impl Action for LinkAdd {
             shoot,
             size,
             measured_at,
+            outdated: 0,
+            revision: 0,
             made_ms,
             expires_ms: made_ms + 1000 * self.expires_seconds,
             downloads: 0,
@@ -137,7 +156,7 @@ impl Action for LinkAdd {
         let done = document(app, &link);
         with_store(app, move |store| {
             store.remove_links(has_expired)?;
-            store.add_link(&link, &Vec::from_iter(marks))
+            store.add_link(&link, &files)
         })
         .await?;
         Ok(Outcome::done(done))
@@ -167,8 +186,7 @@ impl Action for LinkList {
         let mut links = Vec::new();
         for link in working(app).await? {
             // A link has to be listed, so that it can be ended, also while its shoot cannot be.
-            let size = size_now(&app.library, &link).await.unwrap_or(link.size);
-            links.push(document(app, &Link { size, ..link }));
+            links.push(document(app, &measured(&app.library, &link).await.unwrap_or(link)));
         }
         Ok(Outcome::done(ClientLinksDoc { links }))
     }
@@ -188,6 +206,25 @@ impl Action for LinkEnd {
     }
 }
 
+impl Action for LinkUpdate {
+    type Document = ClientLinkDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
+        let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
+        let latest = Sent::of(&app.library, &link).await?.latest();
+        let renew = |link: &mut Link| {
+            link.revision += 1;
+            link.measured_at.clear();
+            true
+        };
+        with_store(app, move |store| store.change_link_with(&self.id, Some(&latest), renew)).await?;
+        Ok(Outcome::done(document(
+            app,
+            &measured(&app.library, &Link { measured_at: String::new(), ..link }).await?,
+        )))
+    }
+}
+
 /// The link of this id, if it works.
 pub async fn find(engine: &Engine, id: &str) -> Result<Option<Link>, Failure> {
     let id = id.to_owned();
@@ -195,7 +232,7 @@ pub async fn find(engine: &Engine, id: &str) -> Result<Option<Link>, Failure> {
 }
 
 /// The links that work, the newest first.
-async fn working(engine: &Engine) -> Result<Vec<Link>, Failure> {
+pub(crate) async fn working(engine: &Engine) -> Result<Vec<Link>, Failure> {
     let mut links = with_store(engine, Store::links).await?;
     links.retain(|link| !has_expired(link));
     links.sort_by_key(|link| Reverse(link.made_ms));
@@ -221,20 +258,9 @@ fn has_expired(link: &Link) -> bool {
     wall_millis() >= link.expires_ms
 }
 
-/// By its content and the path that it came in under: its name in the shoot may change.
-fn mark(file: &AlbumFile) -> FileMark {
-    let hash = blake3::keyed_hash(&file.entry.hash.0, file.entry.path_bytes());
-    std::array::from_fn(|at| hash.as_bytes()[at])
-}
-
-/// Whether a link with these marks shows a file of its shoot.
-pub fn shows(marks: &HashSet<FileMark>, file: &AlbumFile) -> bool {
-    !file.is_earlier && marks.contains(&mark(file))
-}
-
-fn choose(album: &Album, asked: &[String]) -> Result<HashSet<FileMark>, LinkError> {
+fn choose(album: &Album, asked: &[String]) -> Result<Vec<SentFile>, LinkError> {
     let latest = || album.files.iter().filter(|file| !file.is_earlier);
-    let (all, mut marks) = (["*".to_owned()], HashSet::new());
+    let (all, mut chosen) = (["*".to_owned()], std::collections::BTreeMap::new());
     for text in BTreeSet::from_iter(if asked.is_empty() { &all[..] } else { asked }) {
         let meant: Vec<&AlbumFile> = match album.file(text) {
             _ if asked.is_empty() => latest().collect(),
@@ -247,23 +273,28 @@ fn choose(album: &Album, asked: &[String]) -> Result<HashSet<FileMark>, LinkErro
         if meant.is_empty() {
             return Err(LinkError::NothingToSend { file: text.clone() });
         }
-        marks.extend(meant.into_iter().map(mark));
+        chosen.extend(meant.into_iter().map(|file| (&file.name, sent_file(file))));
     }
-    Ok(marks)
+    Ok(chosen.into_values().collect())
 }
 
-fn size(album: &Album, marks: &HashSet<FileMark>) -> (u64, u64) {
-    let shown = album.files.iter().filter(|file| shows(marks, file));
-    shown.fold((0, 0), |(files, bytes), file| (files + 1, bytes + file.entry.bytes))
-}
-
-async fn size_now(library: &Arc<Library>, link: &Link) -> Result<(u64, u64), Failure> {
-    let Some(shoot) = shoot_called(&library.engine, &link.shoot).await? else { return Ok((0, 0)) };
-    if index::name(&shoot) == link.measured_at {
-        return Ok(link.size);
+/// The link with its shoot and size as they are now.
+async fn measured(library: &Arc<Library>, link: &Link) -> Result<Link, Failure> {
+    if shoot_called(&library.engine, &link.shoot)
+        .await?
+        .is_some_and(|shoot| index::name(&shoot) == link.measured_at)
+    {
+        return Ok(link.clone());
     }
-    let (album, id) = (album::open(library, &link.shoot).await?, link.id.clone());
-    with_store(library, move |store| Ok(size(&album, &store.link_files(&id)?))).await
+    let sent = Sent::of(library, link).await?;
+    let size = sent.files().fold((0, 0), |(files, bytes), file| (files + 1, bytes + file.entry.bytes));
+    let shoot = sent.albums.first().map_or_else(|| link.shoot.clone(), |(album, _)| title(&album.shoot));
+    Ok(Link {
+        shoot,
+        size,
+        outdated: sent.files().filter(|file| file.is_earlier).count() as u64,
+        ..link.clone()
+    })
 }
 
 fn document(app: &App, link: &Link) -> ClientLinkDoc {
@@ -276,6 +307,7 @@ fn document(app: &App, link: &Link) -> ClientLinkDoc {
         reach,
         files: link.size.0,
         bytes: link.size.1,
+        outdated: link.outdated,
         expires: rfc3339(link.expires_ms),
         downloads: link.downloads,
         max_downloads: link.max_downloads,
@@ -286,15 +318,6 @@ fn document(app: &App, link: &Link) -> ClientLinkDoc {
 /// A password as it is compared: phones add spaces, and keyboards differ in how they write é.
 pub fn normal_password(typed: &str) -> String {
     PhraseText::new(typed).as_str().nfc().collect()
-}
-
-/// Works with the store on a thread that may block.
-pub async fn with_store<T: Send + 'static>(
-    engine: &Engine,
-    work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
-) -> Result<T, Failure> {
-    let store = Arc::clone(&engine.store);
-    Ok(blocking(move || work(&store)).await?)
 }
 
 /// Why a link is not made or ended.

@@ -1,7 +1,14 @@
 use proptest::prelude::*;
 use safelight_proto::catalog::{Entry, Repeat};
 
+use safelight_proto::id::{RollId, ShootId};
+
 use super::*;
+use crate::files::{NamedFile, Shelf, endings};
+
+fn name_files(lists: &[FileList<'_>]) -> Vec<NamedFile> {
+    Shelf::of(lists, &|_| 0).named()
+}
 
 /// The files of one ingest: paths, each with a letter for its content.
 fn catalog(ingested_ms: u64, files: &[(&str, char)]) -> Catalog {
@@ -17,11 +24,24 @@ fn catalog(ingested_ms: u64, files: &[(&str, char)]) -> Catalog {
         extents: vec![],
     };
     let entries = files.iter().map(entry).collect();
-    Catalog { shoot: ShootId([1; 16]), shoot_name: "w".into(), ingested_ms, entries, repeats: vec![] }
+    Catalog {
+        shoot: ShootId([1; 16]),
+        shoot_name: "w".into(),
+        ingested_ms,
+        entries,
+        repeats: vec![],
+        journal: Vec::new(),
+    }
 }
 
 fn list(catalog: &Catalog, taken_in: u64) -> FileList<'_> {
-    FileList { roll: RollId([taken_in as u8; 32]), catalog, taken_in: Hlc(taken_in), deleted: None }
+    FileList {
+        roll: RollId([taken_in as u8; 32]),
+        catalog,
+        taken_in: Hlc(taken_in),
+        deleted: None,
+        hidden: None,
+    }
 }
 
 /// What an ingest lists of such files when those of `known` were in the shoot already. What comes with a RAW that was not is
@@ -37,6 +57,8 @@ fn without(ingested_ms: u64, files: &[(&str, char)], known: &[(&str, char)]) -> 
                 path: entry.path,
                 raw_path: None,
                 hash: entry.hash,
+                source: None,
+                identity: None,
             }),
             false => listed.entries.push(entry),
         }

@@ -25,6 +25,43 @@ pub fn split(path: &[u8]) -> (&[u8], &[u8]) {
     path.split_at(start + cut)
 }
 
+/// Pictures that editors and scanners write.
+const EDITED: &[&str] = &["png", "tif", "tiff", "webp", "gif", "psd", "psb"];
+const SIDECARS: &[&str] = &["xmp", "aae", "thm", "wav", "lrv", "dop", "pp3", "cos"];
+
+/// What a file is, the most original first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rank {
+    Raw,
+    Photo,
+    Video,
+    Sidecar,
+    Other,
+}
+
+impl Rank {
+    pub fn of(path: &[u8]) -> Self {
+        match &path[path.iter().rposition(|byte| *byte == b'.').unwrap_or(path.len())..] {
+            _ if is_litter(path) => Self::Other,
+            ending if is_raw(ending) || is_among(&["dng"], ending) => Self::Raw,
+            ending if is_film(ending) => Self::Video,
+            ending if is_photo(ending) || is_among(EDITED, ending) => Self::Photo,
+            ending if is_among(SIDECARS, ending) => Self::Sidecar,
+            _ => Self::Other,
+        }
+    }
+}
+
+/// Whether a Mac left this on a card: notes on another file, or what is in its bin. It is stored, and is no photo.
+pub fn is_litter(path: &[u8]) -> bool {
+    path.split(|byte| *byte == b'/').any(|name| name.starts_with(b"._") || name == b".Trashes")
+}
+
+/// The path of the SQLite database whose log this would be.
+pub fn database_of(path: &[u8]) -> Option<&[u8]> {
+    ["-wal", "-journal", "-shm"].into_iter().find_map(|end| path.strip_suffix(end.as_bytes()))
+}
+
 /// Whether a file of this ending is a photo or a film.
 pub fn is_photo(ending: &[u8]) -> bool {
     is_raw(ending) || is_among(PICTURES, ending) || is_film(ending)

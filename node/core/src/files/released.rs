@@ -1,4 +1,4 @@
-//! Resolves name conflicts among the files of a shoot.
+//! The names of files that versions before 0.3.0 took in. Those recorded none, so their rules stay here, and must never change.
 //!
 //! Every camera has an `IMG_0001`, and an edit is taken in again and again. So names are given by going through the ingests
 //! in the order in which they were recorded, as if one after the other was copied into the same folder:
@@ -18,74 +18,44 @@
 //! All of it follows from the lists of files and from when their records were said. Deleted files take part as long as
 //! their lists are kept, so that deleting one changes no other's name.
 
-mod endings;
-
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
-pub use endings::{is_among, is_film, is_photo, is_raw, split, with_mark};
 use safelight_proto::catalog::{Catalog, Taken};
-use safelight_proto::id::{Hash, RollId, ShootId};
+use safelight_proto::id::Hash;
 use safelight_proto::record::Hlc;
 
-/// The list of files of one roll, with what its record tells.
-#[derive(Debug, Clone, Copy)]
-pub struct FileList<'a> {
-    pub roll: RollId,
-    /// The list, deleted files included.
-    pub catalog: &'a Catalog,
-    /// When the roll was recorded; for one that was packed anew, when the first of its line was.
-    pub taken_in: Hlc,
-    /// When all of its files were deleted, if they are.
-    pub deleted: Option<Hlc>,
-}
+use super::endings::{is_photo, is_raw, split, with_mark};
+use super::{FileList, Place};
 
-/// A place in one of the lists: its number among them, and the number of the entry.
-pub type Place = (usize, u32);
-
-/// A file with the name that is its own in the shoot.
+/// A version of a file under the name that those releases show.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NamedFile {
-    /// Path in the shoot, parts divided by `/`. Any bytes.
+pub(super) struct Guessed {
     pub path: Vec<u8>,
-    /// Where it is listed, with the same bytes each time; what was taken in last comes first.
+    /// What was taken in last comes first.
     pub places: Vec<Place>,
-    /// A later version has the name that it came in under.
-    pub is_earlier: bool,
+    /// The path of its latest version, if this is an earlier one.
+    pub version_of: Option<Vec<u8>>,
 }
 
-/// Names all files of a shoot.
-pub fn name_files(lists: &[FileList<'_>]) -> Vec<NamedFile> {
+/// Names the files of some `ingests`, each given by the numbers of its lists.
+pub(super) fn guess(lists: &[FileList<'_>], ingests: &[Vec<usize>]) -> Vec<Guessed> {
     let mut shelf = SetsByStem { lists, sets: BTreeMap::new() };
-    for ingest in ingests(lists) {
-        shelf.take_in(&ingest);
+    ingests.iter().for_each(|ingest| shelf.take_in(ingest));
+    let mut owners = BTreeMap::new();
+    for (stem, set) in &shelf.sets {
+        owners.extend(set.earlier.iter().map(|earlier| (earlier.clone(), stem.clone())));
     }
-    let earlier: BTreeSet<Stem<'_>> = shelf.sets.values().flat_map(|set| &set.earlier).cloned().collect();
     let mut named = Vec::new();
     for (stem, set) in shelf.sets {
-        let is_earlier = earlier.contains(&stem);
-        let path = |file: &File<'_>| [&*stem, file.ending].concat();
-        let name = |file: File<'_>| NamedFile { path: path(&file), places: file.places, is_earlier };
-        named.extend(set.files.into_iter().map(name));
+        named.extend(set.files.into_iter().map(|file| Guessed {
+            path: [&*stem, file.ending].concat(),
+            places: file.places,
+            version_of: owners.get(&stem).map(|owner| [owner, file.ending].concat()),
+        }));
     }
     named
-}
-
-/// The lists by ingest, in the order in which they were recorded. One ingest may have made several rolls.
-fn ingests(lists: &[FileList<'_>]) -> Vec<Vec<usize>> {
-    let order = |list: &usize| {
-        let list = &lists[*list];
-        (list.taken_in, list.catalog.ingested_ms, list.roll)
-    };
-    let mut by_ingest: BTreeMap<(ShootId, u64), Vec<usize>> = BTreeMap::new();
-    for (number, list) in lists.iter().enumerate() {
-        by_ingest.entry((list.catalog.shoot, list.catalog.ingested_ms)).or_default().push(number);
-    }
-    let mut ingests: Vec<Vec<usize>> = by_ingest.into_values().collect();
-    ingests.iter_mut().for_each(|ingest| ingest.sort_by_key(order));
-    ingests.sort_by_key(|ingest| ingest.first().map(order));
-    ingests
 }
 
 /// A folder and the beginning of a name.

@@ -1,0 +1,149 @@
+//! Keeps this computer's set-up in the journal: each part under a key of its own, sealed once more with the studios' key.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::Failure;
+use safelight_core::files::history::{Tree, changes};
+use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
+use safelight_engine::settings::web;
+use safelight_library::journal::{Log, PREDECESSORS, with_store};
+use safelight_library::{landing, naming, watches};
+use safelight_proto::id::NodeId;
+use safelight_proto::journal::Item;
+use safelight_store::db::links::SentFile;
+use safelight_store::sealed::{AUTHORITY, Sealed};
+use safelight_store::{Store, StoreError};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use zeroize::Zeroizing;
+
+use crate::accounts::Roster;
+use crate::alerts::ways::Way;
+use crate::app::App;
+use crate::links::{self, sent::Sent};
+
+/// Keys beside those of the settings. A link has its id behind the last two.
+pub const PEOPLE: &str = "people";
+pub const WAYS: &str = "alerts";
+pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
+pub const LINK: &str = "link ";
+pub const LINK_FILES: &str = "files of link ";
+/// Documents among the settings that belong to the set-up.
+const DOCUMENTS: [&str; 5] = [naming::KEY, watches::KEY, landing::folders::KEY, PREDECESSORS, web::WELCOME];
+
+/// Between two looks for changes: this, or so many times as long as writing took. After a failure it is the last.
+const ROUND: Duration = Duration::from_secs(1);
+const ROUND_FACTOR: u32 = 20;
+const AGAIN: Duration = Duration::from_secs(10);
+
+/// A set-up, unsealed.
+#[derive(Default)]
+pub struct Parts(pub BTreeMap<String, Zeroizing<Vec<u8>>>);
+
+impl Parts {
+    /// Parts that were not changed from their defaults are left out. Blocks.
+    fn of(store: &Arc<Store>, me: NodeId, roster: &Roster, ways: &[Way]) -> Result<Self, StoreError> {
+        let mut parts = Self::default();
+        let settings = SETTINGS
+            .iter()
+            .map(|setting| setting.key)
+            .filter(|key| web::has(key) || [WORKING_FOLDER, KEEP_LOCAL].contains(key));
+        for key in settings.chain(DOCUMENTS) {
+            parts.0.extend(store.setting(key).map(|text| (key.to_owned(), text.into_bytes().into())));
+        }
+        if !roster.people.is_empty() {
+            parts.put(PEOPLE.into(), roster);
+        }
+        if !ways.is_empty() {
+            parts.put(WAYS.into(), &ways);
+        }
+        if let Some(pem) = Sealed::open(store)?.get(AUTHORITY, "") {
+            parts.put(CERTIFICATE_AUTHORITY.into(), &(store.authority_founder(me).to_string(), pem.as_str()));
+        }
+        for link in store.links()? {
+            parts.0.insert(
+                format!("{LINK_FILES}{}", link.id),
+                SentFile::encode(&store.link_files(&link.id)?).into(),
+            );
+            parts.put(format!("{LINK}{}", link.id), &link);
+        }
+        Ok(parts)
+    }
+
+    fn put(&mut self, key: String, value: &impl Serialize) {
+        self.0.insert(key, serde_json::to_vec(value).expect("a set-up is plain JSON").into());
+    }
+
+    pub fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+        serde_json::from_slice(self.0.get(key)?).ok()
+    }
+
+    pub fn text(&self, key: &str) -> Option<&str> {
+        str::from_utf8(self.0.get(key)?).ok()
+    }
+
+    fn seal(&self, store: &Store) -> Result<Tree, StoreError> {
+        let secret = store.studio_key()?;
+        Ok(self
+            .0
+            .iter()
+            .map(|(key, plain)| (key.clone().into_bytes(), Item::Value(secret.seal(key.as_bytes(), plain))))
+            .collect())
+    }
+
+    /// Blocks.
+    pub fn open(store: &Store, tree: Tree) -> Result<Self, StoreError> {
+        let secret = store.studio_key()?;
+        let open = |(key, item): (Vec<u8>, Item)| match item {
+            Item::Value(sealed) => {
+                secret.open(&key, &sealed).and_then(|plain| Some((String::from_utf8(key).ok()?, plain)))
+            }
+            _ => None,
+        };
+        Ok(Self(tree.into_iter().filter_map(open).collect()))
+    }
+}
+
+/// Runs until the node stops. A vault has no set-up that others may know.
+pub async fn keep(app: Arc<App>) {
+    if app.reading_key.is_none() {
+        return;
+    }
+    // Links of earlier versions get the ids of their files.
+    for link in links::working(&app).await.unwrap_or_default() {
+        let id = link.id.clone();
+        if with_store(&app, move |store| store.link_files(&id))
+            .await
+            .is_ok_and(|files| files.iter().any(|file| file.version.is_none()))
+        {
+            drop(Sent::of(&app.library, &link).await);
+        }
+    }
+    let mut done = None;
+    loop {
+        let (now, begun) = (Some((app.store.changes(), app.notifier.ways())), Instant::now());
+        if done != now && !app.home.is_full() {
+            let problem = write(&app).await.err().map(|failure| failure.message);
+            done = now.filter(|_| problem.is_none());
+            *app.setup_problem.lock() = problem;
+        }
+        tokio::time::sleep(if done.is_none() {
+            AGAIN
+        } else {
+            ROUND.max(begun.elapsed() * ROUND_FACTOR).min(AGAIN)
+        })
+        .await;
+    }
+}
+
+async fn write(app: &Arc<App>) -> Result<(), Failure> {
+    if !app.core.ask(|node| node.belongs()).await? {
+        return Ok(());
+    }
+    let (store, me, roster, ways) =
+        (Arc::clone(&app.store), app.me, app.people.now().await.portable(), app.notifier.ways());
+    let now = with_store(app, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
+    Log::SETUP.record(&app.engine, None, |before| changes(before, now)).await
+}

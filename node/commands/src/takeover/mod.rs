@@ -1,0 +1,196 @@
+//! `takeover`: this computer takes the place of a studio that is gone, with its set-up and its working folder.
+//!
+//! What is set here already stays. Nothing is watched at a path that does not exist here: people are asked for it.
+
+mod apply;
+pub(crate) mod copy;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice};
+use safelight_core::files::history::{History, latest_at};
+use safelight_engine::Engine;
+use safelight_engine::rights::studio_only;
+use safelight_engine::settings::apply as apply_settings;
+use safelight_library::Library;
+use safelight_library::folders::Studios;
+use safelight_library::folders::refill::Goal;
+use safelight_library::journal::{PREDECESSORS, histories, succeed, with_store};
+use safelight_library::listing::as_of::AsOf;
+use safelight_proto::id::NodeId;
+use safelight_proto::journal::Subject;
+use safelight_store::Store;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::copy::Parts;
+use crate::accounts::People;
+use crate::action::Action;
+use crate::alerts::notifier::Notifier;
+use crate::app::App;
+
+/// Under which the store has what came of the last takeover.
+const KEY: &str = "takeover";
+
+/// Takes over the set-up of another studio.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Takeover {
+    /// That studio, by name or id; null for the one that does not answer.
+    pub studio: Option<String>,
+    /// As it was at this time, which leaves out what a thief has changed.
+    pub as_of: Option<AsOf>,
+    /// Somebody else may have its secrets, so links, people, alerts and the certificate authority are not taken over.
+    pub stolen: bool,
+}
+
+/// `takeover`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct TakeoverDoc {
+    /// The name of the studio.
+    pub studio: String,
+    /// What works here as it did there.
+    pub taken: Vec<String>,
+    /// What could not be taken over, and what to do about it.
+    pub to_do: Vec<Advice>,
+    /// The path of its working folder, if it had one.
+    pub working_folder: Option<String>,
+}
+
+impl TakeoverDoc {
+    /// What came of the last takeover on this computer.
+    pub fn last(store: &Store) -> Option<Self> {
+        store.document(KEY)
+    }
+}
+
+impl Action for Takeover {
+    type Document = TakeoverDoc;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TakeoverDoc>, Failure> {
+        studio_only(app, "take over a studio")?;
+        let done =
+            self.run(Heir { library: &app.library, people: &app.people, notifier: &app.notifier }).await?;
+        apply_settings(app).await;
+        Arc::clone(&app.web).reload().await;
+        app.watches.bell.notify_one();
+        Ok(Outcome::done(done))
+    }
+}
+
+/// The parts of this computer that take a set-up.
+#[derive(Clone, Copy)]
+pub(crate) struct Heir<'a> {
+    pub library: &'a Arc<Library>,
+    pub people: &'a People,
+    pub notifier: &'a Arc<Notifier>,
+}
+
+impl Takeover {
+    pub(crate) async fn run(&self, heir: Heir<'_>) -> Result<TakeoverDoc, Failure> {
+        let (engine, me) = (&heir.library.engine, heir.library.me);
+        let all = histories(engine, move |history| {
+            history.studio != me && matches!(history.subject, Subject::Setup | Subject::Working)
+        })
+        .await?;
+        let studios = Studios::of(engine, &all).await?;
+        let studio = self.choose(engine, &all, &studios).await?;
+        let parts = setup_of(engine, &all, studio, self.as_of).await?;
+        let former: Vec<NodeId> =
+            [studio].into_iter().chain(predecessors(&parts)).filter(|node| *node != me).collect();
+        let working = all
+            .iter()
+            .filter(|history| history.subject == Subject::Working && former.contains(&history.studio));
+        let working = latest_at(working, AsOf::millis(self.as_of));
+        let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
+        done.working_folder =
+            working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
+        if let Some((history, mark)) = working {
+            Goal::keep(heir.library, Some(Goal::new(history.id, mark.number, true))).await?;
+        }
+        apply::all(heir, parts, self.stolen, &mut done).await?;
+        let kept = done.clone();
+        with_store(engine, move |store| {
+            succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))
+        })
+        .await?;
+        Ok(done)
+    }
+
+    /// The studio that was named. Else the one that is silent and that no other has replaced; of several the one at this place.
+    async fn choose(
+        &self,
+        engine: &Arc<Engine>,
+        all: &[History],
+        studios: &Studios,
+    ) -> Result<NodeId, Failure> {
+        let mut found: BTreeSet<NodeId> = all.iter().map(|history| history.studio).collect();
+        let mut replaced = BTreeSet::new();
+        for studio in &found {
+            replaced.extend(predecessors(&setup_of(engine, all, *studio, None).await?));
+        }
+        if let Some(typed) = &self.studio {
+            found.retain(|studio| studios.is_called(*studio, typed));
+        }
+        if self.studio.is_none() || found.len() > 1 {
+            found.retain(|studio| !replaced.contains(studio));
+        }
+        let is_named = self.studio.is_some();
+        let found = engine
+            .core
+            .ask(move |node| {
+                let site = |id: &NodeId| node.manifest().members().ever(id).map(|member| &member.site);
+                found.retain(|studio| is_named || !node.is_near(studio));
+                let here: BTreeSet<NodeId> =
+                    found.iter().filter(|studio| site(studio) == site(&node.id())).copied().collect();
+                if here.len() == 1 { here } else { found }
+            })
+            .await?;
+        match Vec::from_iter(found)[..] {
+            [studio] => Ok(studio),
+            [] => Err(TakeoverError::NoSetUp.into()),
+            ref several => Err(TakeoverError::WhichStudio {
+                studios: several.iter().map(|id| format!("{} ({})", studios.name(*id), id.short())).collect(),
+            }
+            .into()),
+        }
+    }
+}
+
+async fn setup_of(
+    engine: &Engine,
+    all: &[History],
+    studio: NodeId,
+    as_of: Option<AsOf>,
+) -> Result<Parts, Failure> {
+    let own = all.iter().filter(|history| (history.studio, history.subject) == (studio, Subject::Setup));
+    let Some((id, number)) =
+        latest_at(own, AsOf::millis(as_of)).map(|(history, mark)| (history.id, mark.number))
+    else {
+        return Ok(Parts::default());
+    };
+    with_store(engine, move |store| Parts::open(store, store.tree(id, number)?)).await
+}
+
+fn predecessors(parts: &Parts) -> impl Iterator<Item = NodeId> + use<> {
+    parts.get::<Vec<[u8; 32]>>(PREDECESSORS).into_iter().flatten().map(NodeId)
+}
+
+/// Why no set-up is taken over.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum TakeoverError {
+    #[error(
+        "the library has no set-up of such a studio, or that studio still answers; nothing was taken over"
+    )]
+    NoSetUp,
+    #[error("several studios could be meant, so no set-up was taken over: {}", studios.join(", "))]
+    WhichStudio { studios: Vec<String> },
+}
+
+impl Explain for TakeoverError {
+    fn next(&self) -> Option<Advice> {
+        Some(advice!("name the studio that this computer replaces: `{}`", Step::Takeover))
+    }
+}

@@ -1,0 +1,25 @@
+//! The facts about new files that only the computer which reads them can know.
+
+use safelight_proto::id::Hash;
+
+/// What an ingest knows beside the entries. Files are named by their source and their path on it.
+pub trait Evidence {
+    /// The name that the file has to have in the shoot.
+    fn name(&self, _source: Option<u64>, _path: &[u8]) -> Option<Vec<u8>> {
+        None
+    }
+
+    /// The content that the file had before this edit.
+    fn parent(&self, _path: &[u8]) -> Option<Hash> {
+        None
+    }
+
+    /// Whether the file begins with all of an earlier content, as after a copy that stalled.
+    fn continues(&self, _source: Option<u64>, _path: &[u8], _earlier: (u64, Hash)) -> bool {
+        false
+    }
+}
+
+pub struct NoEvidence;
+
+impl Evidence for NoEvidence {}

@@ -1,0 +1,153 @@
+//! Brings folders back as they were, into another folder.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Instant;
+
+use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, Wanted, blocking};
+use safelight_core::files::history::Tree;
+use safelight_engine::Engine;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::Item;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::{FolderAt, FolderChoice, TOP, all, left_out};
+use crate::destination::RestoreTarget;
+use crate::restore::document::{FailedFileDoc, RestoreDoc};
+use crate::restore::error::RestoringError;
+use crate::restore::files::{Folders, WantedFile, sort_for_reading, system_time};
+use crate::restore::filter::Filter;
+use crate::restore::target::Target;
+use crate::restore::work::Work;
+use crate::working::as_path;
+
+/// Brings back working, watched or imported folders: one right below the target, or all, each in a folder of its own.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RestoreFolders {
+    /// Which.
+    #[serde(flatten)]
+    pub choice: FolderChoice,
+    /// The folder to fill, absolute.
+    pub to: RawPath,
+    /// Only files whose path matches one of these globs.
+    #[serde(default)]
+    pub include: Vec<String>,
+    /// No file whose path matches one of these globs.
+    #[serde(default)]
+    pub exclude: Vec<String>,
+}
+
+pub async fn restore_folders(
+    engine: &Arc<Engine>,
+    request: RestoreFolders,
+    reporter: &Reporter,
+) -> Result<Outcome<RestoreDoc>, Failure> {
+    let (began, _busy, _reading) = (Instant::now(), engine.scrubs.busy(), engine.volumes.begin("a restore"));
+    let (histories, studios) = all(engine).await?;
+    let mut exports = Vec::new();
+    for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
+        at.announce(&studios, reporter);
+        exports.push(Export { tree: at.tree(engine).await?, at, below });
+    }
+    let located = locate(engine, exports.iter().flat_map(Export::contents).collect()).await?;
+    let (target, files, doc) = blocking(move || {
+        let (mut filter, mut doc) = (Filter::new(&request.include, &request.exclude), RestoreDoc::default());
+        exports
+            .iter()
+            .flat_map(|export| export.at.files(&export.tree))
+            .for_each(|(path, _)| filter.look(&String::from_utf8_lossy(path)));
+        let mut files: Vec<_> =
+            exports.iter().flat_map(|export| export.wanted(&located, &mut filter, &mut doc)).collect();
+        if let Some(text) = filter.unmatched().next() {
+            return Err(RestoringError::NoSuchFile {
+                files: format!("'{text}'"),
+                whole: "that folder".into(),
+            }
+            .into());
+        }
+        sort_for_reading(&mut files);
+        let target = RestoreTarget::new(request.to.as_path())
+            .map_err(|error| Failure::caused(error, |reason| RestoringError::Target { reason }))?;
+        exports
+            .iter()
+            .filter(|_| filter.is_empty())
+            .for_each(|export| export.make_folders(&target, &mut doc));
+        Ok::<_, Failure>((target, files, doc))
+    })
+    .await?;
+    let mut work = Work::new(engine, Target::Folder(target), Vec::new(), reporter, "restoring");
+    work.doc = doc;
+    work.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
+    work.files(files).await?;
+    let document = work.finish(began).await?;
+    Ok(Outcome::judged(document.files_failed.is_empty(), document))
+}
+
+/// Each moment with the start of its paths below the target.
+pub(crate) fn with_names(moments: Vec<FolderAt>, choice: &FolderChoice) -> Vec<(FolderAt, String)> {
+    let mut names = Folders::default();
+    let name = |at: FolderAt| {
+        let name = names.name(&as_path(&at.history.folder).file_name().unwrap_or_default().to_string_lossy());
+        (at, if choice.folder.is_some() { String::new() } else { name + "/" })
+    };
+    moments.into_iter().map(name).collect()
+}
+
+/// One moment on its way into a target.
+pub(crate) struct Export {
+    pub at: FolderAt,
+    pub tree: Tree,
+    /// Stands before each path.
+    pub below: String,
+}
+
+impl Export {
+    pub fn contents(&self) -> impl Iterator<Item = Content> {
+        self.at.files(&self.tree).map(|(_, file)| Content::of_item(file))
+    }
+
+    /// The files to write. Notes those that cannot come, and what was never kept.
+    pub fn wanted(
+        &self,
+        located: &HashMap<Hash, Located>,
+        filter: &mut Filter,
+        doc: &mut RestoreDoc,
+    ) -> Vec<WantedFile> {
+        let mut files = Vec::new();
+        doc.left_out.extend(left_out(&self.tree).map(|path| format!("{}{path}", self.below)));
+        for (path, file) in
+            self.at.files(&self.tree).filter(|(path, _)| filter.wants(&String::from_utf8_lossy(path)))
+        {
+            let path = [self.below.as_bytes(), path].concat();
+            let shown = String::from_utf8_lossy(&path).into_owned();
+            let wanted = Wanted {
+                len: file.bytes,
+                hash: file.hash,
+                modified: system_time(file.modified_ns),
+                rights: file.rights,
+            };
+            match located.get(&file.hash) {
+                Some(found) => files.push(WantedFile::new(shown, path, wanted, found.places.clone())),
+                None => doc.files_failed.push(FailedFileDoc { path: shown, error: NOT_IN_LIBRARY.into() }),
+            }
+        }
+        files
+    }
+
+    /// Makes its folders, also the empty ones. Blocks.
+    pub fn make_folders(&self, target: &RestoreTarget, doc: &mut RestoreDoc) {
+        for (path, item) in self.tree.iter().filter(|(path, _)| *path != TOP) {
+            let path = [self.below.as_bytes(), path].concat();
+            if let Item::Folder(mode) = item
+                && let Err(error) = target.make_folder(&path, *mode)
+            {
+                doc.files_failed.push(FailedFileDoc {
+                    path: String::from_utf8_lossy(&path).into_owned(),
+                    error: error.to_string(),
+                });
+            }
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! The history of working, watched and imported folders: what lay where, at each moment when a folder had come to rest.
+//!
+//! ```text
+//! look ─▶ workers/watch, import ─▶ record ─▶ the journal ─▶ contents ─▶ export: into another folder
+//!              └─ alarm: pins the last good moment                  └─▶ back, refill: the working folder itself
+//! ```
+//!
+//! A moment names each file by its content, so it holds whatever becomes of shoots.
+
+pub mod alarm;
+pub mod back;
+pub mod contents;
+pub mod export;
+pub mod import;
+pub mod look;
+pub mod record;
+pub mod refill;
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path};
+use std::sync::Arc;
+
+use safelight_common::clutter::{INCOMING, SET_ASIDE};
+use safelight_common::{Advice, Explain, Failure, Reporter, Step, advice};
+use safelight_core::files::history::{History, Mark, Tree, folders_at};
+use safelight_engine::Engine;
+use safelight_engine::rights::RightsError;
+use safelight_proto::id::NodeId;
+use safelight_proto::journal::{FileItem, Item, Presence, Subject};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::journal::{histories, lineage, with_store};
+use crate::listing::as_of::AsOf;
+use crate::working::as_path;
+
+/// The key of a folder's own mode in its history.
+const TOP: &[u8] = b".";
+
+/// Which folders, at which time.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct FolderChoice {
+    /// The path that `history` lists, or its last name; null for all folders.
+    pub folder: Option<String>,
+    /// The computer that had it, by name or id.
+    pub from: Option<String>,
+    /// Null for as it last was.
+    pub as_of: Option<AsOf>,
+}
+
+/// One moment of a folder.
+#[derive(Debug, Clone)]
+pub struct FolderAt {
+    pub history: History,
+    pub mark: Mark,
+    /// It is wanted as it last was: with the files that went many at once, of which nobody has said that it was meant.
+    pub has_missing: bool,
+}
+
+/// Names of computers, and this one with those that it replaces.
+#[derive(Debug, Default)]
+pub struct Studios {
+    pub names: BTreeMap<NodeId, String>,
+    pub own: Vec<NodeId>,
+}
+
+impl Studios {
+    pub async fn of(engine: &Engine, histories: &[History]) -> Result<Self, Failure> {
+        let ids: Vec<NodeId> = histories.iter().map(|history| history.studio).collect();
+        let names =
+            engine.core.ask(move |node| ids.into_iter().map(|id| (id, node.name_of(&id))).collect()).await?;
+        Ok(Self { names, own: lineage(&engine.store, engine.me) })
+    }
+
+    pub fn name(&self, studio: NodeId) -> String {
+        self.names.get(&studio).cloned().unwrap_or_else(|| studio.short())
+    }
+
+    /// Whether people mean this studio by a name, or by the first digits of an id.
+    pub fn is_called(&self, studio: NodeId, typed: &str) -> bool {
+        self.name(studio).to_lowercase() == typed.to_lowercase()
+            || (typed.len() >= 4 && studio.to_string().starts_with(typed))
+    }
+}
+
+/// The histories of all folders of all studios.
+pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failure> {
+    if engine.reading_key.is_none() {
+        return Err(RightsError::VaultCannotRead.into());
+    }
+    let all = histories(engine, |history| history.subject.is_folder()).await?;
+    let studios = Studios::of(engine, &all).await?;
+    Ok((all, studios))
+}
+
+impl FolderChoice {
+    /// Whether a history is among those meant, at any time.
+    pub fn means(&self, history: &History, studios: &Studios) -> bool {
+        let path = as_path(&history.folder).to_string_lossy();
+        self.folder.as_ref().is_none_or(|typed| Path::new(&*path).ends_with(typed))
+            && self.from.as_ref().is_none_or(|typed| studios.is_called(history.studio, typed))
+    }
+
+    /// The moments that are meant, one at least. Of several folders that fit a name it is this computer's, else the latest.
+    pub fn among(&self, histories: &[History], studios: &Studios) -> Result<Vec<FolderAt>, FolderError> {
+        let meant: Vec<&History> = histories.iter().filter(|history| self.means(history, studios)).collect();
+        let mut found = folders_at(meant.iter().copied(), AsOf::millis(self.as_of));
+        if self.folder.is_some() {
+            found.sort_by_key(|(history, _)| !studios.own.contains(&history.studio));
+            found.truncate(1);
+        }
+        match (found.is_empty(), meant.iter().map(|history| history.began_ms).min()) {
+            (true, None) => Err(FolderError::NoHistory),
+            (true, Some(first_ms)) => Err(FolderError::HistoryBeginsLater { first: AsOf(first_ms).local() }),
+            (false, _) => Ok(found
+                .into_iter()
+                .map(|(history, mark)| FolderAt {
+                    history: history.clone(),
+                    mark,
+                    has_missing: self.as_of.is_none(),
+                })
+                .collect()),
+        }
+    }
+
+    /// The moment of a working folder: that of this computer and those that it replaces, unless another is named.
+    pub async fn of_working_folder(&self, engine: &Arc<Engine>) -> Result<(FolderAt, Studios), Failure> {
+        let (mut all, studios) = all(engine).await?;
+        all.retain(|history| {
+            history.subject == Subject::Working
+                && (self.from.is_some() || studios.own.contains(&history.studio))
+        });
+        Ok((self.among(&all, &studios)?.swap_remove(0), studios))
+    }
+}
+
+impl FolderAt {
+    pub fn path(&self) -> String {
+        String::from_utf8_lossy(&self.history.folder).into_owned()
+    }
+
+    pub async fn tree(&self, engine: &Engine) -> Result<Tree, Failure> {
+        let (id, number) = (self.history.id, self.mark.number);
+        with_store(engine, move |store| store.tree(id, number)).await.map(confined)
+    }
+
+    /// The files of its tree that lay there.
+    pub fn files<'a>(&self, tree: &'a Tree) -> impl Iterator<Item = (&'a Vec<u8>, &'a FileItem)> + use<'a> {
+        let has_missing = self.has_missing;
+        files(tree).filter(move |(_, file)| {
+            file.presence == Presence::There || (has_missing && file.presence == Presence::Missing)
+        })
+    }
+
+    /// Says which moment it is, and if it cannot be trusted.
+    pub fn announce(&self, studios: &Studios, reporter: &Reporter) {
+        let (studio, time) = (studios.name(self.history.studio), AsOf(self.mark.time_ms).local());
+        reporter.notice(format!("{} on {studio}, as it was on {time}.", self.path()));
+        if self.history.has_gaps(self.mark) {
+            reporter.notice(format!(
+                "A part of this folder's history is missing here, so files may be left out or lie at older paths. `{}` brings back every photo.",
+                Step::RestoreAll
+            ));
+        }
+    }
+}
+
+/// All files of a tree, also those that are gone.
+fn files(tree: &Tree) -> impl Iterator<Item = (&Vec<u8>, &FileItem)> {
+    tree.iter().filter_map(|(path, item)| if let Item::File(file) = item { Some((path, file)) } else { None })
+}
+
+/// What lay in a folder and was never kept.
+pub fn left_out(tree: &Tree) -> impl Iterator<Item = String> {
+    tree.iter()
+        .filter(|(_, item)| **item == Item::LeftOut)
+        .map(|(path, _)| String::from_utf8_lossy(path).into_owned())
+}
+
+/// Drops the paths that no look can have found: they would lead out of a folder, or into what Safelight keeps there.
+pub(crate) fn confined(mut tree: Tree) -> Tree {
+    let is_name = |name: &[u8]| {
+        let is_plain = as_path(name).components().eq([Component::Normal(as_path(name).as_os_str())]);
+        is_plain && !name.contains(&0) && name != INCOMING.as_bytes() && name != SET_ASIDE.as_bytes()
+    };
+    tree.retain(|path, item| match item {
+        Item::LeftOut => true,
+        Item::Folder(_) if path == TOP => true,
+        _ => path.split(|byte| *byte == b'/').all(is_name),
+    });
+    tree
+}
+
+/// Why a folder cannot be had as it was.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum FolderError {
+    #[error("the library has no history of such a folder; nothing was changed")]
+    NoHistory,
+    #[error("the history of that folder begins later, on {first}; nothing was changed")]
+    HistoryBeginsLater { first: String },
+    #[error("the catalog {path} is open in its program; nothing was changed")]
+    CatalogIsOpen { path: String },
+}
+
+impl Explain for FolderError {
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::CatalogIsOpen { .. } => {
+                "close that program. If it is not running, delete the .lock file beside the catalog".into()
+            }
+            _ => advice!(
+                "`{}` lists the folders and their moments; `{}` brings back the photos by shoot",
+                Step::History,
+                Step::RestoreAll
+            ),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_recorded_path_leads_out_of_its_folder() {
+        let good = [".", "a", "a/..b", "a/b c"];
+        let bad = ["..", "../a", "/etc", "a/../../b", "a//b", "a/", "./a", "a\0b", ".safelight-incoming/a"];
+        let tree =
+            good.iter().chain(&bad).map(|path| (path.as_bytes().to_vec(), Item::Folder(0o755))).collect();
+        assert!(confined(tree).into_keys().eq(good.map(|path| path.as_bytes().to_vec())));
+    }
+}

@@ -1,0 +1,200 @@
+//! Puts the files that are missing in the working folder back at their paths. After a recovery that is all of them.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+
+use safelight_common::{Content, Failure, Reporter, blocking};
+use safelight_core::files::history::Tree;
+use safelight_platform::fs::rights;
+use safelight_proto::id::{Hash, HistoryId};
+use safelight_proto::journal::Item;
+use safelight_store::Store;
+use safelight_store::db::working::{Presence, WorkingFile};
+use serde::{Deserialize, Serialize};
+
+use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::record::record_from;
+use super::{TOP, confined, files, left_out};
+use crate::context::Library;
+use crate::journal::with_store;
+use crate::working::fill::{CopiedDoc, WorkingCopy};
+use crate::working::plan::Placing;
+use crate::working::{WorkingError, as_path};
+
+const KEY: &str = "working-goal";
+
+/// The moment that the missing files are from. It also has their rights, and the empty folders.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct Goal {
+    history: [u8; 16],
+    moment: u64,
+    /// It is another computer's, and its files have no records here yet.
+    is_bequest: bool,
+}
+
+impl Goal {
+    pub fn of(store: &Store) -> Option<Self> {
+        store.document(KEY)
+    }
+
+    pub fn new(history: HistoryId, moment: u64, is_bequest: bool) -> Self {
+        Self { history: history.0, moment, is_bequest }
+    }
+
+    /// Keeps a goal or none, durably.
+    pub async fn keep(library: &Library, goal: Option<Self>) -> Result<(), Failure> {
+        with_store(library, move |store| store.keep_document(KEY, &goal)).await
+    }
+
+    async fn tree(self, library: &Library) -> Result<Tree, Failure> {
+        with_store(library, move |store| store.tree(HistoryId(self.history), self.moment)).await.map(confined)
+    }
+}
+
+/// Notes the files of the working folder that this computer has taken over as missing, once.
+pub async fn inherit(library: &Library) -> Result<(), Failure> {
+    if !Goal::of(&library.store).is_some_and(|goal| goal.is_bequest) {
+        return Ok(());
+    }
+    let mut fillings = library.working.lock().await;
+    let Some(goal) = Goal::of(&library.store).filter(|goal| goal.is_bequest) else { return Ok(()) };
+    let tree = goal.tree(library).await?;
+    *fillings += 1;
+    with_store(library, move |store| {
+        let own = store.working_files(|_| true)?;
+        let new = files(&tree).filter(|(path, _)| super::look::record_of(&own, path).is_none());
+        let mut new: Vec<WorkingFile> = new.map(|(path, file)| record_from(path, file)).collect();
+        new.iter_mut()
+            .filter(|file| file.presence == Presence::There)
+            .for_each(|file| file.presence = Presence::Missing);
+        store.note_working_files(&new, &[])
+    })
+    .await?;
+    Goal::keep(library, Some(Goal { is_bequest: false, ..goal })).await
+}
+
+/// What came back.
+#[derive(Debug, Default)]
+pub struct Refilled {
+    /// Shoot by shoot.
+    pub copied: Vec<CopiedDoc>,
+    /// Caches and litter that the folder had.
+    pub left_out: Vec<String>,
+}
+
+/// A file to put there, and the content that it may replace.
+pub(super) type Wish = (WorkingFile, Option<Hash>);
+
+/// Gives the turn of a file, the lowest first; nothing where it is not to come now.
+pub type Turn<'a> = &'a (dyn Fn(&WorkingFile) -> Option<usize> + Sync);
+
+/// Puts the missing files back.
+pub async fn refill(
+    library: &Arc<Library>,
+    turn: Turn<'_>,
+    reporter: &Reporter,
+) -> Result<Refilled, Failure> {
+    let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
+    refill_with(library, &copy, Vec::new(), turn, reporter).await
+}
+
+/// The same, and replaces some files.
+pub(super) async fn refill_with(
+    library: &Arc<Library>,
+    copy: &WorkingCopy,
+    replacing: Vec<Wish>,
+    turn: Turn<'_>,
+    reporter: &Reporter,
+) -> Result<Refilled, Failure> {
+    let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
+    let missing =
+        with_store(library, |store| store.working_files(|file| file.presence == Presence::Missing)).await?;
+    let (mut by_shoot, mut is_all) = (BTreeMap::<_, Vec<Wish>>::new(), true);
+    for (file, found) in missing.into_iter().map(|file| (file, None)).chain(replacing) {
+        match turn(&file) {
+            Some(turn) => by_shoot.entry((turn, file.shoot.clone())).or_default().push((file, found)),
+            None => is_all = false,
+        }
+    }
+    let goal = Goal::of(&library.store);
+    let tree = Arc::new(if let Some(goal) = goal { goal.tree(library).await? } else { Tree::new() });
+    let located = Arc::new(
+        locate(&library.engine, by_shoot.values().flatten().map(|(file, _)| file.content).collect()).await?,
+    );
+    let folder = match copy.folder() {
+        Ok(folder) => folder,
+        Err(failure) => {
+            return Ok(Refilled { copied: vec![CopiedDoc::failed(failure)], ..Refilled::default() });
+        }
+    };
+    let mut copied = Vec::new();
+    for wishes in by_shoot.into_values().take_while(|_| !reporter.is_cancelled()) {
+        let lacking = wishes.iter().find(|(file, _)| !located.contains_key(&file.content.hash));
+        let problem = lacking.map(|(file, _)| format!("{}: {NOT_IN_LIBRARY}", as_path(&file.path).display()));
+        let (folder, located, tree) = (folder.clone(), Arc::clone(&located), Arc::clone(&tree));
+        let plan =
+            move || Ok(wishes.iter().filter_map(|wish| placing(&folder, wish, &located, &tree)).collect());
+        let done = copy.put(library, Box::new(plan), reporter).await;
+        copied.push(CopiedDoc { problem: done.problem.or(problem), ..done });
+    }
+    if goal.is_none() || !is_all || reporter.is_cancelled() {
+        return Ok(Refilled { copied, ..Refilled::default() });
+    }
+    let (left_out, shown) = (left_out(&tree).collect::<Vec<_>>(), folder.clone());
+    let (made, left_out) = blocking(move || {
+        let gone = left_out.into_iter().filter(|path| folder.join(path).symlink_metadata().is_err());
+        (make_folders(&folder, &tree), gone.collect())
+    })
+    .await;
+    copied.extend(made.err().map(|error| {
+        CopiedDoc::failed(Failure::new(format!("a folder in {} cannot be made: {error}", shown.display())))
+    }));
+    if copied.iter().all(|copy| copy.problem.is_none()) {
+        Goal::keep(library, None).await?;
+    }
+    Ok(Refilled { copied, left_out })
+}
+
+/// Nothing where something else lies at the path: that is somebody's work, and stays. Blocks.
+fn placing(
+    folder: &Path,
+    (file, replaces): &Wish,
+    located: &HashMap<Hash, Located>,
+    tree: &Tree,
+) -> Option<Placing> {
+    let path = folder.join(as_path(&file.path));
+    let found = match path.symlink_metadata() {
+        Ok(_) => Some(
+            Content::read(&path)
+                .ok()
+                .map(|found| found.hash)
+                .filter(|hash| *hash == file.content.hash || Some(*hash) == *replaces)?,
+        ),
+        Err(_) => None,
+    };
+    let rights = if let Some(Item::File(then)) = tree.get(&file.path) { then.rights } else { None };
+    let (record, places) = (
+        WorkingFile { presence: Presence::There, ..file.clone() },
+        located.get(&file.content.hash)?.places.clone(),
+    );
+    Some(Placing { record, places, rights, has_date: true, found })
+}
+
+/// Makes the folders of a moment, also the empty ones, with their modes. Links are not followed. Blocks.
+fn make_folders(top: &Path, tree: &Tree) -> std::io::Result<()> {
+    for (path, item) in tree.iter().filter(|(path, _)| *path != TOP) {
+        let Item::Folder(mode) = item else { continue };
+        let (below, path) = (as_path(path), top.join(as_path(path)));
+        let is_blocked = |above: &Path| {
+            above.parent().is_some() && top.join(above).symlink_metadata().is_ok_and(|found| !found.is_dir())
+        };
+        if !below.ancestors().any(is_blocked) {
+            fs::create_dir_all(&path)?;
+            // Whoever restores it can go on working in it. Not every drive has modes.
+            let _ = rights::set_mode(&path, mode | 0o700);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,315 @@
+//! The journal: histories of folders, of each studio's set-up, and of shoot names.
+//!
+//! ```text
+//! a tree as it is now ─▶ changes since the last moment ─▶ a page, in a roll of its own ─▶ every studio's index
+//! ```
+//!
+//! A page counts only if the studio that it names has signed its roll. Each page repeats the moment before its own, so the loss of
+//! one page costs no later moment.
+
+pub mod names;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use safelight_common::{Failure, Verdict, blocking, wall_millis};
+use safelight_core::files::history::{History, Tree, changes, parts};
+use safelight_core::node::Node;
+use safelight_engine::Engine;
+use safelight_proto::catalog::Catalog;
+use safelight_proto::id::{NodeId, RollId, ShootId};
+use safelight_proto::journal::{Change, HISTORY_SHOOT, Moment, Page, SETUP_SHOOT, Subject};
+use safelight_proto::record::Roll;
+use safelight_proto::vocabulary::Role;
+use safelight_store::{Store, StoreError};
+use tokio::sync::Mutex;
+
+use crate::catalogs::{local_catalogs, local_catalogs_by_id};
+use crate::ingest::{Shoot, find_or_name, new_rng};
+use crate::rewrite::store_list;
+
+/// A moment with more changes than this is written in parts, in bytes.
+const PAGE_BYTES: usize = 8 << 20;
+/// Bytes of pages that are indexed in one transaction.
+const INDEXED_AT_ONCE: u64 = 32 << 20;
+/// What versions before 0.3.0 call the journal's rolls, which they list as a shoot without files.
+const SHOOT_NAME: &str = "Safelight's own records (update Safelight on this computer)";
+/// Under which the store has the computers that this one replaces, the latest first.
+pub const PREDECESSORS: &str = "predecessors";
+
+/// Held by whoever writes pages.
+static WRITING: Mutex<()> = Mutex::const_new(());
+
+/// Works with the store on a thread that may block.
+pub async fn with_store<T: Send + 'static>(
+    engine: &Engine,
+    work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, Failure> {
+    let store = Arc::clone(&engine.store);
+    Ok(blocking(move || work(&store)).await?)
+}
+
+/// This computer and those that it replaces, the latest first.
+pub fn lineage(store: &Store, me: NodeId) -> Vec<NodeId> {
+    [me].into_iter()
+        .chain(
+            store
+                .document::<Vec<[u8; 32]>>(PREDECESSORS)
+                .into_iter()
+                .map(NodeId)
+                .filter(|former| *former != me),
+        )
+        .collect()
+}
+
+/// Notes that this computer replaces these, durably. Blocks.
+pub fn succeed(store: &Store, former: &[NodeId]) -> Result<(), StoreError> {
+    let mut seen = BTreeSet::new();
+    let all = former.iter().map(|node| node.0).chain(store.document::<Vec<[u8; 32]>>(PREDECESSORS));
+    store.keep_document(PREDECESSORS, &all.filter(|node| seen.insert(*node)).collect::<Vec<_>>())
+}
+
+/// The histories that are `wanted`, with all that has arrived of them.
+pub async fn histories(
+    engine: &Arc<Engine>,
+    wanted: impl Fn(&History) -> bool + Send + 'static,
+) -> Result<Vec<History>, Failure> {
+    read_new(engine).await?;
+    with_store(engine, move |store| store.histories(wanted, usize::MAX)).await
+}
+
+/// Indexes the pages that have arrived. Returns whether none is missing.
+pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
+    if engine.reading_key.is_none() {
+        return Ok(true);
+    }
+    let known = with_store(engine, Store::indexed_pages).await?;
+    let mut new = engine.core.ask(move |node| unread(node, &known)).await?;
+    let (mut is_whole, mut has_names) = (true, false);
+    while !new.is_empty() {
+        let mut bytes = 0;
+        let count = new
+            .iter()
+            .take_while(|(roll, _)| {
+                bytes += roll.catalog_bytes;
+                bytes <= INDEXED_AT_ONCE
+            })
+            .count();
+        let (rolls, authors): (Vec<Roll>, Vec<NodeId>) = new.drain(..count.max(1)).unzip();
+        let authors: std::collections::BTreeMap<RollId, NodeId> =
+            rolls.iter().map(|roll| roll.roll).zip(authors).collect();
+        let catalogs = local_catalogs(engine, &rolls).await?;
+        is_whole &= catalogs.len() == rolls.len();
+        has_names |= with_store(engine, move |store| {
+            let page = |(roll, catalog): (RollId, Catalog)| {
+                (roll, Page::decode(&catalog.journal).ok().filter(|page| page.studio == authors[&roll]))
+            };
+            let pages: Vec<_> = catalogs.into_iter().map(page).collect();
+            if !pages.is_empty() {
+                store.index_pages(&pages)?;
+            }
+            Ok(pages
+                .iter()
+                .flat_map(|(_, page)| page)
+                .flat_map(|page| &page.moments)
+                .any(|moment| moment.subject == Subject::Names))
+        })
+        .await?;
+    }
+    if has_names {
+        names::follow(engine).await?;
+    }
+    Ok(is_whole)
+}
+
+/// The rolls of the journal that studios have signed and that are not `known`, with their authors.
+fn unread(node: &Node, known: &BTreeSet<RollId>) -> Vec<(Roll, NodeId)> {
+    let manifest = node.manifest();
+    let rolls = [HISTORY_SHOOT, SETUP_SHOOT].into_iter().flat_map(|shoot| manifest.rolls_of(shoot));
+    let new = rolls.filter(|roll| !known.contains(&roll.roll) && manifest.is_shown(roll));
+    let signed = new.filter_map(|roll| Some((roll.clone(), manifest.taken_in_by(&roll.roll)?)));
+    signed
+        .filter(|(_, author)| {
+            manifest.members().ever(author).is_some_and(|member| member.role == Role::Studio)
+        })
+        .collect()
+}
+
+/// One of this computer's histories, to be written to.
+#[derive(Debug, Clone)]
+pub struct Log {
+    pub subject: Subject,
+    pub folder: Vec<u8>,
+}
+
+impl Log {
+    pub const SETUP: Self = Self { subject: Subject::Setup, folder: Vec::new() };
+    pub const NAMES: Self = Self { subject: Subject::Names, folder: Vec::new() };
+
+    /// Its present history, with its last moment alone.
+    pub async fn history(&self, engine: &Engine) -> Result<Option<History>, Failure> {
+        let (me, Self { subject, folder }) = (engine.me, self.clone());
+        let is_it = move |history: &History| {
+            (history.studio, history.subject, &history.folder) == (me, subject, &folder)
+        };
+        with_store(engine, move |store| Ok(store.histories(is_it, 1)?.pop())).await
+    }
+
+    /// Writes a moment if anything has changed. `decide` gets what the history has, or only what some `keys` have, and gives the changes.
+    pub async fn record(
+        &self,
+        engine: &Arc<Engine>,
+        keys: Option<Vec<Vec<u8>>>,
+        decide: impl FnOnce(Tree) -> Vec<Change> + Send + 'static,
+    ) -> Result<(), Failure> {
+        let _alone = WRITING.lock().await;
+        let history = self.resume(engine).await?;
+        let id = history.as_ref().map(|history| history.id);
+        let changes = with_store(engine, move |store| {
+            Ok(decide(match (id, keys) {
+                (None, _) => Tree::new(),
+                (Some(id), Some(keys)) => store.items(id, &keys)?,
+                (Some(id), None) => store.tree(id, u64::MAX)?,
+            }))
+        })
+        .await?;
+        let is_unfinished = history.iter().flat_map(|history| &history.moments).any(|last| last.continued);
+        if changes.is_empty() && !is_unfinished {
+            Ok(())
+        } else {
+            self.write(engine, history, changes, 0).await
+        }
+    }
+
+    /// Marks the moment of this number as one to keep for good.
+    pub async fn pin(&self, engine: &Arc<Engine>, number: u64) -> Result<(), Failure> {
+        let _alone = WRITING.lock().await;
+        self.write(engine, self.resume(engine).await?, Vec::new(), number).await
+    }
+
+    /// The history to go on with. A crash may have come between its last page and the index, and no number may be used twice.
+    async fn resume(&self, engine: &Arc<Engine>) -> Result<Option<History>, Failure> {
+        let me = engine.me;
+        let known = with_store(engine, Store::indexed_pages).await?;
+        let mut own = engine.core.ask(move |node| unread(node, &known)).await?;
+        own.retain(|(_, author)| *author == me);
+        let pages =
+            local_catalogs(engine, &own.into_iter().map(|(roll, _)| roll).collect::<Vec<_>>()).await?;
+        if !pages.is_empty() {
+            let pages: Vec<_> =
+                pages.into_iter().map(|(roll, list)| (roll, Page::decode(&list.journal).ok())).collect();
+            with_store(engine, move |store| store.index_pages(&pages)).await?;
+        }
+        self.history(engine).await
+    }
+
+    /// Without a history it begins one.
+    async fn write(
+        &self,
+        engine: &Arc<Engine>,
+        history: Option<History>,
+        changes: Vec<Change>,
+        pins: u64,
+    ) -> Result<(), Failure> {
+        engine.home.take_photos()?;
+        let last = history.as_ref().and_then(|history| history.moments.last().copied());
+        let latest_ms =
+            self.history(engine).await?.and_then(|history| history.moments.last().map(|last| last.time_ms));
+        let time_ms = wall_millis().max(latest_ms.unwrap_or(0) + 1);
+        let began_ms = history.as_ref().map_or(time_ms, |history| history.began_ms);
+        let mut before = match &history {
+            Some(history) => last_moment(engine, history).await?,
+            None => None,
+        };
+        let id = if self.subject == Subject::Setup { SETUP_SHOOT } else { HISTORY_SHOOT };
+        let (shoot, parts) = (journal_shoot(engine, id).await?, parts(changes, PAGE_BYTES));
+        let (first, end) = (last.map_or(1, |last| last.number + 1), parts.len() as u64);
+        for (at, changes) in (0..).zip(parts) {
+            let (subject, folder) = (self.subject, self.folder.clone());
+            let moment = Moment {
+                subject,
+                folder,
+                began_ms,
+                number: first + at,
+                time_ms,
+                continued: at + 1 < end,
+                pins,
+                changes,
+            };
+            let mut page = Page { studio: engine.me, moments: before.into_iter().chain([moment]).collect() };
+            let list = Catalog {
+                shoot: id,
+                shoot_name: shoot.name.clone(),
+                ingested_ms: time_ms,
+                entries: Vec::new(),
+                repeats: Vec::new(),
+                journal: page.encode(),
+            };
+            let roll = store_list(engine, &shoot, list, None).await?;
+            before = page.moments.last().cloned();
+            page.moments.drain(..page.moments.len() - 1);
+            with_store(engine, move |store| store.index_pages(&[(roll, Some(page))])).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn last_moment(engine: &Arc<Engine>, history: &History) -> Result<Option<Moment>, Failure> {
+    let (id, number) = (history.id, history.moments.last().map(|last| last.number));
+    let rolls = with_store(engine, move |store| store.pages_of(id, 1)).await?;
+    let lists = local_catalogs_by_id(engine, rolls.into_iter().collect()).await?;
+    let pages = lists.into_values().filter_map(|list| Page::decode(&list.journal).ok());
+    Ok(pages.flat_map(|page| page.moments).find(|moment| Some(moment.number) == number))
+}
+
+async fn journal_shoot(engine: &Arc<Engine>, id: ShootId) -> Result<Shoot, Failure> {
+    Ok(Shoot { id, ..find_or_name(engine, SHOOT_NAME, &mut new_rng()?).await? })
+}
+
+/// Begins each of this computer's histories anew that has lost a page, from what the index has. A page is lost with its drives, or
+/// when somebody deletes it on an earlier release.
+pub async fn mend(engine: &Arc<Engine>) -> Result<(), Failure> {
+    let gone = engine.core.ask(|node| {
+        let rolls =
+            [HISTORY_SHOOT, SETUP_SHOOT].into_iter().flat_map(|shoot| node.manifest().rolls_of(shoot));
+        rolls
+            .filter(|roll| node.manifest().is_trashed(roll) || node.is_beyond_repair(&roll.roll))
+            .map(|roll| roll.roll)
+            .collect::<BTreeSet<_>>()
+    });
+    let (gone, me) = (gone.await?, engine.me);
+    if gone.is_empty() {
+        return Ok(());
+    }
+    let _alone = WRITING.lock().await;
+    for history in with_store(engine, move |store| store.histories(|history| history.studio == me, 1)).await?
+    {
+        let (id, log) = (history.id, Log { subject: history.subject, folder: history.folder });
+        let is_present = log.history(engine).await?.is_some_and(|present| present.id == id);
+        if is_present
+            && with_store(engine, move |store| store.pages_of(id, usize::MAX))
+                .await?
+                .iter()
+                .any(|roll| gone.contains(roll))
+        {
+            let tree = with_store(engine, move |store| store.tree(id, u64::MAX)).await?;
+            log.write(engine, None, changes(Tree::new(), tree), 0).await?;
+        }
+    }
+    Ok(())
+}
+
+/// How well the pages from before a time meet the library's rule. Those that are lost for good are made up for by [`mend`].
+pub fn verdict(node: &Node, before_ms: u64) -> Verdict {
+    let mut rolls = node.rolls_with_references(&[HISTORY_SHOOT, SETUP_SHOOT].into());
+    let is_due =
+        |roll: &RollId| node.manifest().roll_timestamp(roll).is_some_and(|time| time.millis() < before_ms);
+    rolls.retain(|roll| is_due(&roll.roll) && !node.is_beyond_repair(&roll.roll));
+    if rolls.is_empty() {
+        return Verdict::Safe;
+    }
+    node.find(&node.visible_drives(), &node.manifest().rule(None), None, &node.assuming_audits_pass(rolls))
+        .judgement
+        .verdict
+        .into()
+}

@@ -1,0 +1,106 @@
+//! A time in the past, as people type it.
+
+use std::fmt;
+use std::str::FromStr;
+
+use chrono::{DateTime, Local, SecondsFormat, TimeDelta, TimeZone};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::date::{clock, span};
+
+/// Milliseconds since 1970. What happened in that very millisecond counts. Its JSON is RFC 3339.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(into = "String", try_from = "String")]
+#[schemars(with = "String")]
+pub struct AsOf(pub u64);
+
+impl AsOf {
+    /// Milliseconds up to which things count.
+    pub fn millis(time: Option<Self>) -> u64 {
+        time.map_or(u64::MAX, |time| time.0)
+    }
+
+    /// As it is typed on this computer: `2026-11-21 14:30:05`.
+    pub fn local(self) -> String {
+        clock(self.0 as i64).and_utc().with_timezone(&Local).format("%Y-%m-%d %H:%M:%S").to_string()
+    }
+
+    /// A day, minute or second means its end.
+    fn read<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Option<i64> {
+        if let Ok(exact) = DateTime::parse_from_rfc3339(text) {
+            return Some(exact.timestamp_millis() + if text.contains('.') { 0 } else { 999 });
+        }
+        if let Ok(ago) = humantime::parse_duration(text.trim_end_matches(" ago")) {
+            return now.timestamp_millis().checked_sub(ago.as_millis().try_into().ok()?);
+        }
+        let (day, time) = text.split_once(' ').unwrap_or((text, ""));
+        let day = match day {
+            "today" => now.date_naive().to_string(),
+            "yesterday" => (now.date_naive() - TimeDelta::days(1)).to_string(),
+            date => date.to_owned(),
+        };
+        let end = clock(span(&format!("{day} {time}")).filter(|_| !day.is_empty())?.end - 1);
+        // Clocks skip an hour in spring.
+        let zoned = [end, end - TimeDelta::hours(1)]
+            .into_iter()
+            .find_map(|end| now.timezone().from_local_datetime(&end).latest());
+        Some(zoned?.timestamp_millis())
+    }
+}
+
+impl FromStr for AsOf {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let millis = Self::read(text.trim(), Local::now()).and_then(|millis| millis.try_into().ok());
+        millis.map(Self).ok_or_else(|| {
+            format!("'{text}' is no time; write 2026-11-21, \"2026-11-21 14:30\", yesterday or \"2h ago\"")
+        })
+    }
+}
+
+impl fmt::Display for AsOf {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&clock(self.0 as i64).and_utc().to_rfc3339_opts(SecondsFormat::Millis, true))
+    }
+}
+
+impl From<AsOf> for String {
+    fn from(time: AsOf) -> Self {
+        time.to_string()
+    }
+}
+
+impl TryFrom<String> for AsOf {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_is_local_and_means_the_end_of_what_was_typed() {
+        let now = DateTime::parse_from_rfc3339("2026-11-21T12:00:00+02:00").unwrap();
+        let read = |text| AsOf::read(text, now).map(|millis| AsOf(millis as u64).to_string());
+        for (typed, meant) in [
+            ("2026-11-20", "2026-11-20T21:59:59.999Z"),
+            ("yesterday", "2026-11-20T21:59:59.999Z"),
+            ("today 9:30", "2026-11-21T07:30:59.999Z"),
+            ("2026-11-21T09:30", "2026-11-21T07:30:59.999Z"),
+            ("2026-11-21T09:30:05Z", "2026-11-21T09:30:05.999Z"),
+            ("2026-11-21T09:30:05.250Z", "2026-11-21T09:30:05.250Z"),
+            ("2h ago", "2026-11-21T08:00:00.000Z"),
+        ] {
+            assert_eq!(read(typed).as_deref(), Some(meant), "{typed}");
+        }
+        for typed in ["", "soon", "21.11.2026", "2026-13", "9999999y"] {
+            assert!(typed.parse::<AsOf>().is_err(), "{typed}");
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Why `salvage` fails.
+
+use safelight_common::{Advice, Explain};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Why photos are not brought back from bare drives.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum SalvagingError {
+    #[error("{path} is not a folder, or cannot be read")]
+    NotAFolder { path: String },
+    #[error("there are no Safelight photos in these folders")]
+    NothingFound,
+    #[error("this phrase belongs to library {library}, and all that was found to others: {others}")]
+    OtherLibrary { library: String, others: String },
+    #[error("the disk of the target folder is full. What came back so far is whole")]
+    TargetFull,
+    #[error("{reason}")]
+    Target { reason: String },
+    #[error("interrupted. The files that came back so far are whole")]
+    Interrupted,
+}
+
+impl Explain for SalvagingError {
+    fn next(&self) -> Option<Advice> {
+        Some(match self {
+            Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
+            Self::NothingFound => "name the drives that kept photos, or copies of them".into(),
+            Self::OtherLibrary { .. } => "use the recovery phrase of that library".into(),
+            Self::TargetFull => "make room and run it again: what is there already is kept".into(),
+            Self::Target { .. } => "name another folder with --to".into(),
+            Self::Interrupted => "run it again: what is there already is kept".into(),
+        })
+    }
+}

@@ -1,0 +1,145 @@
+//! The catalogs of Lightroom, Capture One, darktable and digiKam are SQLite databases. One is whole only together with its log, and
+//! only between two writes. SQLite never gets to see the editor's own files: it works on a copy.
+
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use rusqlite::{Connection, ErrorCode};
+use safelight_platform::fs::times::Times;
+
+const MAGIC: &[u8; 16] = b"SQLite format 3\0";
+/// How the names of logs end. The index in `-shm` is made again from the log.
+const LOGS: [&str; 2] = ["-wal", "-journal"];
+
+#[derive(Debug, thiserror::Error)]
+pub enum SnapshotError {
+    #[error("its program wrote to this catalog while it was read")]
+    Changed,
+    #[error("this catalog is half written or damaged ({0}). Close its program, or let that repair it")]
+    Unsound(String),
+    #[error("this catalog cannot be copied for its check: {0}")]
+    Io(#[from] io::Error),
+}
+
+pub fn is_database(path: &Path) -> bool {
+    let mut first = [0; MAGIC.len()];
+    File::open(path).and_then(|mut file| file.read_exact(&mut first)).is_ok() && first == *MAGIC
+}
+
+/// The path of a file beside a database, such as its `-wal`.
+pub fn beside(database: &Path, ending: &str) -> PathBuf {
+    let mut path = database.as_os_str().to_owned();
+    path.push(ending);
+    path.into()
+}
+
+/// The logs of a database that have anything in them, by the ends of their names.
+pub fn logs(database: &Path) -> Vec<(&'static str, Metadata)> {
+    let found =
+        LOGS.into_iter().filter_map(|ending| Some((ending, beside(database, ending).metadata().ok()?)));
+    found.filter(|(_, log)| log.is_file() && log.len() > 0).collect()
+}
+
+/// When a database or its log was last written.
+pub fn times(database: &Metadata, logs: &[(&str, Metadata)]) -> Times {
+    logs.iter().map(|(_, log)| Times::of(log)).fold(Times::of(database), |a, b| Times {
+        modified_ns: a.modified_ns.max(b.modified_ns),
+        changed_ns: a.changed_ns.max(b.changed_ns),
+    })
+}
+
+/// Makes at `copy` a database that needs no log and has all that was committed when the original had these times. Blocks.
+pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), SnapshotError> {
+    let duplicate = |ending| {
+        io::copy(&mut File::open(beside(database, ending))?, &mut File::create(beside(copy, ending))?)
+    };
+    let copied = [""]
+        .into_iter()
+        .chain(logs(database).into_iter().map(|(ending, _)| ending))
+        .try_for_each(|ending| duplicate(ending).map(drop));
+    let (original, logs) = (database.metadata()?, logs(database));
+    if times(&original, &logs) != seen {
+        return Err(SnapshotError::Changed);
+    }
+    copied?;
+    match recover_and_check(copy) {
+        Ok(None) => {}
+        Ok(Some(finding)) => return Err(SnapshotError::Unsound(finding)),
+        Err(error) if is_damage(&error) => return Err(SnapshotError::Unsound(error.to_string())),
+        Err(error) => return Err(io::Error::other(error).into()),
+    }
+    let modified =
+        logs.iter().filter_map(|(_, log)| log.modified().ok()).fold(original.modified()?, Ord::max);
+    File::open(copy)?.set_modified(modified)?;
+    Ok(fs::set_permissions(copy, original.permissions())?)
+}
+
+/// Applies or rolls back the log, and gives the first thing that is wrong.
+fn recover_and_check(path: &Path) -> rusqlite::Result<Option<String>> {
+    let database = Connection::open(path)?;
+    database.execute_batch(
+        "PRAGMA trusted_schema = OFF; PRAGMA synchronous = OFF; PRAGMA ignore_check_constraints = ON",
+    )?;
+    database.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
+    database.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))?;
+    match database.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0)) {
+        Ok(finding) => Ok(Some(finding.replace('\n', " ")).filter(|finding| finding != "ok")),
+        // The check needs collations or modules that only the editor has.
+        Err(error) if error.sqlite_error_code() == Some(ErrorCode::Unknown) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+fn is_damage(error: &rusqlite::Error) -> bool {
+    matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROWS: &str = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300) INSERT INTO edits SELECT zeroblob(900) FROM n";
+
+    fn take(path: &Path, name: &str) -> Result<i64, SnapshotError> {
+        let copy = path.with_file_name(name);
+        snapshot(path, times(&path.metadata().unwrap(), &logs(path)), &copy)?;
+        assert!(is_database(&copy) && logs(&copy).is_empty());
+        Ok(Connection::open(copy)
+            .unwrap()
+            .query_row("SELECT count(*) FROM edits", [], |row| row.get(0))
+            .unwrap())
+    }
+
+    #[test]
+    fn a_snapshot_has_what_was_committed_and_nothing_of_an_open_transaction() {
+        for mode in ["wal", "delete"] {
+            let dir = tempfile::tempdir().unwrap();
+            let (path, start) =
+                (dir.path().join("Main.lrcat"), "PRAGMA cache_size = 5; CREATE TABLE edits(settings)");
+            let editor = Connection::open(&path).unwrap();
+            editor.pragma_update(None, "journal_mode", mode).unwrap();
+            editor
+                .execute_batch(&format!("{start}; {ROWS}; BEGIN; {ROWS}; UPDATE edits SET settings = 1"))
+                .unwrap();
+            assert!(!logs(&path).is_empty());
+            assert_eq!(take(&path, "during").unwrap(), 300, "{mode}");
+            editor.execute_batch("COMMIT").unwrap();
+            assert_eq!(take(&path, "after").unwrap(), 600, "{mode}");
+        }
+    }
+
+    #[test]
+    fn a_torn_or_changed_catalog_gives_none_and_an_editors_own_collation_does_no_harm() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("library.db");
+        let collate = "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, 'NOCASE', 'editors_own')";
+        let start = "CREATE TABLE edits(settings); CREATE TABLE names(name); CREATE INDEX sorted ON names(name COLLATE NOCASE)";
+        Connection::open(&path).unwrap().execute_batch(&format!("{start}; {ROWS}; {collate}")).unwrap();
+        assert_eq!(take(&path, "sound").unwrap(), 300);
+        let earlier = Times { modified_ns: 1, changed_ns: 1 };
+        assert!(matches!(snapshot(&path, earlier, &dir.path().join("late")), Err(SnapshotError::Changed)));
+        File::options().write(true).open(&path).unwrap().set_len(100_000).unwrap();
+        assert!(matches!(take(&path, "torn"), Err(SnapshotError::Unsound(_))));
+    }
+}

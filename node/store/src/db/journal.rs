@@ -1,0 +1,164 @@
+//! An index of the journal, so that no moment needs the pages before it. It can be made again from the catalogs.
+
+use std::collections::BTreeSet;
+
+use redb::{ReadTransaction, ReadableTable, TableDefinition};
+use safelight_core::files::history::{History, Mark, Replay, Tree};
+use safelight_proto::id::{HistoryId, NodeId, RollId};
+use safelight_proto::journal::{Item, Moment, Page};
+
+use super::{Result, Store, StoreError, collect, optional};
+
+/// Rolls that were read, also those without a usable page.
+const PAGES: TableDefinition<&[u8; 32], ()> = TableDefinition::new("journal pages");
+/// For each history a page with one of its moments, without the changes.
+const HISTORIES: TableDefinition<&[u8; 16], &[u8]> = TableDefinition::new("journal histories");
+/// Time, whether it is continued, what it pins, its number of changes, and a roll that has it.
+type MomentRow<'a> = (u64, bool, u64, u64, &'a [u8; 32]);
+const MOMENTS: TableDefinition<(&[u8; 16], u64), MomentRow> = TableDefinition::new("journal moments");
+type ChangeKey<'a> = (&'a [u8; 16], &'a [u8], u64);
+/// The item, empty for none, by history, key and moment.
+const CHANGES: TableDefinition<ChangeKey, &[u8]> = TableDefinition::new("journal changes");
+
+fn mark(number: u64, (time_ms, continued, pins, changes, _): MomentRow<'_>) -> Mark {
+    Mark { number, time_ms, continued, pins, changes }
+}
+
+fn item(row: &[u8]) -> Result<Option<Item>> {
+    (!row.is_empty())
+        .then(|| Item::decode(row))
+        .transpose()
+        .map_err(|_| StoreError::Damaged("part of a folder's history"))
+}
+
+impl Store {
+    /// The tables are made with the first page.
+    fn read_journal<T: Default>(&self, work: impl Fn(&ReadTransaction) -> Result<T>) -> Result<T> {
+        self.db.read(|read| if optional(read, PAGES)?.is_some() { work(read) } else { Ok(T::default()) })
+    }
+
+    pub fn indexed_pages(&self) -> Result<BTreeSet<RollId>> {
+        self.read_journal(|read| collect(&read.open_table(PAGES)?, |roll, ()| Ok(RollId(*roll))))
+    }
+
+    /// Adds pages, durably. They may come in any order.
+    pub fn index_pages(&self, pages: &[(RollId, Option<Page>)]) -> Result<()> {
+        self.db.write(|write| {
+            let (mut read, mut histories) = (write.open_table(PAGES)?, write.open_table(HISTORIES)?);
+            let (mut moments, mut changes) = (write.open_table(MOMENTS)?, write.open_table(CHANGES)?);
+            for (roll, page) in pages {
+                read.insert(&roll.0, ())?;
+                for (studio, moment) in
+                    page.iter().flat_map(|page| page.moments.iter().map(|moment| (page.studio, moment)))
+                {
+                    let (id, Mark { number, time_ms, continued, pins, changes: count }) =
+                        (moment.history(studio).0, Mark::of(moment));
+                    if moments.get((&id, number))?.is_some() {
+                        continue;
+                    }
+                    let bare = Moment { changes: Vec::new(), folder: moment.folder.clone(), ..*moment };
+                    histories.insert(&id, Page { studio, moments: vec![bare] }.encode().as_slice())?;
+                    moments.insert((&id, number), (time_ms, continued, pins, count, &roll.0))?;
+                    for (key, item) in &moment.changes {
+                        changes.insert(
+                            (&id, key.as_slice(), number),
+                            item.as_ref().map(Item::encode).unwrap_or_default().as_slice(),
+                        )?;
+                    }
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// The histories that are `wanted`, the oldest first, each with its last `most` moments.
+    pub fn histories(&self, wanted: impl Fn(&History) -> bool, most: usize) -> Result<Vec<History>> {
+        self.read_journal(|read| {
+            let (moments, mut all) = (read.open_table(MOMENTS)?, Vec::new());
+            for row in read.open_table(HISTORIES)?.iter()? {
+                let page =
+                    Page::decode(row?.1.value()).map_err(|_| StoreError::Damaged("history of a folder"))?;
+                for mut history in
+                    page.moments.iter().map(|moment| History::of(page.studio, moment)).filter(&wanted)
+                {
+                    for row in moments.range((&history.id.0, 0)..=(&history.id.0, u64::MAX))?.rev().take(most)
+                    {
+                        let (key, columns) = row?;
+                        history.moments.push(mark(key.value().1, columns.value()));
+                    }
+                    history.moments.reverse();
+                    all.push(history);
+                }
+            }
+            all.sort_by_key(|history| history.began_ms);
+            Ok(all)
+        })
+    }
+
+    /// The rolls that have the last `most` moments of a history, the latest first.
+    pub fn pages_of(&self, history: HistoryId, most: usize) -> Result<Vec<RollId>> {
+        self.read_journal(|read| {
+            let rows = read.open_table(MOMENTS)?.range((&history.0, 0)..=(&history.0, u64::MAX))?;
+            rows.rev().take(most).map(|row| Ok(RollId(*row?.1.value().4))).collect()
+        })
+    }
+
+    /// All that a history has at a moment.
+    pub fn tree(&self, history: HistoryId, moment: u64) -> Result<Tree> {
+        self.read_journal(|read| {
+            let mut replay = Replay::until(moment);
+            each_change(read, history, |key, number, item| replay.apply(number, (key.to_vec(), item)))?;
+            Ok(replay.finish())
+        })
+    }
+
+    /// What some keys have at the last moment of a history.
+    pub fn items(&self, history: HistoryId, keys: &[Vec<u8>]) -> Result<Tree> {
+        self.read_journal(|read| {
+            let (table, mut tree) = (read.open_table(CHANGES)?, Tree::new());
+            for key in keys {
+                let last = table
+                    .range((&history.0, key.as_slice(), 0)..=(&history.0, key.as_slice(), u64::MAX))?
+                    .next_back();
+                if let Some((_, row)) = last.transpose()? {
+                    tree.extend(item(row.value())?.map(|item| (key.clone(), item)));
+                }
+            }
+            Ok(tree)
+        })
+    }
+
+    /// Collects what `pick` gives for the items that any moment of a history has.
+    pub fn ever_in<T: Ord>(
+        &self,
+        history: HistoryId,
+        pick: impl Fn(Item) -> Option<T>,
+    ) -> Result<BTreeSet<T>> {
+        self.read_journal(|read| {
+            let mut found = BTreeSet::new();
+            each_change(read, history, |_, _, item| found.extend(item.and_then(&pick)))?;
+            Ok(found)
+        })
+    }
+
+    /// The studios that have written a page.
+    pub fn journal_writers(&self) -> Result<BTreeSet<NodeId>> {
+        Ok(self.histories(|_| true, 0)?.into_iter().map(|history| history.studio).collect())
+    }
+}
+
+fn each_change(
+    read: &ReadTransaction,
+    history: HistoryId,
+    mut each: impl FnMut(&[u8], u64, Option<Item>),
+) -> Result<()> {
+    for row in read.open_table(CHANGES)?.range((&history.0, &[][..], 0)..)? {
+        let (key, value) = row?;
+        let (id, key, number) = key.value();
+        if *id != history.0 {
+            break;
+        }
+        each(key, number, item(value.value())?);
+    }
+    Ok(())
+}

@@ -1,0 +1,237 @@
+//! Folders as they were: going back in the working folder, bringing any folder back, and what a recovery took over.
+
+use axum::Router;
+use axum::response::Redirect;
+use axum::routing::{get, post};
+use maud::{Markup, html};
+use safelight_commands::config::ConfigSet;
+use safelight_commands::history::{FolderHistory, HistoryDoc};
+use safelight_commands::takeover::TakeoverDoc;
+use safelight_commands::watch::WatchAccept;
+use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
+use safelight_common::units::counted;
+use safelight_engine::settings::list::WORKING_FOLDER;
+use safelight_engine::settings::working_folder;
+use safelight_library::folders::FolderChoice;
+use safelight_library::folders::alarm::Alarm;
+use safelight_library::folders::export::RestoreFolders;
+use safelight_library::folders::refill::Goal;
+
+use super::{job, recover};
+use crate::advice::{buttons, worded};
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{hidden, input, select};
+use crate::frame::Refusal;
+use crate::text::sentence;
+use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, list};
+
+const HERE: &str = "/recover/history";
+const BACK: &str = "/recover/history/back";
+const REFILL: &str = "/recover/history/refill";
+const RESTORE: &str = "/recover/history/restore";
+const ACCEPT: &str = "/recover/history/accept";
+
+pub fn routes() -> Routes {
+    let accept = act(|fields| {
+        Ok(Task::new("Accepting the changes", "/", WatchAccept { folder: fields.text("folder") }))
+    });
+    Router::new()
+        .route(HERE, get(folders))
+        .route(BACK, act(go_back))
+        .route(REFILL, post(refill))
+        .route(RESTORE, act(restore))
+        .route(ACCEPT, accept)
+}
+
+async fn folders(page: Page) -> Shown {
+    let all = page.ask(FolderHistory::default()).await?.folders;
+    let (alarms, working) =
+        (page.glance().await?.status.damaged_folders.clone(), page.ask(Working { first: None }).await.ok());
+    let about = match all.is_empty() {
+        true => {
+            "No folder has a history yet. The working folder, watched folders and imported archives get one by themselves."
+        }
+        false => "Each time a folder has changed and come to rest, the library remembers what lay where.",
+    };
+    let body = html! {
+        (heading("Go back to…", about))
+        (job::running(&page))
+        @for one in &alarms { (alarm(&page, one, working.is_some())) }
+        @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
+            section.card.stack.hint {
+                p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }
+                (page.button("Put them back", REFILL, &[]))
+            }
+        }
+        @for (number, one) in all.iter().enumerate() { (folder(&page, number, one, working.is_some())) }
+    };
+    page.show("Go back to…", body)
+}
+
+fn alarm(page: &Page, alarm: &Alarm, has_working_folder: bool) -> Markup {
+    html! {
+        section.card.stack.risk {
+            h2 { "Photos in " (alarm.folder) " were damaged" }
+            p { "That looks like ransomware. Disconnect the computer that did it. The library has the folder as it was on " (alarm.last_good.local()) "." }
+            div.row {
+                @if alarm.is_working && has_working_folder {
+                    (page.button("Go back to that moment", BACK, &[("time", &alarm.last_good.to_string())]))
+                }
+                (page.button("Accept the changes", ACCEPT, &[("folder", &alarm.folder)]))
+            }
+        }
+    }
+}
+
+fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: bool) -> Markup {
+    let words = |moment: &safelight_commands::history::MomentDoc| {
+        let pin = if moment.pinned { ", the last good one before an alarm" } else { "" };
+        (
+            moment.time.to_string(),
+            format!("{}: {}{pin}", moment.time.local(), counted(moment.changes, "change", "changes")),
+        )
+    };
+    let moments: Vec<_> = history.moments.iter().map(words).collect();
+    let pinned = history
+        .moments
+        .iter()
+        .take(1)
+        .find(|moment| moment.pinned)
+        .map(|moment| moment.time.to_string())
+        .unwrap_or_default();
+    let when = html! {
+        (hidden("from", &history.node))
+        div.row { (select("Moment", "time", &moments, &pinned)) (input("Or the end of any day", "day").kind("date").optional()) }
+    };
+    html! {
+        section.card.stack {
+            h2 { (history.folder) }
+            small { (sentence(&format!("{} folder of {}, remembered since {}", history.kind, history.computer, history.since.local()))) }
+            @if history.kind == "working" && has_working_folder {
+                (page.form(BACK, html! { (when) button.button.main { "Show what would change" } }))
+            }
+            (fold(&format!("copy-{number}"), "Restore it into another folder", page.form(RESTORE, html! {
+                (hidden("of", &history.folder)) (when)
+                (input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over."))
+                button.button.main { "Restore it" }
+            })))
+        }
+    }
+}
+
+fn choice(fields: &Fields) -> Result<FolderChoice, Refusal> {
+    let as_of = fields.optional("day")?.map_or_else(|| fields.required("time"), Ok)?;
+    Ok(FolderChoice { folder: fields.text("of"), from: fields.text("from"), as_of: Some(as_of) })
+}
+
+fn restore(fields: &Fields) -> Asked {
+    let request = RestoreFolders {
+        choice: choice(fields)?,
+        to: fields.path("folder")?,
+        include: Vec::new(),
+        exclude: Vec::new(),
+    };
+    Ok(recover::restoring_into(
+        request.to.as_path().display().to_string(),
+        "Restoring a folder".into(),
+        HERE,
+        request,
+    ))
+}
+
+/// Shows what would change, unless that was agreed to.
+fn go_back(fields: &Fields) -> Asked {
+    let (FolderChoice { from, as_of, .. }, dry_run) = (choice(fields)?, !fields.has("agreed"));
+    let request = Working {
+        first: Some(WorkingStep::Restore(WorkingRestore {
+            first: Vec::new(),
+            as_of,
+            from: from.clone(),
+            dry_run,
+        })),
+    };
+    Ok(match dry_run {
+        true => Task::shown("Comparing the working folder", HERE, request, move |done, page| {
+            preview(done, page, from.as_deref().unwrap_or_default())
+        }),
+        false => Task::shown("Going back in the working folder", HERE, request, filled),
+    })
+}
+
+fn preview(done: &WorkingDoc, page: &Page, from: &str) -> Markup {
+    let Some((changes, moment)) = done.changes.as_ref().and_then(|changes| Some((changes, changes.moment?)))
+    else {
+        return html! {};
+    };
+    let paths = |title: &str, paths: &[String]| {
+        list(&format!("{title} ({})", paths.len()), paths, |path| html! { p { (path) } })
+    };
+    let about = "Nothing has changed yet. What the folder has now stays in the library, or is set aside in the folder.";
+    html! {
+        (heading(format!("Go back to {}?", moment.local()), about))
+        (paths("Come back", &changes.added))
+        (paths("Become as they were", &changes.replaced))
+        (paths("Are taken out of the folder", &changes.removed))
+        (paths("Are set aside, since the library does not have them", &changes.set_aside))
+        (paths("Cannot come back, since they were deleted from the library", &changes.unavailable))
+        (page.button("Go back", BACK, &[("time", &moment.to_string()), ("from", from), ("agreed", "yes")]))
+    }
+}
+
+async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
+    if fields.has("working") {
+        let value = fields.path("working")?.as_path().display().to_string();
+        page.ask(ConfigSet { key: WORKING_FOLDER.into(), value }).await?;
+    }
+    let restore = WorkingRestore { first: fields.all("begin"), ..WorkingRestore::default() };
+    Task::shown(
+        "Restoring the working folder",
+        "/",
+        Working { first: Some(WorkingStep::Restore(restore)) },
+        filled,
+    )
+    .begin(&page)
+    .await
+}
+
+pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
+    let about = format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes));
+    let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
+    html! {
+        @match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
+            Some(problem) => (answer(Tone::Risk, "The working folder", "needs you", sentence(problem))),
+            None => (answer(Tone::Safe, "The working folder is", "ready", about)),
+        }
+        (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
+        (never_kept(&done.left_out))
+    }
+}
+
+pub fn never_kept(paths: &[String]) -> Markup {
+    list("Caches and litter that were there, and were never kept", paths, |path| html! { p { (path) } })
+}
+
+/// What this computer took over from the studio that it replaces, and the way to its working folder.
+pub fn taken_over(page: &Page) -> Markup {
+    let store = &page.app().store;
+    let Some(done) = TakeoverDoc::last(store).filter(|_| page.may_decide()) else { return html! {} };
+    let folder = working_folder(store).map(|own| own.display().to_string()).or(done.working_folder.clone());
+    html! {
+        @if let Some(folder) = folder.filter(|_| Goal::of(store).is_some()) {
+            section.card { (page.form(REFILL, html! {
+                h2 { "Your working folder, as it last was" }
+                p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }
+                div.row {
+                    (input("Where it is to be", "working").value(folder))
+                    (input("Begin with this shoot", "begin").of_shoots().optional())
+                }
+                button.button.main { "Restore the working folder" }
+            })) }
+        }
+        (list(&format!("Taken over from {}", done.studio), &done.taken, |part| html! { p { (sentence(part)) } }))
+        (list("Not taken over", &done.to_do, |advice| html! { p { (sentence(&worded(advice, true))) } (buttons(advice, true, false)) }))
+    }
+}
