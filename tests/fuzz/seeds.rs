@@ -12,8 +12,10 @@ use data_encoding::{BASE32_NOPAD, HEXLOWER};
 // Defines the symbols that the coverage counters call.
 use libfuzzer_sys as _;
 use prost::Message;
-use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Position, Repeat, Sums, Taken};
-use safelight_proto::id::{CodingId, Hash, LibraryId, NodeId, RecordId, RollId, ShootId, VolumeId};
+use safelight_proto::catalog::{
+    Catalog, Counts, Details, Entry, Extent, Identity, Position, Repeat, Sums, Taken,
+};
+use safelight_proto::id::{CodingId, FileId, Hash, LibraryId, NodeId, RecordId, RollId, ShootId, VolumeId};
 use safelight_proto::invite::{Door, Invite, ShortInvite};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof, Request, Response, ShardRequest};
 use safelight_proto::schema;
@@ -32,6 +34,7 @@ fn main() {
         ("media", media()),
         ("thumbnail", media()),
         ("catalog", catalogs()),
+        ("journal", pages()),
         ("record", claims()),
         ("message", messages()),
         ("shard", blocks()),
@@ -52,7 +55,11 @@ fn media() -> Vec<Vec<u8>> {
 
 fn catalogs() -> Vec<Vec<u8>> {
     let extent = |roll, offset| Extent { roll, offset, len: 500 };
+    let (file, counts) = (FileId([6; 16]), Counts::default().with(1, 2));
+    let identity =
+        Identity { file, photo: file, name: b"1.CR3".to_vec(), number: 1, counts, displaces: true };
     let details = Details {
+        identity: Some(identity.clone()),
         sums: Some(Sums { crc32: 1, xxh64: 2 }),
         taken: Some(Taken { clock_ms: 1 << 40, offset_minutes: Some(120), is_utc: false, shift_seconds: 60 }),
         camera: "Canon EOS R6".into(),
@@ -80,11 +87,24 @@ fn catalogs() -> Vec<Vec<u8>> {
         shoot_name: "Smith wedding".into(),
         ingested_ms: 1 << 40,
         entries: vec![entry; 2],
-        repeats: vec![Repeat { after: 1, path: "notes.txt".into(), raw_path: None, hash: HASH }],
+        repeats: vec![Repeat {
+            after: 1,
+            path: "notes.txt".into(),
+            raw_path: None,
+            hash: HASH,
+            source: Some(7),
+            identity: Some(identity),
+        }],
+        journal: pages().concat(),
     };
     let plain = catalog.to_plain(SHAPE.data_bytes).expect("within bounds");
     let (length, message) = plain.split_first_chunk().expect("a length");
     vec![message[..u64::from_le_bytes(*length) as usize].to_vec()]
+}
+
+fn pages() -> Vec<Vec<u8>> {
+    let golden = include_str!("../../proto/golden/journal.txt").lines().take(1);
+    golden.map(|line| HEXLOWER.decode(line.as_bytes()).expect("hex")).collect()
 }
 
 fn claims() -> Vec<Vec<u8>> {

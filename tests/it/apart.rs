@@ -103,10 +103,10 @@ fn two_studios_move_one_shoot_apart_and_each_result_is_whole() {
     let mut cluster = Cluster::three_sites();
     let (went, _) = ingested(&cluster, "Smiht", |card| one(card, "A.CR3", 710, 20_000));
     laptop_leaves(&mut cluster, &["Smiht"]);
-    cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smith"]).done();
+    cluster.ask("studio", &words!["shoot", "split", "Smiht", "*", "--into", "Smith"]).done();
     NODES.iter().for_each(|node| cluster.stop(node));
     cluster.start("laptop");
-    cluster.ask("laptop", &words!["shoot", "rename", "Smiht", "Smyth"]).done();
+    cluster.ask("laptop", &words!["shoot", "split", "Smiht", "*", "--into", "Smyth"]).done();
     all_meet(&mut cluster);
     until_shoots(&cluster, "studio", &[("Smith", 1), ("Smyth", 1)]);
     cluster.ask("studio", &words!["delete", "Smith"]).done();
@@ -114,11 +114,38 @@ fn two_studios_move_one_shoot_apart_and_each_result_is_whole() {
 }
 
 #[test]
+fn a_rename_keeps_what_a_laptop_took_in_meanwhile() {
+    let mut cluster = Cluster::three_sites();
+    let (mut went, _) = ingested(&cluster, "Smiht", |card| one(card, "A.CR3", 714, 20_000));
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until_safe("laptop", "Smiht");
+    // From here on each knows that the other reads the journal.
+    for (node, from, into) in [("laptop", "Smiht", "Smit"), ("studio", "Smit", "Smith")] {
+        cluster.until_online(node, 4);
+        cluster.ask(node, &words!["shoot", "rename", from, into]).done();
+        ["studio", "laptop"].iter().for_each(|node| until_shoots(&cluster, node, &[(into, 1)]));
+    }
+    cluster.stop("laptop");
+    cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smith wedding"]).done();
+    NODES.iter().for_each(|node| cluster.stop(node));
+    cluster.start("laptop");
+    went.extend(one(&cluster.place("late"), "B.CR3", 715, 20_000));
+    cluster.ingest("laptop", &cluster.place("late"), "Smith");
+    all_meet(&mut cluster);
+    until_shoots(&cluster, "studio", &[("Smith wedding", 2)]);
+    assert_same(&went, &cluster.restore_all("studio", "back", &[]).join("Smith wedding"));
+}
+
+#[test]
 fn deleting_the_new_shoot_of_a_pending_move_leaves_the_old_one() {
     let cluster = Cluster::three_sites();
     ingested(&cluster, "Smith", |card| one(card, "A.CR3", 711, 20_000));
     configure(&cluster, "limit.hours", &another_hour());
-    assert_eq!(cluster.ask("studio", &words!["shoot", "rename", "Smith", "Double"]).done()["pending"], true);
+    assert_eq!(
+        cluster.ask("studio", &words!["shoot", "split", "Smith", "*", "--into", "Double"]).done()["pending"],
+        true
+    );
     cluster.ask("studio", &words!["delete", "Double"]).done();
     configure(&cluster, "limit.hours", "none");
     cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smiths"]).done();
@@ -134,7 +161,7 @@ fn a_shoot_is_whole_again_when_all_its_files_can_be_read() {
     cluster.until_online("laptop", 4);
     configure(&cluster, "limit.hours", &another_hour());
     // None of these leaves the studio: a list alone, a list with a sidecar, and a new photo.
-    cluster.ask("studio", &words!["shoot", "rename", "Smiht", "Smith"]).done();
+    cluster.ask("studio", &words!["shoot", "split", "Smiht", "*", "--into", "Smith"]).done();
     let (card, late) = (cluster.place("card of Smiht"), cluster.place("late"));
     write(&card, "A.xmp", b"an edit");
     cluster.ingest("studio", &card, "Album");

@@ -123,7 +123,7 @@ impl Action for Working {
         let WatchState { problem, tally, .. } =
             WatchState::of_folder(&app.watches, &app.backlog, &WatchTarget::Working);
         // What was found before going back is out of date.
-        let problem = problem.filter(|_| changes.is_none());
+        let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
             && done.copied.iter().all(|copy| copy.problem.is_none());
         let is_well = (missing == 0 || !wants_all) && problem.is_none() && is_whole;

@@ -14,6 +14,7 @@ pub mod http;
 
 pub mod mail;
 
+pub mod moments;
 pub mod photos;
 
 pub mod process;

@@ -86,16 +86,43 @@ fn a_link_shows_what_was_chosen_and_nothing_that_comes_later() {
     assert_eq!(listed(&cluster)["shoot"], "Late payers");
 
     let files = some.addresses(&some.addresses("", "/view")[0], "/file");
-    write(&cluster.place("edit"), "DCIM/IMG_1.xmp", b"edited");
-    cluster.ingest("studio", &cluster.place("edit"), "Late payers");
+    write(&cluster.place("card"), "DCIM/IMG_1.xmp", b"edited");
+    cluster.ingest("studio", &cluster.place("card"), "Late payers");
     cluster.ask("studio", &words!["delete", "Late payers", "DCIM/IMG_1.NEF"]).done();
-    assert_eq!(files.iter().map(|file| some.get(file).status).collect::<Vec<_>>(), [200, 404, 404]);
-    assert_eq!(listed(&cluster)["files"], 1);
+    assert_eq!(files.iter().map(|file| some.get(file).status).collect::<Vec<_>>(), [200, 404, 200]);
+    let link = listed(&cluster);
+    assert_eq!(
+        (&link["files"], &link["outdated"], some.get(&files[2]).text().as_str()),
+        (&2.into(), &1.into(), "as shot")
+    );
+    cluster.ask("studio", &words!["links", "update", link["id"].as_str().expect("an id")]).done();
+    let updated = some.addresses(&some.addresses("", "/view")[0], "/file");
+    assert_eq!((some.get(&updated[1]).text().as_str(), &listed(&cluster)["outdated"]), ("edited", &0.into()));
     assert_ne!(all.get("/zip").header("etag"), before.header("etag"));
     cluster.ask("studio", &words!["send", "Late payers", "DCIM/IMG_1 (earlier 1).xmp"]).refused(&["no link"]);
     cluster.ask("studio", &words!["send", "payers"]).refused(&["Do you mean"]);
     cluster.ask("studio", &words!["delete", "Late payers"]).done();
     assert_eq!(all.get("").status, 410);
+}
+
+#[test]
+fn a_link_follows_its_files_when_another_studio_renames_them_and_loses_what_is_split_off() {
+    let mut cluster = studio();
+    let client = Client::open(&cluster, &send(&cluster, &[SHOOT]));
+    let before = client.get("/zip").body;
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until("laptop", "it knows the shoot", |status| status["shoots"][0]["name"] == SHOOT);
+    cluster.ask("laptop", &words!["shoot", "rename", SHOOT, "Smiths"]).done();
+    cluster.until("studio", "it has the new name", |status| status["shoots"][0]["name"] == "Smiths");
+    assert!(client.get("/zip").body == before);
+    cluster.ask("laptop", &words!["shoot", "split", "Smiths", "*IMG_2*", "--into", "Party"]).done();
+    let is_split = |status: &serde_json::Value| {
+        crate::support::column(&status["shoots"], "name") == ["Party", "Smiths"]
+            && status["shoots"][1]["files"] == 4
+    };
+    cluster.until("studio", "it has heard of both", is_split);
+    assert_eq!((client.addresses("", "/view").len(), &listed(&cluster)["files"]), (1, &4.into()));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! What pages say, read as a browser without a script gets them.
 
+use crate::support::moments::{state, until_moment};
 use std::collections::BTreeMap;
 
 use super::access::between;
@@ -48,6 +49,28 @@ fn submit(http: &Http, path: &str, fields: &[(&str, &str)]) -> String {
         answer = http.get(answer.header("location"));
     }
     answer.text()
+}
+
+#[test]
+fn going_back_shows_what_would_change_before_it_does() {
+    let cluster = Cluster::easily_safe();
+    let (http, work) = (Http::of(&cluster, "studio"), cluster.place("work"));
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    camera::shoot(&cluster.place("card"), "IMG_1", "Z8", "2021:11:21 14:30:05");
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let before = state(&work);
+    let time = until_moment(&cluster, "studio", &work, &before);
+    assert!(http.get("/recover/history").text().contains(&time));
+    photos::write(&work, &format!("{HOSTILE}.txt"), b"later");
+    let preview = submit(&http, "/recover/history/back", &[("time", &time)]);
+    assert!(
+        preview.contains("Nothing has changed yet")
+            && preview.contains("&lt;marquee")
+            && state(&work) != before,
+        "{preview}"
+    );
+    assert!(submit(&http, "/recover/history/back", &[("time", &time), ("agreed", "yes")]).contains("ready"));
+    assert_eq!(state(&work), before);
 }
 
 #[test]

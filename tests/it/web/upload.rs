@@ -117,7 +117,7 @@ fn bad_uploads_are_refused_and_hostile_names_are_only_names() {
         assert_eq!(tus(&http).send("DELETE", &url, b"").status, 204, "too late to lose it");
         url
     });
-    assert_eq!(taken_in(&cluster), ["(up)", "<b>_\r\n.jpg", "up (earlier 1).jpg", "up.jpg"]);
+    assert_eq!(taken_in(&cluster), ["(up)", "<b>_\r\n.jpg", "up (2).jpg", "up.jpg"]);
     assert_eq!(offset(&http, &urls[2]), 2, "who missed the last answer need not send it again");
     assert!(http.get("/api/v1/uploads").text().contains("\"trouble\":null"));
 }

@@ -1,6 +1,6 @@
 //! `send`, `links`, `links end`: links with which clients look at photos and download them.
 //!
-//! A link names the very versions that were chosen, whatever shoot they are in by now. Nothing that comes later joins it, not even
+//! A link names the very versions that were chosen, whatever their shoot is called by now. Nothing that comes later joins it, not even
 //! under the same name: the next `001.jpg` may be another client's.
 
 pub mod sent;
@@ -211,13 +211,13 @@ impl Action for LinkUpdate {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
         let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
-        let latest = Sent::of(&app.library, &link).await?.latest();
+        let latest = Sent::of(&app.library, &link).await?.as_ref().map(Sent::latest);
         let renew = |link: &mut Link| {
             link.revision += 1;
             link.measured_at.clear();
             true
         };
-        with_store(app, move |store| store.change_link_with(&self.id, Some(&latest), renew)).await?;
+        with_store(app, move |store| store.change_link_with(&self.id, latest.as_deref(), renew)).await?;
         Ok(Outcome::done(document(
             app,
             &measured(&app.library, &Link { measured_at: String::new(), ..link }).await?,
@@ -286,9 +286,11 @@ async fn measured(library: &Arc<Library>, link: &Link) -> Result<Link, Failure> 
     {
         return Ok(link.clone());
     }
-    let sent = Sent::of(library, link).await?;
+    let Some(sent) = Sent::of(library, link).await? else {
+        return Ok(Link { size: (0, 0), outdated: 0, ..link.clone() });
+    };
     let size = sent.files().fold((0, 0), |(files, bytes), file| (files + 1, bytes + file.entry.bytes));
-    let shoot = sent.albums.first().map_or_else(|| link.shoot.clone(), |(album, _)| title(&album.shoot));
+    let shoot = title(&sent.album.shoot);
     Ok(Link {
         shoot,
         size,

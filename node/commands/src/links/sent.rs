@@ -1,6 +1,6 @@
-//! Finds the versions that a link names, in whichever shoots they are now.
+//! Finds the versions that a link names, also after their shoot was renamed or merged.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure, blocking};
@@ -19,101 +19,96 @@ pub fn sent_file(file: &AlbumFile) -> SentFile {
     }
 }
 
-#[derive(Default)]
+/// Of a link's files, so many are asked for where their shoot has gone.
+const MAX_TRACED: usize = 16;
+
+/// What a link shows.
 pub struct Sent {
-    /// Each with the numbers of the link's files in it.
-    pub albums: Vec<(Arc<Album>, Vec<usize>)>,
-    /// Files that no shoot shows now. They may come back from the trash.
+    pub album: Arc<Album>,
+    /// The numbers of the link's files in it.
+    pub numbers: Vec<usize>,
+    /// The other files. They may come back from the trash.
     absent: Vec<SentFile>,
 }
 
 impl Sent {
-    pub async fn of(library: &Arc<Library>, link: &Link) -> Result<Self, Failure> {
+    /// Nothing where none of its files is left. A link shows one shoot: its own, else the one that has most of its files after a
+    /// rename or merge. So what is split off for another client leaves it.
+    pub async fn of(library: &Arc<Library>, link: &Link) -> Result<Option<Self>, Failure> {
         let id = link.id.clone();
-        let mut sent = Self {
-            albums: Vec::new(),
-            absent: with_store(library, move |store| store.link_files(&id)).await?,
-        };
-        let has_bare_marks = sent.absent.iter().any(|file| file.version.is_none());
-        let mut asked = HashSet::from([link.shoot.clone()]);
-        sent = sent.look_in(library, &link.shoot, true).await?;
-        if !sent.absent.is_empty() {
-            catch_up(&library.engine).await?;
-        }
-        let mut tried = 0;
-        while let Some(file) = sent.absent.get(tried).copied() {
-            let shoots = if let Some((_, content)) = file.version {
-                shoots_with(&library.engine, content).await?
-            } else {
-                Vec::new()
-            };
-            for (shoot, _) in shoots.into_iter().filter(|(shoot, _)| asked.insert(shoot.clone())) {
-                sent = sent.look_in(library, &shoot, false).await?;
+        let files = with_store(library, move |store| store.link_files(&id)).await?;
+        if let Some(sent) = Self::within(library, &link.shoot, files.clone(), true).await? {
+            if files.iter().any(|file| file.version.is_none()) {
+                sent.note_ids(library, link, &files).await;
             }
-            tried += usize::from(sent.absent.get(tried) == Some(&file));
+            return Ok(Some(sent));
         }
-        if has_bare_marks && !sent.albums.is_empty() && sent.absent.iter().all(|file| file.version.is_some())
+        catch_up(&library.engine).await?;
+        let (mut shoots, mut found) = (BTreeSet::new(), Vec::new());
+        for (_, content) in files.iter().step_by(files.len() / MAX_TRACED + 1).filter_map(|file| file.version)
         {
-            let (id, files): (_, Vec<_>) =
-                (link.id.clone(), sent.files().map(sent_file).chain(sent.absent.iter().copied()).collect());
-            let revision = link.revision;
-            if let Err(failure) = with_store(library, move |store| {
-                store.change_link_with(&id, Some(&files), |now| now.revision == revision)
-            })
-            .await
-            {
-                tracing::debug!(%failure, "a link of an earlier version gets the ids of its files later");
-            }
+            shoots.extend(shoots_with(&library.engine, content).await?.into_iter().map(|(shoot, _)| shoot));
         }
-        Ok(sent)
+        for shoot in shoots {
+            found.extend(Self::within(library, &shoot, files.clone(), false).await?);
+        }
+        Ok(found.into_iter().max_by_key(|sent| sent.numbers.len()))
     }
 
-    /// In another shoot than its own, an equal file counts only if it was moved there.
-    async fn look_in(mut self, library: &Arc<Library>, shoot: &str, is_own: bool) -> Result<Self, Failure> {
-        let Some(album) = album::find(library, shoot).await? else { return Ok(self) };
+    /// In another shoot than the link's own, an equal file counts only if it was moved there.
+    async fn within(
+        library: &Arc<Library>,
+        shoot: &str,
+        mut absent: Vec<SentFile>,
+        is_own: bool,
+    ) -> Result<Option<Self>, Failure> {
+        let Some(album) = album::find(library, shoot).await? else { return Ok(None) };
         Ok(blocking(move || {
-            let (mut by_id, mut by_mark) = (HashMap::new(), HashMap::new());
+            let (mut by_id, mut by_mark, mut found) = (HashMap::new(), HashMap::new(), BTreeSet::new());
             for (at, file) in album.files.iter().enumerate() {
                 by_id.insert((file.file, file.entry.hash), at);
                 by_mark.extend(
                     (is_own || file.entry.details.moved_from.is_some()).then(|| (sent_file(file).mark, at)),
                 );
             }
-            let mut found = Vec::new();
-            self.absent.retain(|file| {
+            absent.retain(|file| {
                 let at = file
                     .version
                     .and_then(|(id, content)| by_id.get(&(id, content.hash)))
                     .or_else(|| by_mark.get(&file.mark));
-                found.extend(at);
+                found.extend(at.copied());
                 at.is_none()
             });
-            found.sort_unstable();
-            found.dedup();
-            self.albums.extend((!found.is_empty()).then_some((album, found)));
-            self
+            (!found.is_empty()).then(|| Self { album, numbers: found.into_iter().collect(), absent })
         })
         .await)
     }
 
+    /// Gives a link of an earlier version the ids of its files, as far as they were found.
+    async fn note_ids(&self, library: &Library, link: &Link, before: &[SentFile]) {
+        let files: Vec<_> = self.files().map(sent_file).chain(self.absent.iter().copied()).collect();
+        let (id, revision, is_news) = (link.id.clone(), link.revision, files != before);
+        let noted = with_store(library, move |store| {
+            store.change_link_with(&id, Some(&files), |now| now.revision == revision)
+        });
+        if is_news && let Err(failure) = noted.await {
+            tracing::debug!(%failure, "a link of an earlier version gets the ids of its files later");
+        }
+    }
+
     pub fn files(&self) -> impl Iterator<Item = &AlbumFile> {
-        self.albums.iter().flat_map(|(album, files)| files.iter().map(|at| &album.files[*at]))
+        self.numbers.iter().map(|at| &self.album.files[*at])
     }
 
     /// The same files in their latest versions.
     pub fn latest(&self) -> Vec<SentFile> {
-        let mut all = self.absent.clone();
-        for (album, files) in &self.albums {
-            let files = files.iter().map(|at| &album.files[*at]);
-            all.extend(files.map(|file| {
-                sent_file(album.file(&file.file_name).filter(|_| file.is_earlier).unwrap_or(file))
-            }));
-        }
-        all
+        let latest = |file: &AlbumFile| {
+            sent_file(self.album.file(&file.file_name).filter(|_| file.is_earlier).unwrap_or(file))
+        };
+        self.files().map(latest).chain(self.absent.iter().copied()).collect()
     }
 
     pub fn is_same(&self, other: &Self) -> bool {
-        self.albums.len() == other.albums.len()
-            && self.albums.iter().zip(&other.albums).all(|(a, b)| Arc::ptr_eq(&a.0, &b.0) && a.1 == b.1)
+        Arc::ptr_eq(&self.album, &other.album) && self.numbers == other.numbers
     }
 }

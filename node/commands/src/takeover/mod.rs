@@ -109,7 +109,9 @@ impl Takeover {
         if let Some((history, mark)) = working {
             Goal::keep(heir.library, Some(Goal::new(history.id, mark.number, true))).await?;
         }
-        apply::all(heir, parts, self.stolen, &mut done).await?;
+        let was_removed =
+            engine.core.ask(move |node| node.manifest().members().removed_by(&studio).is_some()).await?;
+        apply::all(heir, parts, self.stolen || was_removed, &mut done).await?;
         let kept = done.clone();
         with_store(engine, move |store| {
             succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))

@@ -183,7 +183,9 @@ impl Shelf {
         for (at, arrival) in group {
             let name = [&home, split(&arrival.name).1].concat();
             let is_its = |file: &File| {
-                let belongs = is_anchored || (has_photo && Rank::of(&name) == Rank::Sidecar);
+                // Cameras write these once, so one that comes without its photo is another recording.
+                let is_recording = is_among(&["wav", "thm", "lrv"], split(&name).1);
+                let belongs = is_anchored || (has_photo && Rank::of(&name) == Rank::Sidecar && !is_recording);
                 file.version(&arrival.hash).is_some()
                     || (file.name == name && is_version(file, arrival, belongs, deciding.evidence))
             };

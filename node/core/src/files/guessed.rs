@@ -13,9 +13,16 @@ impl Shelf {
     /// Puts the files of earlier releases onto the empty shelf, each version under the name that those gave it.
     pub(super) fn put_guessed<'a>(&mut self, guessed: Vec<Guessed>, arrival: &dyn Fn(Place) -> Arrival<'a>) {
         let mut by_file: BTreeMap<Vec<u8>, Vec<(Guessed, Arrival<'a>)>> = BTreeMap::new();
+        // Somebody may have taken in an earlier version under the name that it was listed by, which then has earlier versions itself.
+        let owners: BTreeMap<_, _> = guessed
+            .iter()
+            .filter_map(|version| Some((version.path.clone(), version.version_of.clone()?)))
+            .collect();
+        let file_of = |path: &Vec<u8>| {
+            std::iter::successors(Some(path), |path| owners.get(*path)).take(owners.len() + 1).last().cloned()
+        };
         for version in guessed {
-            let (name, latest) =
-                (version.version_of.as_ref().unwrap_or(&version.path).clone(), arrival(version.places[0]));
+            let (name, latest) = (file_of(&version.path).unwrap_or_default(), arrival(version.places[0]));
             by_file.entry(name).or_default().push((version, latest));
         }
         let mut by_file: Vec<_> = by_file.into_iter().collect();

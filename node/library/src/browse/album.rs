@@ -1,13 +1,13 @@
 //! The files of a shoot in memory, for whoever asks for them one by one: pages, links, WebDAV.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use safelight_common::{Failure, blocking};
-use safelight_core::files::{is_litter, split, with_mark};
+use safelight_core::files::is_litter;
 use safelight_engine::Engine;
 use safelight_engine::resolve::NameError;
 use safelight_engine::rights::RightsError;
@@ -106,35 +106,27 @@ impl Album {
             == (&shoot.name, &shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
     }
 
-    /// An album of some files of others, sorted by name. Each gets the name of its file unless two have the same.
-    pub fn of_versions(shoot: ShootView, chosen: &[(Arc<Self>, Vec<usize>)]) -> Self {
-        let (mut all, mut names) = (Vec::new(), HashSet::new());
-        for (number, (album, files)) in chosen.iter().enumerate() {
-            for file in files.iter().map(|at| &album.files[*at]) {
-                let (stem, ending) = split(file.file_name.as_bytes());
-                let marked = (2..).map(|number| [&with_mark(stem, &format!(" ({number})")), ending].concat());
-                let name = [[stem, ending].concat()]
-                    .into_iter()
-                    .chain(marked)
-                    .find(|name| names.insert(name.clone()))
-                    .unwrap_or_default();
-                all.push((
-                    (number, file.photo),
-                    AlbumFile { name: String::from_utf8_lossy(&name).into_owned(), ..file.clone() },
-                ));
-            }
-        }
-        all.sort_by(|(_, a), (_, b)| a.name.cmp(&b.name));
+    /// An album of some of its files, sorted by name. Each gets the name of its file unless two have the same.
+    pub fn of_versions(&self, chosen: &[usize]) -> Self {
+        let mut names = HashSet::new();
+        let named = |file: &AlbumFile| {
+            let name = if names.insert(file.file_name.clone()) { &file.file_name } else { &file.name };
+            AlbumFile { name: name.clone(), ..file.clone() }
+        };
+        let mut all: Vec<AlbumFile> = chosen.iter().map(|at| &self.files[*at]).map(named).collect();
+        all.sort_by(|a, b| a.name.cmp(&b.name));
         let mut photos = HashMap::new();
         let files = all
             .into_iter()
             .enumerate()
-            .map(|(at, (photo, file))| AlbumFile { photo: *photos.entry(photo).or_insert(at), ..file });
-        let mut sheets: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for sheet in chosen.iter().flat_map(|(album, _)| &album.sheets) {
-            sheets.entry((sheet.roll, sheet.number)).or_default().extend(sheet.thumbnails.iter().cloned());
+            .map(|(at, file)| AlbumFile { photo: *photos.entry(file.photo).or_insert(at), ..file });
+        let sheets = self.sheets.iter().map(|sheet| ((sheet.roll, sheet.number), sheet.thumbnails.clone()));
+        Self {
+            shoot: self.shoot.clone(),
+            files: files.collect(),
+            sheets: thumbnails::sheets_of(sheets.collect()),
+            version: 0.into(),
         }
-        Self { shoot, files: files.collect(), sheets: thumbnails::sheets_of(sheets), version: 0.into() }
     }
 
     pub fn file(&self, name: &str) -> Option<&AlbumFile> {

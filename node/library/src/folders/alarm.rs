@@ -103,17 +103,19 @@ fn photos(known: &[WorkingFile]) -> impl Iterator<Item = &WorkingFile> {
 }
 
 /// The paths of the photos that the `settled` files have damaged or replaced.
-pub async fn damaged(
+pub async fn damaged<'a>(
     engine: &Arc<Engine>,
     look: &Look,
-    known: &[WorkingFile],
-    settled: &[Seen],
+    known: &'a [WorkingFile],
+    settled: &'a [Seen],
 ) -> Result<Vec<Vec<u8>>, Failure> {
     let seen: HashSet<&[u8]> = look.files.iter().map(|file| file.source.name_bytes()).collect();
     let gone = photos(known).filter(|photo| !seen.contains(photo.path.as_slice()));
-    let by_size: BTreeMap<_, _> =
-        gone.map(|photo| ((as_path(&photo.path).parent(), photo.content.bytes), photo)).collect();
-    let victim = |file: &Seen| {
+    // Uncompressed RAW files all have one size.
+    let mut by_size: BTreeMap<_, &WorkingFile> = gone
+        .map(|photo| ((as_path(&photo.path).parent(), photo.content.bytes, Some(&photo.path)), photo))
+        .collect();
+    let victim = |file: &'a Seen| {
         let (path, len) = (file.source.name_bytes(), file.source.len);
         let is_photo =
             |photo: &&WorkingFile| photo.presence == Presence::There && Kind::of(&photo.path).is_frame();
@@ -121,15 +123,16 @@ pub async fn damaged(
         let mut named =
             begins.filter(|photo| !seen.contains(photo.path.as_slice()) && 2 * len >= photo.content.bytes);
         let folder = as_path(path).parent();
+        let has_gone = !by_size.is_empty();
         let sized = || {
-            by_size
-                .range((folder, len.saturating_sub(ADDED_BYTES))..=(folder, len))
-                .next_back()
-                .map(|(_, photo)| *photo)
+            let (key, _) = by_size
+                .range((folder, len.saturating_sub(ADDED_BYTES), None)..(folder, len + 1, None))
+                .next_back()?;
+            by_size.remove(&{ *key })
         };
         let photo = match record_of(known, path) {
             Some(before) => Some(before).filter(is_photo),
-            None if by_size.is_empty() => None,
+            None if !has_gone => None,
             None => named.next().or_else(sized),
         };
         photo.map(|photo| (file.source.path.clone(), photo.path.clone(), photo.content))

@@ -96,10 +96,14 @@ pub async fn go_back(
         Ok::<_, Failure>(store.note_working_files(&noted, &forgotten)?)
     })
     .await?;
-    Alarm::end(library, &folder).await?;
+
     drop((fillings, no_round));
     let refilled = refill_with(library, &copy, replacing, turn, reporter).await?;
     as_edits(library, undone).await?;
+    // Until then a restore goes back once more.
+    if !reporter.is_cancelled() && refilled.copied.iter().all(|copy| copy.problem.is_none()) {
+        Alarm::end(library, &folder).await?;
+    }
     Ok((changes, refilled))
 }
 

@@ -113,7 +113,7 @@ fn the_moment_tells_another_cameras_picture_from_an_edit() {
     let names: Vec<_> = names.iter().map(|(listed, name)| format!("{listed}: {name}")).collect();
     assert_eq!(
         names,
-        ["a (2) (earlier 1).JPG: 3.JPG", "a (2).JPG: 2.JPG", "a (2).xmp: 2.xmp", "a.JPG: 1.JPG"]
+        ["a (2) (earlier 1).JPG: 2 (earlier 1).JPG", "a (2).JPG: 2.JPG", "a (2).xmp: 2.xmp", "a.JPG: 1.JPG"]
     );
 }
 

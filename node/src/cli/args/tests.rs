@@ -180,6 +180,7 @@ fn every_step_is_a_command() {
             Step::DecideInbox { vault, shoots, .. } => {
                 Step::DecideInbox { verb: "accept".into(), vault, shoots }
             }
+            Step::RestoreFolder { path, .. } => Step::RestoreFolder { path, time: "yesterday".into() },
             step => step,
         };
         let line = step

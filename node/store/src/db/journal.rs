@@ -162,3 +162,42 @@ fn each_change(
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use safelight_proto::journal::Subject;
+
+    use super::*;
+    use crate::db::tests::identity;
+
+    #[test]
+    fn one_lost_page_costs_no_moment_and_two_in_a_row_are_told() {
+        let moment = |number: u64| {
+            let (changes, folder) = (vec![(vec![number as u8], Some(Item::Folder(0o755)))], b"/p".to_vec());
+            Moment {
+                subject: Subject::Working,
+                folder,
+                began_ms: 1,
+                number,
+                time_ms: number,
+                continued: false,
+                pins: 0,
+                changes,
+            }
+        };
+        let page = |number: u64| {
+            let moments = (number.max(2) - 1..=number).map(moment).collect();
+            (RollId([number as u8; 32]), Some(Page { studio: NodeId([1; 32]), moments }))
+        };
+        for (arrived, items) in [(&[4, 1, 3][..], 4), (&[4, 1], 3)] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("node.redb");
+            Store::create(&path, &identity(), &[], &[]).unwrap();
+            let store = Store::open(&path).unwrap();
+            store.index_pages(&arrived.iter().copied().map(page).collect::<Vec<_>>()).unwrap();
+            let history = store.histories(|_| true, usize::MAX).unwrap().remove(0);
+            assert_eq!(store.tree(history.id, 4).unwrap().len(), items);
+            assert_eq!([1, 4].map(|time| history.has_gaps(history.at(time).unwrap())), [false, items < 4]);
+        }
+    }
+}

@@ -194,17 +194,8 @@ impl Store {
         if !self.db.read(|read| Ok(optional(read, PLAIN_LINKS)?.is_some()))? {
             return Ok(());
         }
-        let key = self.studio_key()?;
         // Twice, for the database may go back to the commit before its last.
-        for _ in 0..2 {
-            self.db.write(|write| {
-                let (mut plain, mut sealed) = (write.open_table(PLAIN_LINKS)?, write.open_table(LINKS)?);
-                while let Some((id, row)) = plain.pop_first()? {
-                    sealed.insert(id.value(), key.seal(id.value().as_bytes(), row.value()).as_slice())?;
-                }
-                Ok(())
-            })?;
-        }
+        self.move_plain_links().and_then(|()| self.move_plain_links())?;
         let mut secrets = Vec::new();
         for link in self.links()? {
             for text in
@@ -215,6 +206,17 @@ impl Store {
         }
         self.db.wipe(&secrets)?;
         self.db.write(|write| Ok(write.delete_table(PLAIN_LINKS).map(drop)?))
+    }
+
+    fn move_plain_links(&self) -> Result<()> {
+        let key = self.studio_key()?;
+        self.db.write(|write| {
+            let (mut plain, mut sealed) = (write.open_table(PLAIN_LINKS)?, write.open_table(LINKS)?);
+            while let Some((id, row)) = plain.pop_first()? {
+                sealed.insert(id.value(), key.seal(id.value().as_bytes(), row.value()).as_slice())?;
+            }
+            Ok(())
+        })
     }
 
     /// The CRC-32 that was noted for a file.
@@ -240,4 +242,38 @@ fn seal(key: &SecretKey, link: &Link) -> Vec<u8> {
 fn open(key: &SecretKey, id: &str, row: &[u8]) -> Result<Link> {
     let json = key.open(id.as_bytes(), row);
     json.and_then(|json| serde_json::from_slice(&json).ok()).ok_or(StoreError::Damaged("link"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::db::tests::identity;
+
+    #[test]
+    fn the_plain_links_of_an_earlier_version_are_sealed_and_wiped_also_after_a_crash() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, secret) = (folder.path().join("node.redb"), "VSbwX3TsWsBdqjtGXfJsds");
+        let row = format!(
+            r#"{{"id":"a","secret":"{secret}","key":{:?},"password_hash":null,"shoot":"S","title":"S","size":[1,2],"measured_at":"","made_ms":1,"expires_ms":2,"downloads":3,"max_downloads":null,"counted":[]}}"#,
+            [200u8; 32]
+        ).replace(' ', "");
+        let is_in_the_file =
+            || std::fs::read(&path).unwrap().windows(secret.len()).any(|bytes| bytes == secret.as_bytes());
+        Store::create(&path, &identity(), &[], &[]).unwrap();
+        let store = Store::open(&path).unwrap();
+        store
+            .db
+            .write(|write| Ok(write.open_table(PLAIN_LINKS)?.insert("a", row.as_bytes()).map(drop)?))
+            .unwrap();
+        // The first step is done, and no more.
+        store.move_plain_links().unwrap();
+        drop(store);
+        let store = Store::open(&path).unwrap();
+        store.seal_plain_links().unwrap();
+        assert!(!is_in_the_file());
+        assert_eq!(
+            store.link("a").unwrap().map(|link| (link.secret, link.downloads)),
+            Some((secret.into(), 3))
+        );
+    }
 }

@@ -52,14 +52,12 @@ impl Galleries {
         {
             return Ok(Some(gallery));
         }
-        let sent = Sent::of(&app.library, link).await?;
-        let Some(shoot) = sent.albums.first().map(|(album, _)| album.shoot.clone()) else { return Ok(None) };
+        let Some(sent) = Sent::of(&app.library, link).await? else { return Ok(None) };
         let gallery = match kept.filter(|gallery| gallery.sent.is_same(&sent)) {
             Some(gallery) => gallery,
             None => {
-                let weight = sent.albums.iter().map(|(album, files)| album.files.len() + files.len()).sum();
-                let made =
-                    blocking(move || Gallery::new(Arc::new(Album::of_versions(shoot, &sent.albums)), sent));
+                let weight = sent.album.files.len() + sent.numbers.len();
+                let made = blocking(move || Gallery::new(sent));
                 self.kept.put(link.id.clone(), made.await, weight)
             }
         };
@@ -69,7 +67,8 @@ impl Galleries {
 }
 
 impl Gallery {
-    fn new(album: Arc<Album>, sent: Sent) -> Self {
+    fn new(sent: Sent) -> Self {
+        let album = Arc::new(sent.album.of_versions(&sent.numbers));
         let files = &album.files;
         let shown: Vec<usize> = (0..files.len()).collect();
         let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();

@@ -5,6 +5,7 @@ mod bounds;
 mod certificates;
 mod gateway;
 mod setup;
+mod takeover;
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};

@@ -60,12 +60,7 @@ pub async fn keep(
         let (fillings, begun) = (watcher.fillings().await, Instant::now());
         let is_known =
             done.as_ref().is_some_and(|done| done.fillings == fillings) && check.is_none() && begun < rescan;
-        let within = match &changed {
-            Changed::In(folders) if is_known => {
-                Some(folders.iter().map(|path| path.as_os_str().as_encoded_bytes().to_vec()).collect())
-            }
-            _ => None,
-        };
+        let within = folders_of(&changed).filter(|_| is_known);
         let is_whole = within.is_none();
         let look = look_patiently(&watcher, &hints, (scope.clone(), within), patience).await;
         let cost = begun.elapsed();
@@ -110,6 +105,11 @@ pub async fn keep(
         tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
         changed.add(hints.take());
     }
+}
+
+fn folders_of(changed: &Changed) -> Option<Within> {
+    let Changed::In(folders) = changed else { return None };
+    Some(folders.iter().map(|path| path.as_os_str().as_encoded_bytes().to_vec()).collect())
 }
 
 async fn look_patiently(

@@ -1,0 +1,101 @@
+//! The law of folders, on drawn days: a folder comes back as it was, at any kept moment. A plain reading of it is the truth.
+
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use crate::support::camera::{jpeg, shoot};
+use crate::support::folders::chmod;
+use crate::support::moments::{State, fire, state, studio_and_friend, until_moment};
+use crate::support::photos::write;
+use crate::support::{Cluster, Seeded};
+use crate::words;
+
+const MOMENTS: u64 = 4;
+const CHANGES: u64 = 7;
+const FOLDERS: [&[u8]; 5] =
+    [b"", b"Smith/Church", b"Smith/CaptureOne/Settings166", b"2021/Jones", b"caf\xe9"];
+
+fn change(work: &Path, random: &mut Seeded, number: u64) {
+    let files: Vec<PathBuf> = state(work)
+        .into_iter()
+        .filter(|(_, (_, file))| file.is_some())
+        .map(|(path, _)| work.join(path))
+        .collect();
+    let [one, other] = [(); 2].map(|()| files[random.below(files.len() as u64) as usize].clone());
+    let folder = work.join(std::ffi::OsStr::from_bytes(FOLDERS[random.below(FOLDERS.len() as u64) as usize]));
+    fs::create_dir_all(&folder).expect("made");
+    let new = |ending: &str| folder.join(format!("file {number}.{ending}"));
+    let ending = one.extension().expect("an ending").to_string_lossy().into_owned();
+    let done = match random.below(10) {
+        0 => fs::write(new("jpg"), jpeg("Z8", &format!("2021:11:22 10:{:02}:00", number % 60))),
+        1 => fs::write(one.with_extension("xmp"), format!("edit {number}")),
+        2 => fs::write(&one, [fs::read(&one).expect("read"), number.to_le_bytes().to_vec()].concat()),
+        3 => fs::rename(&one, new(&ending)),
+        4 if one != other => fs::rename(&one, new("swap"))
+            .and_then(|()| fs::rename(&other, &one))
+            .and_then(|()| fs::rename(new("swap"), &other)),
+        5 => fs::remove_file(&one),
+        6 => fs::copy(&one, new(&ending)).map(drop),
+        7 => fs::create_dir(folder.join(format!("empty {number}"))),
+        8 if folder != work => fs::rename(&folder, work.join(format!("renamed {number}"))),
+        _ => {
+            chmod(&one, 0o640);
+            fs::File::open(&one).and_then(|file| {
+                file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(number << 20))
+            })
+        }
+    };
+    done.expect("changed");
+}
+
+/// Each moment with the folder as it was.
+fn days(cluster: &Cluster, work: &Path, seed: u64) -> Vec<(String, State)> {
+    for number in 1..=4 {
+        shoot(&cluster.place("card"), &format!("IMG_{number}"), "Z8", &format!("2021:11:21 14:3{number}:00"));
+    }
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let (mut random, mut moments) = (Seeded::new(seed), Vec::new());
+    for moment in 0..MOMENTS {
+        (0..CHANGES).for_each(|step| change(work, &mut random, 1 + moment * CHANGES + step));
+        // So that the moment can be told by its files.
+        write(work, "notes.txt", format!("day {moment}").as_bytes());
+        let truth = state(work);
+        moments.push((until_moment(cluster, "studio", work, &truth), truth));
+    }
+    moments
+}
+
+#[test]
+fn a_folder_comes_back_as_it_was_at_every_moment() {
+    let seeds = std::env::var_os("SAFELIGHT_MODEL_SEEDS").map_or(vec![5], |_| super::seeds());
+    for seed in seeds {
+        let (mut cluster, work) = studio_and_friend();
+        let moments = days(&cluster, &work, seed);
+        cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smith wedding"]).done();
+        fs::remove_dir_all(cluster.place("card")).expect("formatted");
+        fire(&mut cluster, &[]);
+        let again = cluster.place("again");
+        cluster.ask("new", &words!["config", "working.folder", again]).done();
+        cluster.ask("new", &words!["working", "restore"]).done();
+        assert_eq!(state(&again), moments[moments.len() - 1].1, "seed {seed}: as it last was");
+        for number in [1, 0, 3, 2] {
+            let ((time, truth), to) = (&moments[number], |name| cluster.place(&format!("{name} {number}")));
+            cluster
+                .ask("new", &words!["restore", "--folder", work, "--as-of", time, "--to", to("copy")])
+                .done();
+            assert_eq!(state(&to("copy")), *truth, "seed {seed}: a copy of moment {number}");
+            let drives =
+                words!["salvage", cluster.volume("friend", "nas"), "--phrase-file", cluster.phrase()];
+            cluster
+                .homeless(
+                    &[&drives[..], &words!["--folder", work, "--as-of", time, "--to", to("bare")]].concat(),
+                )
+                .done();
+            assert_eq!(state(&to("bare")), *truth, "seed {seed}: moment {number} from bare drives");
+            cluster.ask("new", &words!["working", "restore", "--as-of", time]).done();
+            assert_eq!(state(&again), *truth, "seed {seed}: back to moment {number}");
+        }
+    }
+}
