@@ -139,13 +139,12 @@ fn a_failed_rehearsal_and_a_full_drive_are_told_and_when_they_are_over() {
     cluster.ingest("studio", &card, "Portraits");
     cluster.until_safe("studio", "Portraits");
     let shard = disk::shards(&cluster.volume("friend", "nas").join("safelight/shards")).remove(0);
-    let sound = std::fs::read(&shard).expect("read");
+    let sound = fs::read(&shard).expect("read");
     webhook(&cluster, "studio", &hook);
     disk::flip(&shard);
     cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).exit(3);
     until_told(&hook, "drill-failed", "begins");
-    cluster
-        .until("friend", "the piece is there again", |_| std::fs::read(&shard).is_ok_and(|now| now == sound));
+    cluster.until("friend", "the piece is there again", |_| fs::read(&shard).is_ok_and(|now| now == sound));
     cluster.until_safe("studio", "Portraits");
     cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).done();
     until_told(&hook, "drill-failed", "over");
