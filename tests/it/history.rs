@@ -158,8 +158,8 @@ fn two_edits_of_one_version_are_both_kept_and_told() {
     until_files(&cluster, "Smith", 5);
     cluster.until("studio", "people are told", |status| warns(status, "two edits"));
     let back = cluster.restore_all("studio", "back", &["--latest"]).join("Smith/DCIM");
-    let mut edits = ["IMG_1.xmp", "IMG_1 (other edit 1).xmp"]
-        .map(|name| fs::read_to_string(back.join(name)).expect(name));
+    let sidecars = tree(&back).into_keys().filter(|name| name.to_string_lossy().ends_with(".xmp"));
+    let mut edits: Vec<_> = sidecars.map(|name| fs::read_to_string(back.join(name)).expect("read")).collect();
     edits.sort();
     assert_eq!(edits, ["edited on the laptop", "edited on the studio"]);
 }

@@ -79,7 +79,9 @@ fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
     until_files(&cluster, "Smith", 24);
 }
 
+/// `.ci/full` runs it.
 #[test]
+#[ignore = "takes a minute of processor time"]
 fn keywords_in_two_thousand_jpegs_raise_no_alarm() {
     let (cluster, work) = studio(2000);
     for path in tree(&work).keys().map(|path| work.join(path)) {

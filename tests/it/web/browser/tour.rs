@@ -48,6 +48,12 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
         .see("The drill passed");
     browser
         .click("Overview")
+        .click("Recover")
+        .click("I need a folder as it was")
+        .see("Go back to")
+        .look("history");
+    browser
+        .click("Overview")
         .see("Last proven")
         .tap("studio")
         .see("Every file comes back from")
