@@ -8,7 +8,7 @@ pub(crate) mod copy;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice};
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice, wall_millis};
 use safelight_core::files::history::{History, latest_at};
 use safelight_engine::Engine;
 use safelight_engine::rights::studio_only;
@@ -32,6 +32,8 @@ use crate::app::App;
 
 /// Under which the store has what came of the last takeover.
 const KEY: &str = "takeover";
+/// Pages show that for 30 days.
+const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
 
 /// Takes over the set-up of another studio.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -58,10 +60,20 @@ pub struct TakeoverDoc {
     pub working_folder: Option<String>,
 }
 
+/// A takeover as it is stored. The JSON of advice has no steps, and pages make buttons of them.
+#[derive(Serialize, Deserialize)]
+struct Kept {
+    at_ms: u64,
+    done: TakeoverDoc,
+    steps: Vec<Vec<Step>>,
+}
+
 impl TakeoverDoc {
-    /// What came of the last takeover on this computer.
+    /// What came of the last takeover on this computer, unless that was long ago.
     pub fn last(store: &Store) -> Option<Self> {
-        store.document(KEY)
+        let Kept { at_ms, mut done, steps } = store.document::<Option<Kept>>(KEY)?;
+        done.to_do.iter_mut().zip(steps).for_each(|(advice, steps)| advice.steps = steps);
+        (wall_millis() < at_ms + SHOWN_MS).then_some(done)
     }
 }
 
@@ -112,7 +124,8 @@ impl Takeover {
         let was_removed =
             engine.core.ask(move |node| node.manifest().members().removed_by(&studio).is_some()).await?;
         apply::all(heir, parts, self.stolen || was_removed, &mut done).await?;
-        let kept = done.clone();
+        let steps = done.to_do.iter().map(|advice| advice.steps.clone()).collect();
+        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps };
         with_store(engine, move |store| {
             succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))
         })

@@ -9,6 +9,7 @@ use safelight_commands::history::{FolderHistory, HistoryDoc};
 use safelight_commands::takeover::TakeoverDoc;
 use safelight_commands::watch::WatchAccept;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
+use safelight_common::Step;
 use safelight_common::units::counted;
 use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_engine::settings::working_folder;
@@ -172,6 +173,9 @@ fn preview(done: &WorkingDoc, page: &Page, from: &str) -> Markup {
     let about = "Nothing has changed yet. What the folder has now stays in the library, or is set aside in the folder.";
     html! {
         (heading(format!("Go back to {}?", moment.local()), about))
+        @if [&changes.added, &changes.replaced, &changes.removed, &changes.set_aside].iter().all(|list| list.is_empty()) {
+            p.card { "No file would change." }
+        }
         (paths("Come back", &changes.added))
         (paths("Become as they were", &changes.replaced))
         (paths("Are taken out of the folder", &changes.removed))
@@ -217,8 +221,11 @@ pub fn never_kept(paths: &[String]) -> Markup {
 /// What this computer took over from the studio that it replaces, and the way to its working folder.
 pub fn taken_over(page: &Page) -> Markup {
     let store = &page.app().store;
-    let Some(done) = TakeoverDoc::last(store).filter(|_| page.may_decide()) else { return html! {} };
+    let Some(mut done) = TakeoverDoc::last(store).filter(|_| page.may_decide()) else { return html! {} };
     let folder = working_folder(store).map(|own| own.display().to_string()).or(done.working_folder.clone());
+    // The form asks for that path.
+    done.to_do
+        .retain(|advice| done.working_folder.is_none() || !advice.steps.contains(&Step::RestoreWorking));
     html! {
         @if let Some(folder) = folder.filter(|_| Goal::of(store).is_some()) {
             section.card { (page.form(REFILL, html! {
