@@ -34,8 +34,8 @@ pub const LINK_FILES: &str = "files of link ";
 const DOCUMENTS: [&str; 5] = [naming::KEY, watches::KEY, landing::folders::KEY, PREDECESSORS, web::WELCOME];
 
 /// Between two looks for changes: this, or so many times as long as writing took. After a failure it is the last.
-const ROUND: Duration = Duration::from_secs(1);
-const ROUND_FACTOR: u32 = 20;
+const ROUND: Duration = Duration::from_millis(500);
+const ROUND_FACTOR: u32 = 2;
 const AGAIN: Duration = Duration::from_secs(10);
 
 /// A set-up, unsealed.
