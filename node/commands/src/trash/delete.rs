@@ -73,7 +73,13 @@ impl Action for Delete {
             .map(|(.., entry)| Content::of(entry))
             .collect();
         let document = discard(engine, found, bodies, (files, bytes)).await?;
-        for (folder, files) in lost_to_histories(engine, contents).await.unwrap_or_default() {
+        let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
+            reporter.notice(format!(
+                "These files may also be in the history of a folder. That could not be checked: {}",
+                failure.message
+            ));
+        });
+        for (folder, files) in lost.unwrap_or_default() {
             reporter.notice(format!(
 "{} also in the history of {folder}. Going back to an earlier day will not bring back what is deleted.",
 counted(files, "of these files is", "of these files are")

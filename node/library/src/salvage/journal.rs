@@ -23,8 +23,10 @@ use crate::restore::filter::Filter;
 pub struct Journal(BTreeMap<HistoryId, (History, BTreeMap<u64, Vec<Change>>)>);
 
 impl Journal {
-    pub fn add(&mut self, page: &[u8]) {
-        let Ok(Page { studio, moments }) = Page::decode(page) else { return };
+    pub fn add(&mut self, page: &[u8], reporter: &Reporter) {
+        let Ok(Page { studio, moments }) = Page::decode(page) else {
+            return reporter.notice("A part of the history cannot be read, so a folder or a shoot's name may come back as it was earlier.");
+        };
         for moment in moments.into_iter().filter(|moment| moment.subject != Subject::Setup) {
             let (history, changes) = self
                 .0

@@ -195,7 +195,7 @@ impl Found {
         for roll in rolls {
             cancelled(reporter)?;
             match self.salvage.catalog(roll) {
-                Ok(catalog) if is_journal(catalog.shoot) => self.journal.add(&catalog.journal),
+                Ok(catalog) if is_journal(catalog.shoot) => self.journal.add(&catalog.journal, reporter),
                 Ok(catalog) => {
                     named.push((catalog.shoot, name_of(&catalog), roll));
                     let moved = |entry: Entry| Some((entry.details.moved_from?, (entry.hash, entry.extents)));
