@@ -4,9 +4,11 @@
 //! every bound is checked before memory is taken for what it promises.
 
 mod details;
+mod extent;
 mod identity;
 
 pub use details::{Details, Position, Sums, Taken};
+pub use extent::{Extent, Inflated};
 pub use identity::{Counts, Identity};
 use prost::Message as _;
 use prost::bytes::Buf as _;
@@ -105,17 +107,6 @@ pub struct Repeat {
     pub source: Option<u64>,
     /// See [`Details::identity`].
     pub identity: Option<Identity>,
-}
-
-/// A run of a file's bytes in the data part of a roll.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Extent {
-    /// Roll that holds them; nothing means the roll of this catalog.
-    pub roll: Option<RollId>,
-    /// Offset in that roll's plaintext stream.
-    pub offset: u64,
-    /// Length in bytes, not 0.
-    pub len: u64,
 }
 
 impl Catalog {
@@ -233,6 +224,11 @@ impl Entry {
         self.raw_path.as_deref().unwrap_or(self.path.as_bytes())
     }
 
+    /// When it was taken in, in milliseconds since 1970; `catalog` is the one that lists it.
+    pub fn ingested_ms(&self, catalog: &Catalog) -> u64 {
+        self.details.ingested_ms.unwrap_or(catalog.ingested_ms)
+    }
+
     /// The same file for another catalog than that of `roll`, where it stands.
     pub fn referred_to(&self, roll: RollId) -> Self {
         let mut entry = self.clone();
@@ -254,11 +250,11 @@ impl Entry {
         for extent in &self.extents {
             let most = if extent.roll.is_none() { data_bytes } else { PART_BYTES_MAX };
             let inside = extent.offset.checked_add(extent.len).is_some_and(|end| end <= most);
-            if extent.len == 0 || !inside {
+            if !extent.is_bounded() || !inside {
                 return false;
             }
             // No overflow: the count of extents and the length of each are bounded.
-            total += extent.len;
+            total += extent.file_bytes();
         }
         total == self.bytes
     }
@@ -289,26 +285,6 @@ impl Entry {
             extents: message.extents.into_iter().map(Extent::from_message).collect::<Result<_, _>>()?,
             details: Details::decode(&message.details, message.bytes),
         })
-    }
-}
-
-impl Extent {
-    /// Where it lies in its roll.
-    pub fn range(&self) -> std::ops::Range<u64> {
-        self.offset..self.offset + self.len
-    }
-
-    fn to_message(self) -> schema::CatalogExtent {
-        let roll = self.roll.map_or_else(Vec::new, |roll| roll.as_bytes().to_vec());
-        schema::CatalogExtent { roll, offset: self.offset, len: self.len }
-    }
-
-    fn from_message(message: schema::CatalogExtent) -> Result<Self, CatalogError> {
-        let roll = match message.roll.as_slice() {
-            [] => None,
-            id => Some(RollId::from_slice(id).map_err(malformed)?),
-        };
-        Ok(Self { roll, offset: message.offset, len: message.len })
     }
 }
 
@@ -397,7 +373,7 @@ mod tests {
 
     fn extents() -> impl Strategy<Value = Vec<Extent>> {
         let extent = (proptest::option::of(any::<[u8; 32]>()), 0u64..1000, 1u64..1000);
-        let extent = extent.prop_map(|(roll, offset, len)| Extent { roll: roll.map(RollId), offset, len });
+        let extent = extent.prop_map(|(roll, offset, len)| Extent::plain(roll.map(RollId), offset, len));
         proptest::collection::vec(extent, 0..5)
     }
 
@@ -445,14 +421,14 @@ mod tests {
 
     #[test]
     fn extents_must_add_up() {
-        let extent = |offset, len| Extent { roll: None, offset, len };
+        let extent = |offset, len| Extent::plain(None, offset, len);
         for (bytes, extents) in [
             (1, vec![]),
             (0, vec![extent(0, 0)]),
             (3, vec![extent(0, 1), extent(1, 1)]),
             (2, vec![extent((1 << 20) - 1, 2)]),
             (2, vec![extent(u64::MAX, 2)]),
-            (2, vec![Extent { roll: Some(RollId([0; 32])), offset: PART_BYTES_MAX, len: 2 }]),
+            (2, vec![Extent::plain(Some(RollId([0; 32])), PART_BYTES_MAX, 2)]),
         ] {
             let error = catalog(vec![entry(bytes, extents)]).to_plain(SHAPE.data_bytes);
             assert_eq!(error, Err(CatalogError::Extents { entry: 0 }));

@@ -100,6 +100,8 @@ pub enum Presence {
     Missing = 1,
     /// People removed it, so it is not put back.
     Removed = 2,
+    /// It was removed to free space, and comes back to this path with its shoot. Version 0.3.0 reads it as removed.
+    Freed = 3,
 }
 
 impl Presence {
@@ -107,6 +109,7 @@ impl Presence {
         match number {
             0 => Self::There,
             1 => Self::Missing,
+            3 => Self::Freed,
             _ => Self::Removed,
         }
     }

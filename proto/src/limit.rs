@@ -64,6 +64,14 @@ pub const REFERENCES: usize = 1024;
 /// Most files of a roll that is packed anew.
 pub const PACKED_FILES: usize = 32_768;
 
+/// Most rolls that one roll joins.
+pub const JOINED_ROLLS: usize = 256;
+/// Most rolls that one tombstone names.
+pub const ERASED_ROLLS: usize = 1024;
+/// Most bytes that one compressed extent gives.
+pub const FRAME_BYTES: u32 = 8 * 1024 * 1024;
+/// What this version says in `head.format`: it understands compressed extents, joins and tombstones.
+pub const FORMAT: u32 = 1;
 /// Longest name of a node, in bytes.
 pub const NAME_BYTES: usize = 64;
 
@@ -116,3 +124,5 @@ const _: () = assert!(FETCH_IDS * 34 < MESSAGE_BYTES);
 const _: () = assert!(REFERENCES * 34 + PACKED_FILES / 8 + 4096 < ADOPTED_BYTES);
 const _: () = assert!(ROLL_FILES <= PACKED_FILES && PACKED_FILES <= ENTRIES_MAX);
 const _: () = assert!(ENTRIES_MAX / 8 + 4096 < ADOPTED_BYTES);
+
+const _: () = assert!(ERASED_ROLLS * 32 + 4096 < ADOPTED_BYTES);

@@ -9,6 +9,7 @@ mod convert;
 mod key;
 mod node;
 mod rule;
+mod tombstone;
 mod verified;
 
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
@@ -17,6 +18,7 @@ use prost::Message;
 pub use adoption::Adopt;
 pub use body::*;
 pub use key::Key;
+pub use tombstone::Tombstone;
 
 use std::sync::Arc;
 

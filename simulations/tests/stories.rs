@@ -12,8 +12,19 @@ use simulations::story::{Act, What, play};
 use simulations::{kept, story};
 
 /// Stories that are short enough for a build that is not optimized.
-const SHORT: [&str; 9] =
-    ["wedding", "fire", "friend", "seeding", "asleep", "waiting", "copies", "silent-drive", "bank-box"];
+const SHORT: [&str; 11] = [
+    "wedding",
+    "fire",
+    "friend",
+    "seeding",
+    "asleep",
+    "waiting",
+    "copies",
+    "silent-drive",
+    "bank-box",
+    "tight",
+    "editing",
+];
 
 fn load(name: &str) -> (PathBuf, Arc<Scenario>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("scenarios/{name}.toml"));

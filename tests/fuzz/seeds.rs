@@ -54,7 +54,7 @@ fn media() -> Vec<Vec<u8>> {
 }
 
 fn catalogs() -> Vec<Vec<u8>> {
-    let extent = |roll, offset| Extent { roll, offset, len: 500 };
+    let extent = |roll, offset| Extent::plain(roll, offset, 500);
     let (file, counts) = (FileId([6; 16]), Counts::default().with(1, 2));
     let identity =
         Identity { file, photo: file, name: b"1.CR3".to_vec(), number: 1, counts, displaces: true };

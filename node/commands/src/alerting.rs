@@ -85,7 +85,7 @@ async fn look(app: &Arc<App>) -> Result<Vec<Parcel>, Failure> {
     // First what fails, then what that means: else a message would call photos safe that were so a moment ago.
     let (peers, mut failing) = app.core.ask(|node| (peers(node), failing(node))).await?;
     failing.extend(app.volumes.ids().iter().filter(|id| app.volumes.has_failed(id)).map(ToString::to_string));
-    let status = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+    let status = status::snapshot(app, status::Shoots::All).await?;
     let Some(me) = peers.iter().find(|peer| peer.node == app.me) else { return Ok(Vec::new()) };
     let picture = Picture {
         status: &status,

@@ -7,6 +7,7 @@ use safelight_library::Library;
 
 use crate::accounts::People;
 use crate::alerts::notifier::Notifier;
+use crate::overview::board::Board;
 use crate::web_server::WebServer;
 
 /// The library, and the state that concerns people. Dereferences to the library.
@@ -16,6 +17,8 @@ pub struct App {
     pub notifier: Arc<Notifier>,
     /// Accounts and sessions of the dashboard.
     pub people: People,
+    /// The verdicts of all shoots.
+    pub board: parking_lot::Mutex<Board>,
     pub web: Arc<dyn WebServer>,
 }
 

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::thin;
 use crate::{
     archive, cards, config, doctor, eject, files, find, history, inbox, invite, landing, links, lockout,
     lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire, rule,
@@ -95,7 +96,7 @@ commands! {
     Drill(drill::Drill),
     Delete(trash::delete::Delete),
     Trash(trash::ListTrash),
-    Inbox(inbox::Inbox),
+    Thin(thin::Thin), Inbox(inbox::Inbox),
     Undelete(trash::undelete::Undelete),
     Lost(lost::DeclareLost),
     VolumeAdd(volume::add::VolumeAdd),

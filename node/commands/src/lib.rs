@@ -53,6 +53,7 @@ pub mod support_bundle;
 pub mod takeover;
 #[cfg(test)]
 mod tests;
+pub mod thin;
 pub mod trash;
 pub mod verify;
 pub mod volume;

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::nodes::{NodeDoc, NodeState};
-use crate::status::{no_shoots, snapshot};
+use crate::status::{Shoots, snapshot};
 
 /// Declares a node or a site lost.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -31,14 +31,14 @@ impl Action for DeclareLost {
         if found.contains(&app.me) {
             return Err(LostError::ItIsThisOne.into());
         }
-        let nodes = snapshot(app, no_shoots).await?.nodes;
+        let nodes = snapshot(app, Shoots::None).await?.nodes;
         let is_found = |node: &NodeDoc| found.iter().any(|id| id.to_string() == node.id);
         if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.core.settle(Event::Say(bodies)).await?;
-        let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let after = snapshot(app, Shoots::All).await?;
         let lost = after.nodes.into_iter().filter(is_found).collect();
         Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::nodes::NodesDoc;
-use crate::status::{no_shoots, snapshot};
+use crate::status::{Shoots, snapshot};
 
 /// Declares that a node stands at its own site from now on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -30,7 +30,7 @@ impl Action for Moved {
             return Err(MovedError::IsAtItsPlace { node: self.node }.into());
         }
         app.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
-        let mut nodes = snapshot(app, no_shoots).await?.nodes;
+        let mut nodes = snapshot(app, Shoots::None).await?.nodes;
         nodes.retain(|node| node.id == id.to_string());
         Ok(Outcome::done(NodesDoc { nodes }))
     }

@@ -99,7 +99,7 @@ impl Action for NotifyTest {
         if ways.is_empty() {
             return Err(self.name.map_or_else(|| NotifyError::NoWays.into(), |name| no_such_way(app, name)));
         }
-        let look = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let look = status::snapshot(app, status::Shoots::All).await?;
         let (me, safe) = (app.me, is_all_safe(&look));
         let from = app.core.ask(move |node| node.name_of(&me)).await?;
         let tests = ways.iter().map(|way| test(app, way, &from, safe));

@@ -8,10 +8,11 @@ use safelight_library::browse::thumbnails::sheets;
 use safelight_library::destination::RestoreTarget;
 use safelight_library::listing::{Listed, shown};
 use safelight_library::restore::error::RestoringError;
+use safelight_library::restore::files::parts;
+use safelight_library::restore::slices::Slice;
 use safelight_library::restore::target::Target;
 use safelight_library::restore::work::Work;
-use safelight_proto::catalog::Extent;
-use safelight_proto::id::{Hash, RollId};
+use safelight_proto::id::Hash;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -68,8 +69,8 @@ impl Action for Previews {
             }
         }
         for file in &large {
-            let Some((roll, at)) = embedded(file) else { continue };
-            write(&target, file.path, work.bytes(roll, at.range()).await?, &mut done).await?;
+            let Some(slice) = embedded(file) else { continue };
+            write(&target, file.path, work.slice(slice).await?, &mut done).await?;
             work.tally.file();
         }
         blocking(move || target.finish()).await.map_err(unwritten)?;
@@ -78,10 +79,10 @@ impl Action for Previews {
 }
 
 /// Where the preview inside a RAW lies.
-fn embedded(file: &Listed<'_>) -> Option<(RollId, Extent)> {
+fn embedded(file: &Listed<'_>) -> Option<Slice> {
     let (offset, len) = file.entry().details.embedded.filter(|(_, len)| *len <= MAX_EMBEDDED_BYTES)?;
-    let first = file.entry().extents.first().filter(|first| offset + len <= first.len)?;
-    Some((first.roll.unwrap_or(file.places[0].roll), Extent { offset: first.offset + offset, len, ..*first }))
+    let places = file.places.iter().map(|place| parts(place.roll, place.entry)).collect();
+    Some(Slice { places, range: offset..offset + len, hash: None })
 }
 
 async fn write(

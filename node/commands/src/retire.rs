@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
-use crate::status::{no_shoots, snapshot};
+use crate::status::{Shoots, snapshot};
 use crate::volumes::VolumesDoc;
 
 /// Lets a node leave, once it is emptied.
@@ -50,7 +50,7 @@ pub(crate) async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: boo
 }
 
 pub async fn chosen(app: &Arc<App>, chosen: &BTreeSet<VolumeId>) -> Result<Outcome<VolumesDoc>, Failure> {
-    let mut volumes = snapshot(app, no_shoots).await?.volumes;
+    let mut volumes = snapshot(app, Shoots::None).await?.volumes;
     volumes.retain(|volume| chosen.iter().any(|id| id.to_string() == volume.id));
     Ok(Outcome::done(VolumesDoc { volumes }))
 }

@@ -23,7 +23,7 @@ impl Action for Shoots {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ShootsDoc>, Failure> {
-        let status = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let status = status::snapshot(app, status::Shoots::All).await?;
         let summaries = summaries(&app.library, list_shoots(&app.engine).await?).await?;
         let mut summaries: BTreeMap<_, _> =
             summaries.into_iter().map(|(shoot, summary)| (shoot.name, summary)).collect();

@@ -1,6 +1,7 @@
 //! Starts and stops a node: the engine, then the library, then alerts.
 
 use crate::takeover;
+use crate::thin;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -42,8 +43,9 @@ impl RunningApp {
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
-        let app = Arc::new(App { library, notifier, people, web: web.clone() });
+        let app = Arc::new(App { library, notifier, people, board: Default::default(), web: web.clone() });
         workers::spawn(&mut running.tasks, &app.library);
+        running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
         Ok((Self { app, running }, web))

@@ -6,13 +6,14 @@ use safelight_common::{Advice, Failure, Outcome, Reporter, Verdict};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
-use safelight_library::shoots::{self, ShootView, guess_shoot};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
+pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::{home, journal, library, warnings};
 
@@ -30,14 +31,9 @@ impl Action for Status {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<StatusDoc>, Failure> {
         let reporter = reporter.clone();
         let document = match self.shoot {
-            None => snapshot(app, |shoots| Ok(shoots.to_vec())).await?,
+            None => snapshot(app, Shoots::All).await?,
             Some(text) => {
-                let stored = snapshot_of_stored(app, move |shoots| {
-                    let shoot = guess_shoot(shoots, &text)?;
-                    shoots::report_guess(&shoot, &text, &reporter);
-                    Ok(vec![shoot])
-                });
-                let stored = stored.await?;
+                let stored = snapshot_of_stored(app, Shoots::Named(text, reporter)).await?;
                 let name = stored.shoots.first().and_then(|shoot| shoot.name.clone()).unwrap_or_default();
                 with_backlog(stored, app.backlog.document(Some(&name)))
             }
@@ -46,28 +42,18 @@ impl Action for Status {
     }
 }
 
-pub fn no_shoots(_: &[ShootView]) -> Result<Vec<ShootView>, Failure> {
-    Ok(Vec::new())
-}
-
-/// The library as it stands, with the shoots that `choose` picks.
-pub async fn snapshot(
-    app: &Arc<App>,
-    choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
-) -> Result<StatusDoc, Failure> {
+/// The library as it stands.
+pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a file which is stored meanwhile counts on one side at least.
     let backlog = app.backlog.document(None);
-    Ok(with_backlog(snapshot_of_stored(app, choose).await?, backlog))
+    Ok(with_backlog(snapshot_of_stored(app, shoots).await?, backlog))
 }
 
 pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
     StatusDoc { verdict: stored.verdict.max(not_backed_up.verdict()), not_backed_up, ..stored }
 }
 
-pub(crate) async fn snapshot_of_stored(
-    app: &Arc<App>,
-    choose: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure> + Send + 'static,
-) -> Result<StatusDoc, Failure> {
+pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a received file which is stored meanwhile is warned of or judged.
     let landing = app.landing.warnings();
     catalogs::measure_deleted(&app.engine).await?;
@@ -75,8 +61,7 @@ pub(crate) async fn snapshot_of_stored(
     let local = local_state(app);
     let asked = app.core.ask(move |node| {
         let home = worker.home.look(worker.core.is_held_up());
-        library::status(node, &worker.names, worker.reading_key.as_ref(), &local, choose)
-            .map(|document| home::tell(document, home))
+        library::status(node, &worker, &local, shoots).map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
     document.verdict = document.verdict.max(app.crashes.verdict());

@@ -50,7 +50,7 @@ impl Action for SupportBundle {
         });
         let may_name_files = || [app.watches.warnings(), app.landing.warnings()].concat();
         let mut naming_files = may_name_files();
-        let mut status = status::snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let mut status = status::snapshot(app, status::Shoots::All).await?;
         naming_files.extend(may_name_files());
         status.warnings.retain(|warning| !naming_files.contains(warning));
         status.not_backed_up.named.clear();

@@ -1,5 +1,6 @@
 //! `working`: how the working folder stands, and what becomes of files that are missing there.
 
+use std::collections::BTreeMap;
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -14,12 +15,15 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::back::{ChangesDoc, go_back, preview};
 use safelight_library::folders::refill::{Goal, Refilled, inherit, refill};
 use safelight_library::listing::as_of::AsOf;
+use safelight_library::listing::shown;
 use safelight_library::naming::Rules;
+use safelight_library::shoots::find_shoot;
 use safelight_library::shoots::{guess_shoot, list_shoots, title};
 use safelight_library::tally::FileTally;
 use safelight_library::watches::{WatchState, WatchTarget};
 use safelight_library::working::WorkingError;
 use safelight_library::working::fill::{CopiedDoc, WorkingCopy};
+use safelight_library::working::free::{FreedDoc, free};
 use safelight_library::working::plan::WorkingCopyOptions;
 use safelight_store::db::working::{Presence, WorkingFile};
 use schemars::JsonSchema;
@@ -48,6 +52,14 @@ pub enum WorkingStep {
     Shoot(String),
     /// Puts back the missing files, or takes the folder back to a moment.
     Restore(WorkingRestore),
+    /// Removes the files of safe shoots, to free their room.
+    Free {
+        /// By name or id.
+        shoots: Vec<String>,
+        /// Only says what would be removed.
+        #[serde(default)]
+        dry_run: bool,
+    },
 }
 
 /// Without a time or a computer it puts back the missing files. After an alarm it goes back to the last good moment.
@@ -88,6 +100,9 @@ pub struct WorkingDoc {
     /// Caches and litter that the folder had, and that were never kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// What freeing space has removed, or would.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub freed: Option<FreedDoc>,
 }
 
 impl Action for Working {
@@ -97,15 +112,25 @@ impl Action for Working {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WorkingDoc>, Failure> {
         let folder = working_folder(&app.store).ok_or(WorkingError::NoWorkingFolder)?;
         inherit(app).await?;
-        let (mut done, mut changes) = (Refilled::default(), None);
+        if self.first.is_some() {
+            app.watches.send_gathered().await;
+        }
+        let (mut done, mut changes, mut freed) = (Refilled::default(), None, None);
         // Who asks for one shoot or for a preview knows that files are missing.
         let wants_all = !matches!(
             self.first,
-            Some(WorkingStep::Shoot(_) | WorkingStep::Restore(WorkingRestore { dry_run: true, .. }))
+            Some(
+                WorkingStep::Shoot(_)
+                    | WorkingStep::Free { .. }
+                    | WorkingStep::Restore(WorkingRestore { dry_run: true, .. })
+            )
         );
         let alarm = Alarm::of(&app.store, &folder).filter(|alarm| !alarm.is_accepted);
         match self.first {
             None => {}
+            Some(WorkingStep::Free { shoots, dry_run }) => {
+                freed = Some(free_shoots(&app.library, &shoots, dry_run, reporter).await?)
+            }
             Some(WorkingStep::ForgetMissing) => forget_missing(app).await?,
             Some(WorkingStep::RestoreMissing) => {
                 (changes, done) = WorkingRestore::default().run(&app.library, alarm, reporter).await?
@@ -131,7 +156,7 @@ impl Action for Working {
         let (folder, Refilled { copied, left_out }) = (folder.display().to_string(), done);
         Ok(Outcome::judged(
             is_well,
-            WorkingDoc { folder, files, bytes, missing, problem, tally, copied, changes, left_out },
+            WorkingDoc { folder, files, bytes, missing, problem, tally, copied, changes, left_out, freed },
         ))
     }
 }
@@ -152,7 +177,7 @@ impl WorkingRestore {
         let as_of = self.as_of.or(alarm.filter(|_| self.from.is_none()).map(|alarm| alarm.last_good));
         if as_of.is_none() && self.from.is_none() {
             if !self.dry_run {
-                return Ok((None, refill(library, &turn, reporter).await?));
+                return Ok((None, refill(library, Vec::new(), &turn, reporter).await?));
             }
             let added = files(library, Presence::Missing)
                 .await?
@@ -211,6 +236,48 @@ async fn forget_missing(library: &Library) -> Result<(), Failure> {
     Goal::keep(library, None).await
 }
 
+/// Frees nothing unless every one of the shoots is safe on drives that answered lately.
+async fn free_shoots(
+    library: &Arc<Library>,
+    shoots: &[String],
+    dry_run: bool,
+    reporter: &Reporter,
+) -> Result<FreedDoc, Failure> {
+    let (all, there, mut chosen, mut kept) = (
+        list_shoots(&library.engine).await?,
+        files(library, Presence::There).await?,
+        BTreeMap::new(),
+        Vec::new(),
+    );
+    for text in shoots {
+        let (shoot, members) = (find_shoot(&all, text)?, Members::of(library, text).await?);
+        let (lists, is_shown) = (local_catalogs(&library.engine, &shoot.rolls).await?, shown(&shoot));
+        if !library
+            .core
+            .ask(move |node| !node.is_behind() && shoot.find(node, &node.visible_drives()).may_format)
+            .await?
+        {
+            return Err(WorkingError::NotSafeYet { shoot: members.name }.into());
+        }
+        let entries = lists.iter().flat_map(|(roll, list)| {
+            (0..).zip(&list.entries).map(move |(place, entry)| (roll, place, entry))
+        });
+        let safe: HashSet<_> =
+            entries.filter(|(roll, place, _)| is_shown(roll, *place)).map(|(.., entry)| entry.hash).collect();
+        for file in there.iter().filter(|file| members.has(file)) {
+            match safe.contains(&file.content.hash) {
+                true => drop(chosen.insert(&file.path, file.clone())),
+                false => {
+                    kept.push(format!("{}: the shoot does not have it", String::from_utf8_lossy(&file.path)))
+                }
+            }
+        }
+    }
+    let mut freed = free(library, chosen.into_values().collect(), dry_run, reporter).await?;
+    freed.kept.extend(kept);
+    Ok(freed)
+}
+
 /// First the missing files, to their paths; then all that the shoot has besides.
 async fn restore_shoot(
     library: &Arc<Library>,
@@ -218,7 +285,8 @@ async fn restore_shoot(
     reporter: &Reporter,
 ) -> Result<Vec<CopiedDoc>, Failure> {
     let shoot = Members::of(library, text).await?;
-    let mut copied = refill(library, &|file| shoot.has(file).then_some(0), reporter).await?.copied;
+    let freed = files(library, Presence::Freed).await?.into_iter().filter(|file| shoot.has(file)).collect();
+    let mut copied = refill(library, freed, &|file| shoot.has(file).then_some(0), reporter).await?.copied;
     if copied.iter().all(|copy| copy.problem.is_none()) {
         let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
         let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;

@@ -141,6 +141,7 @@ impl Library {
                 files: 100,
                 bytes: SHARD * 4,
                 replaces: None,
+                joins: Vec::new(),
             }),
             Body::Coding(Coding {
                 roll,

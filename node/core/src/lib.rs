@@ -21,6 +21,9 @@ pub mod code;
 /// The write path: encrypts and encodes files into shards.
 pub mod ingest;
 
+/// Compression of what pays.
+pub mod frame;
+
 /// Files, their versions and names, and folders at any moment.
 pub mod files;
 /// The read path: decodes and decrypts shards into files.

@@ -323,6 +323,7 @@ impl Permission {
             Body::Founding(_) | Body::Admit(_) | Body::Delegate(_) | Body::Remove(_) => false,
             Body::Rule(_)
             | Body::Grace(_)
+            | Body::Tombstone(_)
             | Body::Trash(_)
             | Body::Packed(_)
             | Body::Drill(_)

@@ -1,5 +1,6 @@
 //! The handle that ingest, browsing and the library's workers share.
 
+use crate::ingest::versions::RecentChunks;
 use crate::shoots::load_names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -38,6 +39,9 @@ pub struct Library {
     pub setup_problem: parking_lot::Mutex<Option<String>>,
     /// For files that are needed for a moment.
     pub(crate) scratch: PathBuf,
+    /// For edits that wait to go into one roll.
+    pub(crate) gathered: PathBuf,
+    pub(crate) recent_chunks: RecentChunks,
     pub(crate) on_card_stored: Box<dyn Fn(StoredCard) + Send + Sync>,
 }
 
@@ -75,6 +79,8 @@ impl Library {
             conflicts: Default::default(),
             setup_problem: Default::default(),
             scratch,
+            gathered: home.gathered(),
+            recent_chunks: RecentChunks::default(),
             on_card_stored: Box::new(on_card_stored),
         }))
     }

@@ -1,10 +1,12 @@
 //! Fills the index of known files from catalogs as they come in, on a node that can read them. People are told from it how
 //! large a shoot is: records say that rounded up.
 
+use safelight_core::node::Node;
 use safelight_proto::journal::is_journal;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use std::time::Instant;
 
 use safelight_common::{Failure, blocking, catch_panic};
 use safelight_engine::Engine;
@@ -15,6 +17,8 @@ use safelight_store::db::files::KnownFile;
 
 /// New catalogs are looked for this often.
 const ROUND: Duration = Duration::from_secs(3);
+/// And no sooner than after so many times as long as the last look took.
+const ROUND_FACTOR: u32 = 100;
 
 /// Keeps the index until the node stops. A vault has none.
 pub async fn run(engine: Arc<Engine>) {
@@ -25,35 +29,25 @@ pub async fn run(engine: Arc<Engine>) {
     let Ok(mut done) = blocking(move || store.indexed_catalogs()).await else {
         return tracing::error!("the index of known files cannot be read; files are taken in again");
     };
-    loop {
-        let (known, worker) = (done.clone(), Arc::clone(&engine));
-        let fresh = engine
-            .core
-            .ask(move |node| {
-                let manifest = node.manifest();
-                let rolls = manifest.rolls().map(|(roll, _)| roll);
-                // What is taken back from the trash is met again in a later round.
-                let is_known =
-                    |roll: &Roll| known.contains(&roll.catalog_hash) && worker.names.is_exact(roll);
-                let fresh =
-                    |roll: &&Roll| !is_journal(roll.shoot) && !is_known(roll) && !manifest.is_trashed(roll);
-                let fresh: Vec<Roll> = rolls.filter(fresh).cloned().collect();
-                let gone = manifest.rolls().map(|(roll, _)| (roll.roll, roll.catalog_hash));
-                let gone =
-                    gone.filter(|(roll, catalog)| node.time_left(roll) == Some(0) && known.contains(catalog));
-                (fresh, gone.collect::<BTreeMap<RollId, Hash>>())
-            })
-            .await;
-        let Ok((fresh, gone)) = fresh else { return };
+    // The core's serial when nothing was left to do.
+    let mut idle_at = None;
+    while let Ok(serial) = engine.core.ask(|node| node.serial()).await {
+        if idle_at == Some(serial) {
+            tokio::time::sleep(ROUND).await;
+            continue;
+        }
+        let (known, worker, begun) = (done.clone(), Arc::clone(&engine), Instant::now());
+        let Ok((fresh, gone)) = engine.core.ask(move |node| compare(node, &worker, known)).await else {
+            return;
+        };
+        idle_at = (fresh.is_empty() && gone.is_empty()).then_some(serial);
+        let rest = ROUND.max(begun.elapsed() * ROUND_FACTOR);
         if !gone.is_empty() && !engine.home.is_full() {
-            for catalog in gone.values() {
-                done.remove(catalog);
-            }
-            let store = Arc::clone(&engine.store);
-            if let Err(error) =
-                blocking(move || store.forget_files(&gone).and_then(|()| store.shrink())).await
-            {
-                tracing::warn!("erased files stay in the index of known files until the next start: {error}");
+            done.retain(|catalog| !gone.contains(catalog));
+            if let Err(failure) = forget(&engine, gone).await {
+                tracing::warn!(
+                    "erased files stay in the index of known files until the next start: {failure}"
+                );
             }
         }
         // It can wait until there is room for it.
@@ -65,8 +59,34 @@ pub async fn run(engine: Arc<Engine>) {
                 done.insert(hash);
             }
         }
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(rest).await;
     }
+}
+
+fn is_erased(node: &Node, roll: &RollId) -> bool {
+    node.time_left(roll) == Some(0) || node.manifest().body(roll).is_none()
+}
+
+/// The rolls that are to be indexed, and those of the `known` catalogs whose rolls are erased.
+fn compare(node: &Node, engine: &Engine, mut known: BTreeSet<Hash>) -> (Vec<Roll>, BTreeSet<Hash>) {
+    let (manifest, mut fresh) = (node.manifest(), Vec::new());
+    for (roll, _) in
+        manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot) && !is_erased(node, &roll.roll))
+    {
+        let is_known = known.remove(&roll.catalog_hash) && engine.names.is_exact(roll);
+        // What is taken back from the trash is met again in a later round.
+        fresh.extend((!is_known && !manifest.is_trashed(roll)).then(|| roll.clone()));
+    }
+    (fresh, known)
+}
+
+async fn forget(engine: &Engine, catalogs: BTreeSet<Hash>) -> Result<(), Failure> {
+    let store = Arc::clone(&engine.store);
+    let rolls = blocking(move || store.indexed_rolls()).await?;
+    let erased =
+        engine.core.ask(move |node| rolls.into_iter().filter(|roll| is_erased(node, roll)).collect()).await?;
+    let store = Arc::clone(&engine.store);
+    Ok(blocking(move || store.forget_files(&erased, &catalogs).and_then(|()| store.shrink())).await?)
 }
 
 /// Indexes all catalogs that are here, for who cannot wait for the next round.

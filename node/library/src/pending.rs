@@ -1,6 +1,7 @@
 //! Bytes that other nodes still wait for.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
@@ -45,4 +46,18 @@ fn waits(node: &Node, peer: &NodeId, shard: &Shard) -> bool {
     let there = holdings.get(&shard.coding).and_then(|held| held.get(volume));
     let there = there.is_some_and(|indexes| indexes.contains(&shard.index));
     manifest.host_of(volume) == Some(*peer) && !(there && manifest.believed(&shard.roll, volume))
+}
+
+/// Tells whether a transfer goes on, by figures that change while it does.
+#[derive(Default)]
+pub struct Motion(Option<([u64; 2], Instant)>);
+
+impl Motion {
+    /// Pulls that failed are tried again within a minute.
+    const PATIENCE: Duration = Duration::from_secs(75);
+
+    pub fn goes_on(&mut self, figures: [u64; 2]) -> bool {
+        self.0.take_if(|(last, _)| *last != figures);
+        self.0.get_or_insert((figures, Instant::now())).1.elapsed() < Self::PATIENCE
+    }
 }

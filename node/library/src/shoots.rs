@@ -7,7 +7,7 @@ use safelight_common::{Advice, Failure, Reporter, Verdict, blocking};
 use safelight_core::event::Event;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
-use safelight_core::place::{Risks, RollView, library_verdict};
+use safelight_core::place::{RollView, library_verdict};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, Renamed, normal_name};
@@ -21,7 +21,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::remedy::advise;
-use crate::risk::{self, RiskDoc};
+use crate::risk::RiskDoc;
 use crate::spelling::{contains_loosely, is_same};
 
 /// Shoots that are offered to somebody who typed a part of a name.
@@ -130,9 +130,19 @@ pub fn shoots_of(
     key: Option<&ReadingKey>,
     wanted: impl Fn(&Roll) -> bool,
 ) -> Vec<ShootView> {
+    shoots_among(node, names, key, node.manifest().rolls().map(|(roll, _)| roll).filter(|roll| wanted(roll)))
+}
+
+/// The shoots that these rolls make, which are sorted by id.
+pub fn shoots_among<'a>(
+    node: &Node,
+    names: &Names,
+    key: Option<&ReadingKey>,
+    rolls: impl Iterator<Item = &'a Roll>,
+) -> Vec<ShootView> {
     let manifest = node.manifest();
     let mut by_id: BTreeMap<ShootId, (Option<String>, Vec<Roll>)> = BTreeMap::new();
-    for (roll, _) in manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot) && wanted(roll)) {
+    for roll in rolls.filter(|roll| !is_journal(roll.shoot)) {
         let slot = by_id.entry(roll.shoot).or_default();
         slot.0 = slot.0.take().or_else(|| names.of(manifest.library(), roll, key));
         slot.1.push(Roll { bytes: names.bytes(roll), ..roll.clone() });
@@ -260,8 +270,9 @@ impl ShootView {
         node.find(sight, &self.rule, self.name.as_deref(), &node.rolls_with_references(&self.ids))
     }
 
-    /// What `status` says of it, where `rolls` are its own and all they refer to, and that was `found` of them.
-    pub fn document(&self, node: &Node, found: &Finding, rolls: &[RollView], risks: &mut Risks) -> ShootDoc {
+    /// What `status` says of it, where `rolls` are its own and all they refer to, and that was `found` of them. Its risk depends on
+    /// the rest of the library, and is left out.
+    pub fn document(&self, node: &Node, found: &Finding, rolls: &[RollView]) -> ShootDoc {
         let judgement = &found.judgement;
         let standing = &judgement.standing;
         ShootDoc {
@@ -292,7 +303,7 @@ impl ShootView {
             remedy: judgement.remedy.as_ref().map(advise),
             readable_now: found.readable_now,
             safe_without_silent: found.safe_without_silent,
-            risk: risks.of(rolls).map(risk::of_shoot),
+            risk: None,
         }
     }
 

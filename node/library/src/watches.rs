@@ -1,8 +1,10 @@
 //! Watched folders and cards: their settings, and how each fares.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use safelight_common::units::counted;
@@ -12,6 +14,7 @@ use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
+use tokio::sync::watch;
 
 use crate::backlog::Backlog;
 use crate::naming::template::Template;
@@ -20,6 +23,8 @@ use crate::tally::{Fate, FileTally};
 /// Most folders that one node watches.
 pub const MAX_WATCHED: usize = 64;
 
+/// How long gathered edits are waited for.
+const SENDING: Duration = Duration::from_secs(30);
 /// Under which [`WatchSettings`] stands in the store.
 pub const KEY: &str = "watching";
 
@@ -131,11 +136,24 @@ pub struct Watches {
     pub(crate) working_round: tokio::sync::Mutex<()>,
     /// Rung when something else is to be watched.
     pub bell: Notify,
+    /// Changes when somebody waits for the edits that are gathered.
+    pub(crate) hurry: watch::Sender<()>,
+    /// The folders that have such edits.
+    pub(crate) gathering: watch::Sender<BTreeSet<PathBuf>>,
 }
 
 impl Watches {
     pub(crate) fn course(&self, subject: &WatchTarget) -> WatchState {
         self.courses.lock().get(subject).cloned().unwrap_or_default()
+    }
+
+    /// Has the gathered edits taken in now, and waits for that. Those that cannot be stay in the backlog.
+    pub async fn send_gathered(&self) {
+        let mut gathering = self.gathering.subscribe();
+        self.hurry.send_replace(());
+        if tokio::time::timeout(SENDING, gathering.wait_for(BTreeSet::is_empty)).await.is_err() {
+            tracing::debug!("some edits are still only on this computer");
+        }
     }
 
     /// Notes how many files are still missing in the working folder.

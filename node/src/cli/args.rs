@@ -14,7 +14,7 @@ use super::{
     config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite, invite_answer,
     join, kit, landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan,
     previews, recover, rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots,
-    status, support_bundle, takeover, trash, values, verify, volume, volumes, watch, working,
+    status, support_bundle, takeover, thin, trash, values, verify, volume, volumes, watch, working,
 };
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
@@ -111,6 +111,8 @@ pub enum Verb {
     Versions(files::VersionsArgs),
     /// List the folders that can come back as they were, and their moments
     History(history::HistoryArgs),
+    /// Thin out old versions, or see what that would gain
+    Thin(thin::ThinArgs),
     /// Find photos by name, date, camera or where they were taken
     Find(find::FindArgs),
     /// Write small JPEGs of a shoot, to look through it at once
@@ -228,6 +230,7 @@ impl Verb {
             Self::Verify(args) => verify::verify(args, global),
             Self::Drill(args) => args.drill(global),
             Self::Delete(args) => trash::delete(args, global),
+            Self::Thin(args) => thin::thin(args, global),
             Self::Trash => trash::trash(global),
             Self::Inbox(args) => args.inbox(global),
             Self::Undelete(args) => trash::undelete(args, global),

@@ -10,7 +10,7 @@ use super::args::Cli;
 const GROUPS: [(&str, &str); 7] = [
     ("Every day", "open ingest eject status shoots files find send restore working delete undelete"),
     ("Setting up", "demo setup init run service invite invite-answer join joining-id kit"),
-    ("More about photos", "shoot versions history previews links trash inbox watch landing naming"),
+    ("More about photos", "shoot versions history thin previews links trash inbox watch landing naming"),
     ("Computers and drives", "nodes volumes volume plan moved retire"),
     ("Checks", "doctor verify drill phrase support-bundle"),
     ("After a loss or theft", "recover takeover salvage lost remove rekey lockout"),

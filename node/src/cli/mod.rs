@@ -62,6 +62,7 @@ mod table;
 mod takeover;
 #[cfg(test)]
 mod tests;
+mod thin;
 mod trash;
 mod values;
 mod verify;

@@ -9,6 +9,7 @@ use safelight_common::units::{bytes, counted, plain};
 use safelight_library::folders::back::ChangesDoc;
 use safelight_library::watches::missing_question;
 use safelight_library::working::fill::CopiedDoc;
+use safelight_library::working::free::FreedDoc;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -41,6 +42,15 @@ enum WorkingVerb {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Free up space: remove the files of safe shoots from it, after comparing them with the library
+    Free {
+        /// The shoots, by name or id
+        #[arg(value_name = "SHOOT", required = true, value_parser = values::shoot, add = complete::shoots())]
+        shoots: Vec<String>,
+        /// Only show what would be removed
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// Say that you removed the missing files on purpose; the library keeps them
     Forget,
 }
@@ -51,6 +61,7 @@ pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         WorkingVerb::Restore { first, time, from, dry_run, .. } => {
             WorkingStep::Restore(WorkingRestore { first, as_of: time.as_of, from, dry_run })
         }
+        WorkingVerb::Free { shoots, dry_run } => WorkingStep::Free { shoots, dry_run },
         WorkingVerb::Forget => WorkingStep::ForgetMissing,
     });
     let is_preview = matches!(first, Some(WorkingStep::Restore(WorkingRestore { dry_run: true, .. })));
@@ -87,9 +98,21 @@ fn went_back(changes: &ChangesDoc) -> String {
     text + &paths(UNAVAILABLE, &changes.unavailable)
 }
 
+fn freed(freed: &FreedDoc) -> String {
+    let (files, size) = (counted(freed.files, "file", "files"), bytes(freed.bytes));
+    paths("These stay", &freed.kept)
+        + &match freed.dry_run {
+            true => format!("That would remove {files} and free {size}. Nothing was changed.\n"),
+            false => format!(
+                "Removed {files}, which frees {size}. The library keeps them.\nTo bring them back to where they were: safelight working restore SHOOT\n"
+            ),
+        }
+}
+
 fn page(working: &WorkingDoc) -> String {
     let mut text: String =
         working.changes.iter().map(went_back).chain(working.copied.iter().map(copied)).collect();
+    text.extend(working.freed.iter().map(freed));
     text += &never_kept(&working.left_out);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use std::{env, process};
 
 use safelight_commands::App;
-use safelight_commands::status::{no_shoots, snapshot};
+use safelight_commands::status::{Shoots, snapshot};
 use safelight_common::{Verdict, blocking};
 use safelight_platform::service::notify;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
@@ -41,7 +41,7 @@ pub async fn keep_told(app: Arc<App>, api: PathBuf) {
             tell(&socket, "WATCHDOG=1".into()).await;
         }
         // A drive that hangs keeps nobody waiting for the sign of life.
-        if let Ok(Ok(document)) = timeout(PATIENCE, snapshot(&app, no_shoots)).await {
+        if let Ok(Ok(document)) = timeout(PATIENCE, snapshot(&app, Shoots::None)).await {
             tell(&socket, format!("STATUS={}", words(document.verdict))).await;
         }
     }

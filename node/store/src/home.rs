@@ -38,6 +38,8 @@ const CACHE: &str = "cache";
 const LANDING: &str = "landing";
 /// Copies of editing programs' catalogs, while they are taken in.
 const SCRATCH: &str = "scratch";
+/// Copies of edits, until they are taken in together.
+const GATHERED: &str = "gathered";
 /// The catalog blobs of every roll.
 const CATALOGS: &str = "catalogs";
 
@@ -233,6 +235,11 @@ impl Home {
     /// The folder of files that are needed for a moment.
     pub fn scratch(&self) -> PathBuf {
         self.dir.join(SCRATCH)
+    }
+
+    /// The folder of edits that wait to be taken in.
+    pub fn gathered(&self) -> PathBuf {
+        self.dir.join(GATHERED)
     }
 
     /// The folder of catalog blobs.

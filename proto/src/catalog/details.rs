@@ -45,6 +45,8 @@ pub struct Details {
     pub source: Option<u64>,
     /// Nothing where such a version or a vault wrote it.
     pub identity: Option<Identity>,
+    /// When it was taken in, where its roll was joined from others.
+    pub ingested_ms: Option<u64>,
 }
 
 /// Checksums that other programs ask for.
@@ -102,7 +104,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 242;
+    const NUMBERS_BYTES: usize = 254;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES;
 
@@ -142,6 +144,7 @@ impl Details {
             moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
             is_edit: self.is_edit,
             source: self.source,
+            ingested_ms: self.ingested_ms,
             identity: self.identity.as_ref().map(Identity::to_message),
             moved_from_place: self.moved_from.map_or(0, |(_, place)| place),
         };
@@ -153,7 +156,9 @@ impl Details {
         let is_near = |seconds: i64| seconds.unsigned_abs() <= FARTHEST_SECONDS;
         let taken = told.taken_ms.filter(|ms| is_near(ms / 1000) && is_near(told.shift_seconds));
         let is_inside = |(offset, len): &(u64, u64)| *len > 0 && offset.saturating_add(*len) <= file_bytes;
-        let is_small = |at: &Extent| (1..=THUMBNAIL_BYTES).contains(&at.len) && at.offset < PART_BYTES_MAX;
+        let is_small = |at: &Extent| {
+            (1..=THUMBNAIL_BYTES).contains(&at.len) && at.offset < PART_BYTES_MAX && at.inflated.is_none()
+        };
         Self {
             sums: told.crc32.zip(told.xxh64).map(|(crc32, xxh64)| Sums { crc32, xxh64 }),
             taken: taken.map(|clock_ms| Taken {
@@ -178,6 +183,7 @@ impl Details {
             card: bounded(&told.card),
             is_edit: told.is_edit,
             source: told.source,
+            ingested_ms: told.ingested_ms,
             identity: told.identity.and_then(Identity::from_message),
             moved_from: RollId::from_slice(&told.moved_from_roll)
                 .ok()
@@ -214,9 +220,11 @@ mod tests {
             orientation: Some(8),
             position: Position::from_degrees(-90.0, -180.0),
             embedded: Some((1 << 60, 1 << 60)),
+            ingested_ms: Some(u64::MAX),
             thumbnail: Some(Extent {
                 roll: Some(RollId([1; 32])),
                 offset: PART_BYTES_MAX - 1,
+                inflated: None,
                 len: THUMBNAIL_BYTES,
             }),
             client: text.clone(),
@@ -251,7 +259,7 @@ mod tests {
     fn what_cannot_be_is_left_out() {
         assert_eq!(Details::decode(&[0xff; 9], 0), Details::default());
         let taken = Some(Taken { clock_ms: i64::MIN, ..Taken::default() });
-        let thumbnail = Some(Extent { roll: None, offset: u64::MAX, len: 9 });
+        let thumbnail = Some(Extent::plain(None, u64::MAX, 9));
         let read = Details::decode(&Details { taken, thumbnail, ..longest() }.encode(), 5);
         assert_eq!(read, Details { taken: None, thumbnail: None, embedded: None, ..longest() });
     }

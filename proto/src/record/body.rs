@@ -1,8 +1,9 @@
 //! What a record can say: one type for each kind, in terms of the vocabulary.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::Hlc;
+use super::Tombstone;
 use super::adoption::Adopt;
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
 use crate::vocabulary::{Media, Role, Rule, Site};
@@ -40,6 +41,8 @@ pub enum Body {
     Head(Head),
     /// Files of a roll are deleted, or taken back.
     Trash(Trash),
+    /// Nothing is left of these rolls, so their records may be forgotten.
+    Tombstone(Tombstone),
     /// Every shard on a volume was verified.
     Scrubbed(Scrubbed),
     /// A node or a volume is to be emptied and leave.
@@ -188,6 +191,8 @@ pub struct Roll {
     pub bytes: u64,
     /// The roll that it was packed anew from.
     pub replaces: Option<Replaced>,
+    /// The small rolls whose files it carries on, sorted.
+    pub joins: Vec<RollId>,
 }
 
 /// The roll that another was packed anew from. What is not left out is carried on, in its order.
@@ -229,8 +234,8 @@ pub struct Layout {
 pub struct Holding {
     pub roll: RollId,
     pub volume: VolumeId,
-    /// Indexes by coding.
-    pub held: BTreeMap<CodingId, BTreeSet<u8>>,
+    /// Indexes by coding, sorted. No map: there is mostly one, and every node keeps all holdings in memory.
+    pub held: Vec<(CodingId, BTreeSet<u8>)>,
 }
 
 /// What came of asking for proof.
@@ -289,6 +294,8 @@ pub struct Head {
     pub records: u64,
     /// Order-free fingerprint of their ids.
     pub fingerprint: [u8; 32],
+    /// The [`FORMAT`](crate::limit::FORMAT) of its author; 0 before version 0.4.0.
+    pub format: u32,
 }
 
 /// Which files of a roll are deleted. Nothing is dropped by it before every holder's own quarantine ran out.

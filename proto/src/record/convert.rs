@@ -1,7 +1,8 @@
 //! Between the generated messages and the checked bodies. Every bound of a body is enforced here, on the way in.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::tombstone::{Tombstone, ids_from_bytes, ids_to_bytes};
 use super::{node, rule, *};
 use crate::id::{CodingId, Hash, RollId, ShootId, VolumeId};
 use crate::schema;
@@ -50,10 +51,18 @@ pub(super) fn to_schema(body: &Body) -> Wire {
         Body::Rule(b) => Wire::Rule(rule::to_schema(b)),
         Body::Grace(b) => Wire::Rule(rule::grace_to_schema(b)),
         Body::Lost(b) => Wire::Lost(schema::Lost { node: b.node.0.to_vec(), lost: b.lost }),
-        Body::Head(b) => Wire::Head(schema::Head { records: b.records, fingerprint: b.fingerprint.to_vec() }),
-        Body::Trash(b) => {
-            Wire::Trash(schema::Trash { roll: b.roll.0.to_vec(), all: b.all, hidden: bits_of(&b.hidden) })
-        }
+        Body::Head(b) => Wire::Head(schema::Head {
+            records: b.records,
+            fingerprint: b.fingerprint.to_vec(),
+            format: b.format,
+        }),
+        Body::Trash(b) => Wire::Trash(schema::Trash {
+            roll: b.roll.0.to_vec(),
+            all: b.all,
+            hidden: bits_of(&b.hidden),
+            erased: Vec::new(),
+        }),
+        Body::Tombstone(b) => Wire::Trash(b.to_schema()),
         Body::Scrubbed(b) => {
             Wire::Scrubbed(schema::Scrubbed { volume: b.volume.0.to_vec(), shards: b.shards, bad: b.bad })
         }
@@ -99,7 +108,9 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
         Wire::Holding(b) => Body::Holding(Holding {
             roll: RollId::from_slice(&b.roll)?,
             volume: VolumeId::from_slice(&b.volume)?,
-            held: b.held.into_iter().map(held_from_schema).collect::<Result<_>>()?,
+            held: Vec::from_iter(
+                b.held.into_iter().map(held_from_schema).collect::<Result<BTreeMap<_, _>>>()?,
+            ),
         }),
         Wire::Audit(b) => Body::Audit(Audit {
             roll: RollId::from_slice(&b.roll)?,
@@ -109,14 +120,12 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
         }),
         Wire::Rule(b) => rule::from_schema(b)?,
         Wire::Lost(b) => Body::Lost(Lost { node: NodeId::from_slice(&b.node)?, lost: b.lost }),
-        Wire::Head(b) => {
-            Body::Head(Head { records: b.records, fingerprint: array(&b.fingerprint, "fingerprint")? })
-        }
-        Wire::Trash(b) => {
-            within(b.hidden.len(), limit::ENTRIES_MAX / 8, "number of deleted files")?;
-            let roll = RollId::from_slice(&b.roll)?;
-            Body::Trash(Trash { roll, all: b.all, hidden: places_of(&b.hidden) })
-        }
+        Wire::Head(b) => Body::Head(Head {
+            records: b.records,
+            fingerprint: array(&b.fingerprint, "fingerprint")?,
+            format: b.format,
+        }),
+        Wire::Trash(b) => trash_from_schema(&b)?,
         Wire::Scrubbed(b) => Body::Scrubbed(Scrubbed {
             volume: VolumeId::from_slice(&b.volume)?,
             shards: b.shards,
@@ -195,7 +204,14 @@ fn roll_to_schema(b: &Roll) -> schema::Roll {
             roll: replaced.roll.0.to_vec(),
             left_out: bits_of(&replaced.left_out),
         }),
+        joins: ids_to_bytes(&b.joins),
     }
+}
+
+fn trash_from_schema(b: &schema::Trash) -> Result<Body> {
+    within(b.hidden.len(), limit::ENTRIES_MAX / 8, "number of deleted files")?;
+    let trash = Trash { roll: RollId::from_slice(&b.roll)?, all: b.all, hidden: places_of(&b.hidden) };
+    Ok(Tombstone::from_schema(b).map_or(Body::Trash(trash), Body::Tombstone))
 }
 
 fn replaced_from_schema(b: schema::Replaced) -> Result<Replaced> {
@@ -226,6 +242,7 @@ fn roll_from_schema(b: schema::Roll) -> Result<Roll> {
         files: b.files,
         bytes: b.bytes,
         replaces: b.replaces.map(replaced_from_schema).transpose()?,
+        joins: ids_from_bytes(&b.joins, limit::JOINED_ROLLS),
     })
 }
 

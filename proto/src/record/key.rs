@@ -121,6 +121,7 @@ impl Body {
             Self::Lost(b) => Key::Lost(b.node, author),
             Self::Head(_) => Key::Head(author),
             Self::Trash(b) => Key::Trash(b.roll, author),
+            Self::Tombstone(b) => Key::Trash(b.id(), author),
             Self::Scrubbed(b) => Key::Scrubbed(b.volume, author),
             Self::Retired(b) => Key::Retired(b.what, author),
             Self::Seeding(b) => Key::Seeding(b.node, author),
@@ -149,6 +150,7 @@ impl Body {
             | Self::Grace(_)
             | Self::Lost(_)
             | Self::Trash(_)
+            | Self::Tombstone(_)
             | Self::Packed(_)
             | Self::Retired(_) => true,
             Self::Founding(_)

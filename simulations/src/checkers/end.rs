@@ -79,6 +79,7 @@ impl Simulation {
             self.report(checker, what);
         }
         self.check_protection();
+        self.check_at_rest();
         self.check_audits();
     }
 
@@ -158,7 +159,7 @@ impl Simulation {
     }
 
     /// What the nodes make of a roll that falls short, for people.
-    fn opinions(&self, roll: &RollId) -> String {
+    pub(super) fn opinions(&self, roll: &RollId) -> String {
         let opinion = |machine: usize| {
             let node = self.node(machine)?;
             let stays = node.staying();

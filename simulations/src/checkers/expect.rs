@@ -101,7 +101,7 @@ impl Simulation {
     }
 
     /// Rolls that were acknowledged and are wanted.
-    fn wanted(&self) -> Vec<RollId> {
+    pub(super) fn wanted(&self) -> Vec<RollId> {
         let wanted =
             self.book.rolls.iter().filter(|(_, entry)| {
                 entry.acknowledged.is_some() && entry.wish == Wish::Kept && !entry.excused

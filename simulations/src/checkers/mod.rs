@@ -5,6 +5,7 @@ mod agreement;
 mod end;
 pub mod expect;
 mod freed;
+mod housekeeping;
 mod moves;
 pub mod simulation;
 mod theft;
@@ -76,6 +77,7 @@ impl Observer for Checkers {
         world.observer.written(machine, world.now, &world.machines[machine], writes, &world.drives);
         if ticked {
             moves::check(world, machine, writes);
+            housekeeping::check(world, machine, writes);
         }
     }
 

@@ -1,10 +1,10 @@
 //! A card is taken in, as the shell's ingest does it.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_core::code::unit_for;
 use safelight_core::event::{Event, Shard};
+use safelight_core::place::stage;
 use safelight_core::place::{LossRates, Plan, Planner, Topology, VolumeView};
 use safelight_core::world::World;
 use safelight_core::world::dice::Dice;
@@ -22,8 +22,8 @@ struct Placement {
     unit: u32,
     /// Bytes of a shard.
     length: u64,
-    /// The volume of the machine that each shard is written to now.
-    staged: Vec<VolumeId>,
+    /// The volume of the machine that each shard is written to now, if it is.
+    staged: Vec<Option<VolumeId>>,
 }
 
 impl Simulation {
@@ -47,6 +47,18 @@ impl Simulation {
         let Some(machine) = dice.pick(&all).copied() else { return false };
         let files = dice.spread(load.files.0, load.files.1);
         let bytes = files * dice.spread(load.file_bytes.0, load.file_bytes.1);
+        self.write_roll(machine, shoot, (files, bytes), Vec::new(), dice)
+    }
+
+    /// Whether a roll with so many files and bytes found room.
+    pub(super) fn write_roll(
+        &mut self,
+        machine: usize,
+        shoot: Option<ShootId>,
+        (files, bytes): (u64, u64),
+        joins: Vec<RollId>,
+        dice: &mut Dice,
+    ) -> bool {
         let shape = StreamShape { data_bytes: padded(bytes), catalog_bytes: padded(files * 200) };
         let Some(Placement { plan, unit, length, staged }) = self.place_roll(machine, shoot, shape) else {
             return false;
@@ -67,6 +79,7 @@ impl Simulation {
             files,
             bytes,
             replaces: None,
+            joins,
         };
         let bodies = vec![
             Body::from(body),
@@ -83,6 +96,7 @@ impl Simulation {
         self.book.enter(&bodies);
         let mut placed = Vec::new();
         for (index, (volume, hash)) in (0u8..).zip(staged.iter().zip(&shards)) {
+            let Some(volume) = volume else { continue };
             let file = File { roll, coding, index, bytes: length, intact: true, synced: true };
             self.place(*volume, *hash, file);
             placed.push((*volume, Shard { hash: *hash, bytes: length, roll, coding, index, staged: false }));
@@ -118,34 +132,23 @@ impl Simulation {
     ) -> Option<Placement> {
         loop {
             let placement = self.placement(machine, shoot, shape)?;
-            if placement.staged.iter().all(|volume| self.can_read(machine, *volume)) {
+            if placement.staged.iter().flatten().all(|volume| self.can_read(machine, *volume)) {
                 return Some(placement);
             }
         }
     }
 
-    /// Each shard is written on its own volume where that is here, else on one of the machine's that has the fewest of them.
+    /// Nothing where not even one whole copy finds room.
     fn placement(&self, machine: usize, shoot: Option<ShootId>, shape: StreamShape) -> Option<Placement> {
-        let mut room: BTreeMap<VolumeId, (usize, u64)> = BTreeMap::new();
+        let mut room: BTreeMap<VolumeId, u64> = BTreeMap::new();
         for volume in self.machines[machine].running()?.open.iter().filter(|v| self.is_writable(machine, v)) {
-            room.insert(*volume, (0, self.drives.get(volume)?.room()));
+            room.insert(*volume, self.drives.get(volume)?.room());
         }
         let plan = self.plan_roll(machine, shoot, shape.sealed_len(), &room)?;
         let unit = unit_for(shape.sealed_len(), plan.k);
         let length = Geometry { shape, k: plan.k, unit }.shard_len();
-        let mut staged = Vec::new();
-        for wanted in &plan.assignment {
-            let fits = |id: &VolumeId| room.get(id).is_some_and(|(_, left)| *left >= length);
-            let fewest = || {
-                let roomy = room.iter().filter(|(id, _)| fits(id));
-                roomy.min_by_key(|(_, (shards, left))| (*shards, Reverse(*left))).map(|(id, _)| *id)
-            };
-            let on = if fits(wanted) { *wanted } else { fewest()? };
-            let slot = room.get_mut(&on)?;
-            *slot = (slot.0 + 1, slot.1 - length);
-            staged.push(on);
-        }
-        Some(Placement { plan, unit, length, staged })
+        let staged = stage(&plan.assignment, length, room, plan.k.into(), 0);
+        (staged.iter().flatten().count() >= plan.k.into()).then_some(Placement { plan, unit, length, staged })
     }
 
     /// A plan with those who answer. Who does not is planned for only where that makes a difference.
@@ -154,12 +157,12 @@ impl Simulation {
         machine: usize,
         shoot: Option<ShootId>,
         sealed_len: u64,
-        room: &BTreeMap<VolumeId, (usize, u64)>,
+        room: &BTreeMap<VolumeId, u64>,
     ) -> Option<Plan> {
         let node = self.node(machine)?;
         let live = |view: &VolumeView| {
             let free = match room.get(&view.id) {
-                Some((_, room)) => *room,
+                Some(room) => *room,
                 None if view.node == node.id() => 0,
                 None => view.free,
             };
@@ -177,6 +180,10 @@ impl Simulation {
             let planner = Planner::new(topology, rule, &LossRates::default(), Some(site));
             planner.beside(&copies).plan(sealed_len).ok()
         };
+        let sparing = node.sparing(&all.clone().less_room(&silent), sealed_len);
+        if let Some(plan) = sparing.as_ref().and_then(plan).filter(|plan| plan.meets) {
+            return Some(plan);
+        }
         let answering = if silent.is_empty() { None } else { plan(&all.clone().less_room(&silent)) };
         if answering.as_ref().is_some_and(|plan| plan.meets) {
             return answering;

@@ -4,6 +4,7 @@
 mod draw;
 mod drives;
 mod faults;
+mod housekeeping;
 mod ingest;
 mod mending;
 mod people;

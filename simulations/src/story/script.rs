@@ -75,6 +75,19 @@ pub enum Deed {
         to: Site,
         span: u64,
     },
+    /// A studio joins small rolls.
+    JoinRolls {
+        machine: usize,
+    },
+    /// It thins out the versions that were outdated so long ago.
+    Thin {
+        machine: usize,
+        span: u64,
+    },
+    /// It writes a tombstone for photos that are there; that is taken back an hour later.
+    Entomb {
+        machine: usize,
+    },
     /// What is asked for, of the whole library.
     Rule(Rule),
     /// A thief sits at a studio for a time.
@@ -202,6 +215,11 @@ impl Simulation {
             Deed::Thief { machine, span } => return self.arrive_as_thief(*machine, *span, dice),
             Deed::Forge { tricks, careful, until } => {
                 return self.forge_something(tricks, *careful, *until, dice);
+            }
+            Deed::JoinRolls { machine } => self.join_rolls(*machine, dice)?,
+            Deed::Thin { machine, span } => self.thin(*machine, *span)?,
+            Deed::Entomb { machine } => {
+                return self.entomb(*machine).map(|()| vec![(HOUR, What::UndeleteAll)]);
             }
             Deed::LookAfterFriends => self.check_friends_drives(),
             Deed::Recover { machine } => return self.rescue(*machine, dice),

@@ -9,14 +9,17 @@ use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::journal::with_store;
 use safelight_library::lookup::locate::shoots_with;
 use safelight_library::{Library, catch_up};
+use safelight_proto::catalog::Entry;
 use safelight_store::db::links::{Link, SentFile};
 
 pub fn sent_file(file: &AlbumFile) -> SentFile {
-    let hash = blake3::keyed_hash(&file.entry.hash.0, file.entry.path_bytes());
-    SentFile {
-        mark: std::array::from_fn(|at| hash.as_bytes()[at]),
-        version: Some((file.file, Content::of(&file.entry))),
-    }
+    SentFile { mark: mark_of(&file.entry), version: Some((file.file, Content::of(&file.entry))) }
+}
+
+/// By which links of earlier releases name a file.
+pub(crate) fn mark_of(entry: &Entry) -> [u8; 16] {
+    let hash = blake3::keyed_hash(&entry.hash.0, entry.path_bytes());
+    std::array::from_fn(|at| hash.as_bytes()[at])
 }
 
 /// Of a link's files, so many are asked for where their shoot has gone.

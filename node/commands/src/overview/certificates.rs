@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use safelight_common::units::rfc3339;
+use safelight_core::manifest::Standing;
 use safelight_core::node::Node;
 use safelight_library::drill::document::CertificateDoc;
 use safelight_proto::vocabulary::Site;
 
 /// One for each site that was drilled and still belongs to the library; `now` in milliseconds since 1970.
-pub fn drills(node: &Node, now: u64) -> Vec<CertificateDoc> {
+pub fn drills(node: &Node, standing: &Standing, now: u64) -> Vec<CertificateDoc> {
     let manifest = node.manifest();
     let sites: BTreeSet<Site> = node.sites();
-    let standing = manifest.standing();
+
     let document = |site: Site| {
         let certificate = manifest.drill(&site)?;
         let drill = certificate.drill;
@@ -25,7 +26,7 @@ pub fn drills(node: &Node, now: u64) -> Vec<CertificateDoc> {
             files: drill.of_files,
             bytes: drill.bytes,
             failed: drill.failed,
-            covers_all: certificate.covers(&standing),
+            covers_all: certificate.covers(standing),
             outdated: newer || standing.files > drill.of_files,
             by: node.name_of(&certificate.author),
         })

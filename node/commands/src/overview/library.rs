@@ -1,15 +1,13 @@
 //! The library as it stands.
 
+use safelight_common::Reporter;
 use safelight_common::{Advice, Failure, Step, Verdict, advice, units, wall_millis};
-use safelight_core::node::{Finding, Node};
-use safelight_core::place::{RollView, Topology};
-use safelight_core::seal::ReadingKey;
-use safelight_engine::names::Names;
+use safelight_core::node::Node;
 use safelight_library::backlog::BacklogDoc;
-use safelight_library::risk::{self, RiskDoc};
-use safelight_library::shoots::{ShootDoc, ShootView, all_shoots};
-use safelight_proto::vocabulary::Rule;
+use safelight_library::shoots::{ShootDoc, all_shoots};
+use safelight_library::shoots::{guess_shoot, report_guess};
 
+use super::board::Row;
 use super::document::{HoursDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
@@ -17,31 +15,39 @@ use super::transfers::transfers;
 use super::volumes::volumes;
 use super::warnings::{aged, warnings};
 use super::{certificates, links, silence, versions};
+use crate::app::App;
+
+/// The shoots that a status tells of.
+pub enum Shoots {
+    All,
+    None,
+    /// The one that a person means by this text. The reporter hears which that is.
+    Named(String, Reporter),
+}
 
 /// `status`, of all shoots or of one.
-pub fn status(
-    node: &Node,
-    names: &Names,
-    key: Option<&ReadingKey>,
-    local: &Local,
-    only: impl Fn(&[ShootView]) -> Result<Vec<ShootView>, Failure>,
-) -> Result<StatusDoc, Failure> {
-    let sight = node.visible_drives();
-    let all = all_shoots(node, names, key);
-    let chosen = only(&all)?;
-    let rolls: Vec<Vec<RollView>> =
-        chosen.iter().map(|shoot| node.rolls_with_references(&shoot.ids)).collect();
-    let find = |(shoot, rolls): (&ShootView, &Vec<RollView>)| {
-        node.find(&sight, &shoot.rule, shoot.name.as_deref(), rolls)
+pub fn status(node: &Node, app: &App, local: &Local, shoots: Shoots) -> Result<StatusDoc, Failure> {
+    let (names, key, mut board) = (&app.names, app.reading_key.as_ref(), app.board.lock());
+    let sight = board.update(node, names, key);
+    #[cfg(debug_assertions)]
+    board.assert_current(node, names, key);
+    if !matches!(shoots, Shoots::None) {
+        board.find_remedies(node, &sight);
+    }
+    let chosen: Vec<&Row> = match shoots {
+        Shoots::All => board.rows().collect(),
+        Shoots::None => Vec::new(),
+        Shoots::Named(text, reporter) => {
+            let shoot = guess_shoot(&all_shoots(node, names, key), &text)?;
+            report_guess(&shoot, &text, &reporter);
+            board.row(&shoot).into_iter().collect()
+        }
     };
-    let mut found: Vec<Finding> = chosen.iter().zip(&rolls).map(find).collect();
-    let rules: Vec<Rule> = chosen.iter().map(|shoot| shoot.rule).collect();
-    node.add_remedies(&sight, &rules, &rolls, &mut found);
-    let (mut documents, risk) = documents(node, &sight.judged, &chosen, &rolls, &found);
+    let (mut documents, risk) = board.documents(node, &sight, &chosen);
     tell_of_trash(node, &mut documents);
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
-    let rolls = chosen.iter().flat_map(|shoot| shoot.rolls.iter().map(|roll| roll.roll));
-    let (nodes, volumes) = (nodes(node, local), volumes(node, local));
+    let rolls = chosen.iter().flat_map(|row| row.moving_rolls(node));
+    let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes).map(Advice::from);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
@@ -50,7 +56,7 @@ pub fn status(
         transfers: transfers(node, &local.sent, rolls),
         // `nodes` and `volumes` ask for no shoot, and show nothing of this.
         work: if chosen.is_empty() { Vec::new() } else { links::work(node, &local.speeds) },
-        drills: certificates::drills(node, wall_millis()),
+        drills: certificates::drills(node, &board.standing(), wall_millis()),
         shoots: documents,
         hours: local.speeds.hours.as_ref().map(|hours| HoursDoc {
             limit: hours.to_string(),
@@ -62,7 +68,7 @@ pub fn status(
         volumes,
         risk,
         silent: silence::silent(node, &local.volumes),
-        last_answer: silence::last_answer(node, &found),
+        last_answer: silence::last_answer(node, chosen.iter().filter(|row| row.was_safe).count() as u64),
         // The shell knows these.
         not_backed_up: BacklogDoc::default(),
         home: None,
@@ -70,25 +76,6 @@ pub fn status(
         damaged_folders: Vec::new(),
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
     })
-}
-
-/// Each of these shoots, and the risk of all of them together.
-fn documents(
-    node: &Node,
-    topology: &Topology,
-    shoots: &[ShootView],
-    rolls: &[Vec<RollView>],
-    found: &[Finding],
-) -> (Vec<ShootDoc>, Option<RiskDoc>) {
-    if shoots.is_empty() {
-        return (Vec::new(), None);
-    }
-    let mut risks = node.risks(topology, &node.standing_rolls());
-    let all = shoots.iter().zip(rolls).zip(found);
-    let documents =
-        all.map(|((shoot, rolls), found)| shoot.document(node, found, rolls, &mut risks)).collect();
-    let together = risks.of(&rolls.concat());
-    (documents, together.map(|risk| risk::of_library(risk, &risks)))
 }
 
 /// What is deleted still takes room; where room is what a remedy asks for, that is worth knowing.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use safelight_common::units::rfc3339;
-use safelight_core::node::{Finding, Node};
+use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::Site;
@@ -42,10 +42,7 @@ pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)
 }
 
 /// What was known when the last other computer answered; nothing while one does.
-pub fn last_answer(node: &Node, found: &[Finding]) -> Option<LastAnswerDoc> {
+pub fn last_answer(node: &Node, safe: u64) -> Option<LastAnswerDoc> {
     let last = node.manifest().members().iter().filter_map(|(id, _)| node.last_answer(id)).max();
-    node.is_alone().then(|| LastAnswerDoc {
-        at: last.map(rfc3339),
-        safe: found.iter().filter(|found| found.was_safe).count() as u64,
-    })
+    node.is_alone().then(|| LastAnswerDoc { at: last.map(rfc3339), safe })
 }

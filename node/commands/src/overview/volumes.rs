@@ -78,10 +78,10 @@ pub struct VolumeDoc {
 
 const DAY_SECONDS: u64 = 86_400;
 
-/// `volumes`.
-pub fn volumes(node: &Node, local: &Local) -> Vec<VolumeDoc> {
+/// `volumes`, with the bytes of shards that each has.
+pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Vec<VolumeDoc> {
     let manifest = node.manifest();
-    let (used, now) = (used(node), wall_millis());
+    let now = wall_millis();
     let present = manifest.volumes().into_iter().filter(|(id, _)| !node.drive_has_left(id));
     let documents = present.map(|(id, (host, info))| {
         let here = local.volumes.get(&id).filter(|_| host == node.id());
@@ -117,19 +117,4 @@ pub fn volumes(node: &Node, local: &Local) -> Vec<VolumeDoc> {
         }
     });
     documents.collect()
-}
-
-/// Bytes of shards on each volume, by the holdings.
-fn used(node: &Node) -> BTreeMap<VolumeId, u64> {
-    let manifest = node.manifest();
-    let mut used = BTreeMap::new();
-    for (roll, _) in manifest.rolls() {
-        for (coding, held) in manifest.holdings(&roll.roll) {
-            let bytes = manifest.coding(&roll.roll, &coding).map_or(0, |coding| coding.shard_bytes);
-            for (volume, indexes) in held {
-                *used.entry(volume).or_default() += bytes * indexes.len() as u64;
-            }
-        }
-    }
-    used
 }

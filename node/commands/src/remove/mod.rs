@@ -26,6 +26,7 @@ use crate::app::App;
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
 use crate::phrase::phrase_of;
+use crate::status::Shoots;
 use crate::status::snapshot;
 
 /// Ends a node's membership for good.
@@ -80,7 +81,7 @@ impl Action for Remove {
             document.removed.state = NodeState::Removed;
             document.removed.addresses.clear();
         }
-        let after = snapshot(app, |shoots| Ok(shoots.to_vec())).await?;
+        let after = snapshot(app, Shoots::All).await?;
         document.verdict = after.verdict;
         let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
         let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name, verdict: shoot.verdict });

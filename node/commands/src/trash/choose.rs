@@ -138,6 +138,7 @@ mod tests {
             files,
             bytes: files,
             replaces: None,
+            joins: Vec::new(),
         }
     }
 

@@ -42,7 +42,10 @@ pub fn contents(
 ) -> TrashContents {
     let manifest = node.manifest();
     let packed = |roll: &Roll| manifest.relative(&roll.roll).is_some_and(|r| !r.elsewhere.is_empty());
-    let gone = |roll: &Roll| manifest.is_trashed(roll) && node.stored_bytes(&roll.roll) > 0;
+    let joined = manifest.joined_away();
+    let gone = |roll: &Roll| {
+        manifest.is_trashed(roll) && !joined.contains(&roll.roll) && node.stored_bytes(&roll.roll) > 0
+    };
     let was_moved =
         |roll: &Roll| moved.get(&roll.roll).is_some_and(|places| !places.is_empty() || roll.files == 0);
     let places = |roll: &Roll| &manifest.deleted(roll) - moved.get(&roll.roll).unwrap_or(&BTreeSet::new());

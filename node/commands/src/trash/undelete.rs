@@ -43,7 +43,10 @@ impl Action for Undelete {
         let (reader, moved) = (Arc::clone(engine), moved::moved(engine).await?);
         let is_named = !paths.is_empty();
         let asked = engine.core.ask(move |node| {
-            let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |_| true);
+            let joined = node.manifest().joined_away();
+            let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |roll| {
+                !joined.contains(&roll.roll)
+            });
             let mut found = find_shoot(&all, &shoot)?;
             found.deleted.retain(|roll, places| {
                 places.retain(|place| is_named || !is_among(&moved, roll, *place));

@@ -143,11 +143,11 @@ pub const PAUSE: Duration = Duration::from_millis(100);
 
 /// What is told of one volume.
 async fn described(app: &Arc<App>, id: VolumeId) -> Result<VolumeDoc, Failure> {
-    let all = snapshot(app, status::no_shoots).await?.volumes;
+    let all = snapshot(app, status::Shoots::None).await?.volumes;
     Ok(all.into_iter().find(|volume| volume.id == id.to_string()).ok_or(VolumeError::LeftBefore)?)
 }
 
 async fn gone(app: &Arc<App>, volume: VolumeDoc, unplug: bool) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-    let verdict = snapshot(app, |shoots| Ok(shoots.to_vec())).await?.verdict;
+    let verdict = snapshot(app, status::Shoots::All).await?.verdict;
     Ok(Outcome::done(VolumeGoneDoc { volume, unplug, verdict }))
 }

@@ -55,3 +55,10 @@ pub struct Made {
     /// The new shards, where they lie durably.
     pub shards: Vec<(VolumeId, Shard)>,
 }
+
+impl Remake {
+    /// Whether it is of use without room for any shard: their hashes are new, and with these any node can make them.
+    pub fn lists_new_shards(&self) -> bool {
+        self.layout.len() > self.known.len()
+    }
+}

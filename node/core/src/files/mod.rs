@@ -27,6 +27,8 @@ mod shelf;
 pub mod structure;
 #[cfg(test)]
 mod tests;
+pub mod thinning;
+mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,6 +39,7 @@ use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{RollId, ShootId};
 use safelight_proto::record::Hlc;
 pub use shelf::Shelf;
+pub use versions::Stored;
 
 /// The list of files of one roll, with what its record tells.
 #[derive(Debug, Clone, Copy)]

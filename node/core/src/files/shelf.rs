@@ -190,6 +190,11 @@ impl File {
 
 impl Shelf {
     pub fn of(lists: &[FileList<'_>], clock: Clock<'_>) -> Self {
+        Self::until(lists, u64::MAX, clock)
+    }
+
+    /// Without the entries that were taken in after a time, in milliseconds since 1970.
+    pub fn until(lists: &[FileList<'_>], time_ms: u64, clock: Clock<'_>) -> Self {
         let is_released = |list: &usize| {
             let catalog = lists[*list].catalog;
             catalog
@@ -203,8 +208,8 @@ impl Shelf {
             ingests.split_at(ingests.iter().take_while(|ingest| ingest.iter().all(is_released)).count());
         let arrival = |(list, at): Place| {
             let FileList { catalog, hidden, .. } = lists[list];
-            let arrival =
-                Arrival::of_entry(&catalog.entries[at as usize], (list, at), catalog.ingested_ms, clock);
+            let entry = &catalog.entries[at as usize];
+            let arrival = Arrival::of_entry(entry, (list, at), entry.ingested_ms(catalog), clock);
             Arrival { is_hidden: hidden.is_some_and(|hidden| hidden.contains(&at)), ..arrival }
         };
         shelf.put_guessed(guess(lists, released), &arrival);
@@ -217,6 +222,7 @@ impl Shelf {
                     catalog.repeats.iter().map(|repeat| Arrival::of_repeat(repeat, catalog.ingested_ms)),
                 );
             }
+            arrivals.retain(|arrival| arrival.ingested_ms <= time_ms);
             shelf.read(&arrivals);
         }
         shelf

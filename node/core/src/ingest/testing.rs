@@ -74,7 +74,7 @@ pub(crate) fn make(files: Vec<Vec<u8>>, k: u8, n: u8, unit: u32) -> Made {
             rest = &rest[take..];
             let Ok(()) = encoder.advance(take, &mut write);
         }
-        let extent = Extent { roll: None, offset, len: file.len() as u64 };
+        let extent = Extent::plain(None, offset, file.len() as u64);
         entries.push(Entry {
             path: format!("card/{number}.NEF"),
             raw_path: None,

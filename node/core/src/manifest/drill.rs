@@ -2,6 +2,7 @@
 
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::is_journal;
+use safelight_proto::record::Roll;
 use safelight_proto::record::{Body, Drill, Hlc, Key};
 use safelight_proto::vocabulary::Site;
 
@@ -48,8 +49,15 @@ impl Manifest {
 
     /// Sums up the library's undeleted content.
     pub fn standing(&self) -> Standing {
+        self.standing_of(
+            self.rolls().map(|(roll, _)| roll).filter(|roll| self.is_shown(roll) && !is_journal(roll.shoot)),
+        )
+    }
+
+    /// The same for some rolls.
+    pub fn standing_of<'a>(&self, rolls: impl Iterator<Item = &'a Roll>) -> Standing {
         let mut standing = Standing::default();
-        for (roll, _) in self.rolls().filter(|(roll, _)| self.is_shown(roll) && !is_journal(roll.shoot)) {
+        for roll in rolls {
             let said = self.roll_timestamp(&roll.roll).unwrap_or_default();
             standing.oldest = if standing.rolls == 0 { said } else { standing.oldest.min(said) };
             standing.newest = standing.newest.max(said);

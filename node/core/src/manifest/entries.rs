@@ -37,6 +37,8 @@ impl Entries {
         match of_roll.binary_search_by(|(other, _)| other.cmp(&key)) {
             Ok(at) => Some(std::mem::replace(&mut of_roll[at].1, entry)),
             Err(at) => {
+                // Most rolls keep their ten records for years.
+                of_roll.reserve_exact(1);
                 of_roll.insert(at, (key, entry));
                 None
             }

@@ -14,7 +14,7 @@ impl Manifest {
         let shows = |(roll, place): &(RollId, u32)| match self.relative(roll) {
             Some(relative) => !relative.deleted.contains(place) && !relative.elsewhere.contains(place),
             None => {
-                self.roll(roll).is_some()
+                self.body(roll).is_some_and(|roll| !self.awaits_turn(roll))
                     && !self.deletion(roll).is_some_and(|said| covers(said.trash, *place))
             }
         };
@@ -38,7 +38,9 @@ impl Manifest {
             false => self.taken_in_by(list),
         };
         let is_freed = |roll: &RollId| !self.has_enough_on(roll, |_| true);
-        let (Some(unaware), Some((body, _)), true) = (unaware, self.roll(roll), is_freed(roll)) else {
+        let (Some(unaware), Some((body, _)), true) =
+            (unaware, self.roll(roll), is_freed(roll) && !self.joined_away().contains(roll))
+        else {
             return BTreeSet::new();
         };
         // The trash record of a studio that refers to the roll may be a move.
@@ -48,6 +50,11 @@ impl Manifest {
             .trash_records(roll)
             .filter(|(entry, _)| deletes(entry.author))
             .map(|(_, trash)| trash)
+            .chain(
+                self.deletion(roll)
+                    .map(|said| said.trash)
+                    .filter(|_| self.tombstones_of(roll).next().is_some()),
+            )
             .collect();
         let places = 0..u32::try_from(body.files).unwrap_or(u32::MAX);
         let deleted = places.filter(|place| said.iter().any(|trash| covers(trash, *place)));

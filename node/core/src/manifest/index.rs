@@ -20,13 +20,15 @@ pub(super) struct Index {
     pub(super) volumes_version: u64,
     /// What somebody has declared, by the first key under which it may be said: of most nodes, volumes and rolls nothing,
     /// and that is asked about all of them at every tick.
-    declared: BTreeSet<Key>,
+    pub(super) declared: BTreeSet<Key>,
     /// Rolls of which several authors speak: forgeries, so almost always none.
     pub(super) contested: BTreeSet<RollId>,
     /// Each shoot's rolls, by author.
     of_shoot: BTreeSet<(ShootId, RollId, NodeId)>,
     /// Each roll that is referred to, with the rolls that do so, by author.
     referring: BTreeSet<(RollId, RollId, NodeId)>,
+    /// Rolls that say that they join others.
+    pub(super) joining: BTreeSet<RollId>,
 }
 
 impl Index {
@@ -46,6 +48,7 @@ impl Index {
         if stands {
             self.of_shoot.insert(of_shoot);
             self.referring.extend(referring);
+            self.joining.extend((!roll.joins.is_empty()).then_some(roll.roll));
         } else {
             self.of_shoot.remove(&of_shoot);
             referring.for_each(|item| {
@@ -70,6 +73,7 @@ impl Manifest {
             _ => {}
         }
         self.index.volumes_version += u64::from(bears_on_volumes(key));
+        self.note_tombstones(key, old);
         match key {
             Key::Volume(volume, _) => self.note_host(*volume),
             Key::Roll(roll, _) => {

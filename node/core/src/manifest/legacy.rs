@@ -105,6 +105,7 @@ impl Manifest {
             Body::Remove(remove) => remove.node != *gone,
             Body::Layout(layout) => stands(self.layout_entry(&layout.roll)),
             Body::Trash(trash) => stands(self.trash_entry(&trash.roll)),
+            Body::Tombstone(_) => now.can_be_outdone(entry.hlc),
             Body::Packed(packed) => stands(self.packed_entry(&packed.roll)),
             // A thief may have weakened it: only what asks for no less than the others' words is kept.
             Body::Rule(said) => {

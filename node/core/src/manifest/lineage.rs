@@ -75,8 +75,21 @@ impl Lineages {
             self.children.entry(replaced.roll).or_default().insert(*roll);
             self.stale.insert(*roll);
         }
+        self.touch(roll);
+    }
+
+    /// Notes that something bears on `roll`.
+    pub(super) fn touch(&mut self, roll: &RollId) {
         if self.relatives.contains_key(roll) || self.children.contains_key(roll) {
             self.stale.insert(*roll);
+        }
+    }
+
+    /// Notes that a roll which replaced `parent` is forgotten.
+    pub(super) fn disown(&mut self, parent: &RollId, roll: &RollId) {
+        if self.children.get_mut(parent).is_some_and(|children| children.remove(roll) && children.is_empty())
+        {
+            self.children.remove(parent);
         }
     }
 
@@ -122,6 +135,14 @@ impl Manifest {
         family.filter(move |other| self.relative(other).is_some_and(|other| other.ancestors.contains(roll)))
     }
 
+    /// All rolls of the lineage of `roll`; itself alone where it has none.
+    pub(crate) fn family_of(&self, roll: &RollId) -> BTreeSet<RollId> {
+        self.me_of(roll)
+            .and_then(|root| self.lineages.families.get(&root))
+            .cloned()
+            .unwrap_or_else(|| [*roll].into())
+    }
+
     fn me_of(&self, roll: &RollId) -> Option<RollId> {
         self.relative(roll).map(|relative| relative.root)
     }
@@ -163,7 +184,7 @@ impl Manifest {
     }
 
     /// Whether `node` belongs here, or did, in that role.
-    fn was(&self, node: &NodeId, role: Role) -> bool {
+    pub(super) fn was(&self, node: &NodeId, role: Role) -> bool {
         self.members().ever(node).is_some_and(|member| member.role == role)
     }
 
@@ -208,7 +229,9 @@ impl Manifest {
         for root in roots {
             if self.root_of(root) == Some(root) {
                 let family = self.family(root);
-                self.lineages.families.insert(root, family.keys().copied().collect());
+                if !family.is_empty() {
+                    self.lineages.families.insert(root, family.keys().copied().collect());
+                }
                 self.lineages.relatives.extend(family);
             }
         }

@@ -26,15 +26,18 @@ use view::{HIGH_NODE, LOW_NODE};
 
 mod drill;
 mod entries;
+mod erased;
 mod files;
 mod firsthand;
 mod index;
+mod joins;
 mod legacy;
 mod lineage;
 mod trash;
 mod view;
 
 pub use drill::*;
+pub use erased::receipt;
 pub use lineage::*;
 pub use trash::*;
 pub use view::*;
@@ -124,6 +127,7 @@ pub struct Manifest {
     waiting: BTreeMap<RecordId, Record>,
     waiting_bytes: usize,
     lineages: Lineages,
+    tombstones: erased::Tombstones,
     version: u64,
 }
 
@@ -139,6 +143,7 @@ impl Manifest {
             waiting: BTreeMap::new(),
             waiting_bytes: 0,
             lineages: Lineages::default(),
+            tombstones: Default::default(),
             version: 0,
         }
     }
@@ -154,13 +159,15 @@ impl Manifest {
 
     /// Takes in what a store kept, in an order in which nothing has to be judged twice.
     pub fn load(&mut self, records: impl IntoIterator<Item = Record>) {
-        let mut layers: [Vec<Record>; 4] = Default::default();
+        let mut layers: [Vec<Record>; 5] = Default::default();
         for record in records {
             let membership = record.body.is_membership();
             let layer = match &record.body {
                 _ if membership && self.members.is_authority(&record.author) => 0,
                 Body::Adopt(_) => 1,
                 _ if membership => 2,
+                // Last, so that no roll has to be looked up in all of them.
+                Body::Tombstone(_) => 4,
                 _ => 3,
             };
             layers[layer].push(record);

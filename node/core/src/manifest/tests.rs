@@ -201,6 +201,7 @@ fn roll(n: u8) -> Body {
         files: 1,
         bytes: 1,
         replaces: None,
+        joins: Vec::new(),
     })
 }
 
@@ -357,7 +358,7 @@ fn any_record() -> impl Strategy<Value = Record> {
             holding: RecordId([0; 32]),
             passed
         })),
-        (0u64..5).prop_map(|records| Body::Head(Head { records, fingerprint: [0; 32] })),
+        (0u64..5).prop_map(|records| Body::Head(Head { records, fingerprint: [0; 32], format: 0 })),
         (1u8..6, any::<bool>()).prop_map(|(n, studio)| Body::Admit(Admit {
             node: id(n),
             role: if studio { Role::Studio } else { Role::Vault },

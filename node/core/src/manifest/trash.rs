@@ -8,6 +8,9 @@ use safelight_proto::record::{Body, Hlc, Key, Roll, Trash};
 use super::view::{HIGH_NODE, HIGH_ROLL, LOW_NODE, LOW_ROLL};
 use super::{Entry, Manifest, Stage};
 
+/// What a tombstone says of each roll that it names.
+static ALL: Trash = Trash { roll: LOW_ROLL, all: true, hidden: BTreeSet::new() };
+
 /// The last word on deleting something of a roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Deletion<'a> {
@@ -23,12 +26,18 @@ impl Manifest {
         let entry = self.trash_entry(roll)?;
         match &entry.body {
             Body::Trash(trash) => Some(Deletion { at: entry.hlc, record: entry.id, trash }),
+            Body::Tombstone(tombstone) if tombstone.id() != *roll => {
+                Some(Deletion { at: entry.hlc, record: entry.id, trash: &ALL })
+            }
             _ => None,
         }
     }
 
     pub(super) fn trash_entry(&self, roll: &RollId) -> Option<&Entry> {
-        self.last(Key::Trash(*roll, LOW_NODE)..=Key::Trash(*roll, HIGH_NODE))
+        let own = self.last(Key::Trash(*roll, LOW_NODE)..=Key::Trash(*roll, HIGH_NODE));
+        own.into_iter()
+            .chain(self.tombstones_of(roll).map(|(_, entry)| entry))
+            .max_by_key(|entry| entry.rank())
     }
 
     /// Places in the catalog of `roll` whose files the last word on this very roll deletes.
@@ -53,6 +62,7 @@ impl Manifest {
     pub fn hidden(&self, roll: &Roll) -> BTreeSet<u32> {
         match self.relative(&roll.roll) {
             Some(relative) => relative.deleted.union(&relative.elsewhere).copied().collect(),
+            None if self.awaits_turn(roll) => (0..u32::try_from(roll.files).unwrap_or(u32::MAX)).collect(),
             None => self.said_deleted(roll),
         }
     }
@@ -61,6 +71,9 @@ impl Manifest {
     pub fn files_left(&self, roll: &Roll) -> u64 {
         if let Some(relative) = self.relative(&roll.roll) {
             return roll.files - (relative.deleted.len() + relative.elsewhere.len()) as u64;
+        }
+        if self.awaits_turn(roll) {
+            return 0;
         }
         let Some(deletion) = self.deletion(&roll.roll) else { return roll.files };
         let most = u32::try_from(roll.files).unwrap_or(u32::MAX);
@@ -76,9 +89,15 @@ impl Manifest {
         if let Some(relative) = self.relative(&roll.roll) {
             return relative.stage;
         }
-        let all =
-            |deletion: Deletion<'_>| deletion.trash.all || (roll.files > 0 && self.files_left(roll) == 0);
-        if self.deletion(&roll.roll).is_some_and(all) { Stage::Gone } else { Stage::Shown }
+        let waits = self.awaits_turn(roll);
+        let all = |deletion: Deletion<'_>| {
+            deletion.trash.all || (!waits && roll.files > 0 && self.files_left(roll) == 0)
+        };
+        match self.deletion(&roll.roll).is_some_and(all) {
+            true => Stage::Gone,
+            false if waits => Stage::Waiting,
+            false => Stage::Shown,
+        }
     }
 
     /// Whether all of `roll` is deleted, or carried on by others.
@@ -159,6 +178,7 @@ impl Manifest {
             .filter_map(Key::roll)
             .chain(self.relatives().map(|(roll, _)| roll))
             .copied()
+            .chain(self.entombed().map(|(roll, _)| roll))
             .collect()
     }
 }

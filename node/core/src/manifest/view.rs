@@ -136,7 +136,7 @@ impl Manifest {
     }
 
     /// The roll `id` without its author.
-    pub(crate) fn body(&self, id: &RollId) -> Option<&Roll> {
+    pub fn body(&self, id: &RollId) -> Option<&Roll> {
         self.roll(id).map(|(roll, _)| roll)
     }
 

@@ -30,7 +30,7 @@ pub use self::view::verdict::{Finding, VisibleDrives};
 pub use self::view::volumes::TRUST_PERIOD_MS;
 
 use self::duties::{
-    admission, audit, catalogs, exchange, level, pack, repair, surplus, transfer, trash, twin,
+    admission, audit, catalogs, exchange, forget, join, level, pack, repair, surplus, transfer, trash, twin,
 };
 use self::state::Writer;
 
@@ -54,6 +54,8 @@ struct Router {
     surplus: surplus::Surplus,
     trash: trash::Trash,
     packs: pack::Packs,
+    joins: join::Joins,
+    forgetting: forget::Forgetting,
     twin: twin::Twin,
     /// Set by the first tick, when the volumes that were present at the start are open.
     started: bool,
@@ -222,8 +224,15 @@ impl Router {
         self.transfer.tell_refusals(&mut state.context());
         self.repairs.tick(&mut state.context());
         self.repairs.economise(&mut state.context());
+        self.repairs.make_way(&mut state.context());
         self.levelling.tick(&mut state.context());
         self.packs.tick(&mut state.context());
+        self.joins.tick(&mut state.context());
+        let forgotten = self.forgetting.tick(&mut state.context());
+        self.catalogs
+            .drop_all(state, forgotten)
+            .into_iter()
+            .for_each(|effect| state.context::<catalogs::Catalogs>().emit(effect));
         self.twin.tick(&mut state.context(), |version| self.exchange.has_compared(version));
     }
 

@@ -3,6 +3,7 @@
 //! [`State`] is read-only outside this module: `view/` adds queries through its accessors. The event router changes it with
 //! a [`Writer`]; a duty gets a [`Context`], which offers only the changes that this duty was granted.
 
+use safelight_proto::id::RollId;
 use safelight_proto::id::ShootId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -10,7 +11,7 @@ use std::ops::Deref;
 use ed25519_dalek::SigningKey;
 use rand_chacha::ChaCha20Rng;
 use rand_core::SeedableRng;
-use safelight_proto::id::{Hash, LibraryId, NodeId, RollId, VolumeId};
+use safelight_proto::id::{Hash, LibraryId, NodeId, VolumeId};
 use safelight_proto::record::{Hlc, NodeInfo, Record};
 
 use crate::event::{Measure, Memory, Shard, Step};
@@ -149,6 +150,21 @@ impl State {
     /// Whether `info` is the node record that this process last published.
     pub fn has_announced(&self, info: &NodeInfo) -> bool {
         self.process.announced() == Some(info)
+    }
+
+    /// Grows with every change that bears on a roll.
+    pub fn serial(&self) -> u64 {
+        self.dirty.serial()
+    }
+
+    /// The rolls that anything has changed for since [`Self::serial`] was so; nothing where that may be any of them.
+    pub fn changed_since(&self, serial: u64) -> Option<BTreeSet<RollId>> {
+        self.dirty.marked_since(serial)
+    }
+
+    /// The rolls with shards still to be made, moved, dropped or audited; nothing while that is not known of all.
+    pub(super) fn unsettled(&self) -> Option<&BTreeSet<RollId>> {
+        self.dirty.unsettled()
     }
 
     pub(super) fn library(&self) -> LibraryId {

@@ -23,11 +23,14 @@ mod consent;
 mod drill;
 mod economy;
 mod forecast;
+mod forget;
 mod hours;
 mod inbox;
+mod join;
 mod levelling;
 mod literal;
 mod pack;
+mod passage;
 mod recovery;
 mod removal;
 mod repair;
@@ -335,6 +338,7 @@ fn ingested_body(roll: RollId, seed: u8) -> Body {
         files: 10,
         bytes: 1 << 20,
         replaces: None,
+        joins: Vec::new(),
     })
 }
 

@@ -22,9 +22,11 @@ mod copies;
 mod plan;
 mod planner;
 mod shape;
+mod staging;
 pub use copies::{Whole, literal_copies};
 pub use plan::{Plan, PlanError, Reached};
 pub use planner::Planner;
+pub use staging::{kept_free, stage};
 
 // The evaluator: what survives, and the verdict that follows.
 mod evaluate;
@@ -38,7 +40,7 @@ pub use survive::FatalLoss;
 // What it comes to in a year, from the same holdings.
 mod frequency;
 mod risk;
-pub use risk::{COMMON_CAUSE_PER_YEAR, Care, Risk, Risks, UPLINK_MBIT, WORRYING_RISK_PER_YEAR};
+pub use risk::{COMMON_CAUSE_PER_YEAR, Care, Exposure, Risk, Risks, UPLINK_MBIT, WORRYING_RISK_PER_YEAR};
 
 mod judge;
 mod remedy;

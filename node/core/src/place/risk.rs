@@ -50,6 +50,42 @@ impl Risk {
     }
 }
 
+/// All that the risk of some rolls depends on. It holds for the topology that it was made with, whatever room that has.
+#[derive(Debug, Clone, Default)]
+pub struct Exposure {
+    spreads: BTreeSet<Spread>,
+    /// Bytes on each unit.
+    stored: Vec<u64>,
+}
+
+impl Exposure {
+    pub fn of(topology: &Topology, rolls: &[RollView]) -> Self {
+        Self {
+            spreads: rolls.iter().map(|roll| Spread::new(topology, roll)).collect(),
+            stored: bytes_by_unit(topology, rolls),
+        }
+    }
+
+    /// The same for rolls that only take room, and whose own risk nobody asks for.
+    pub fn load_of(topology: &Topology, rolls: &[RollView]) -> Self {
+        Self { spreads: BTreeSet::new(), stored: bytes_by_unit(topology, rolls) }
+    }
+
+    pub fn sum<'a>(parts: impl IntoIterator<Item = &'a Self>) -> Self {
+        let mut all = Self::default();
+        for Self { spreads, stored } in parts {
+            for spread in spreads {
+                if !all.spreads.contains(spread) {
+                    all.spreads.insert(spread.clone());
+                }
+            }
+            all.stored.resize(stored.len(), 0);
+            all.stored.iter_mut().zip(stored).for_each(|(sum, bytes)| *sum = sum.saturating_add(*bytes));
+        }
+        all
+    }
+}
+
 /// Works out risks over one topology. Rolls that lie alike fail together: they count once, and what is asked for again
 /// is remembered.
 pub struct Risks<'a> {
@@ -80,7 +116,12 @@ struct Frequencies {
 impl<'a> Risks<'a> {
     /// For the library that `rolls` are.
     pub fn new(topology: &'a Topology, care: Care, rolls: &[RollView]) -> Self {
-        let stored = bytes_by_unit(topology, rolls);
+        Self::with_load(topology, care, Exposure::load_of(topology, rolls))
+    }
+
+    /// For a library that takes so much room.
+    pub fn with_load(topology: &'a Topology, care: Care, Exposure { mut stored, .. }: Exposure) -> Self {
+        stored.resize(topology.units().len(), 0);
         let mut at_place = vec![0u64; topology.places().len()];
         for (unit, bytes) in topology.units().iter().zip(&stored) {
             at_place[unit.place] = at_place[unit.place].saturating_add(*bytes);
@@ -120,7 +161,12 @@ impl<'a> Risks<'a> {
     /// The chance that any of `rolls` is lost within a year, if they stay as they are. Nothing where one of them cannot
     /// be read now: that is no matter of chance any more.
     pub fn of(&mut self, rolls: &[RollView]) -> Option<Risk> {
-        let alike: BTreeSet<usize> = rolls.iter().map(|roll| self.number(roll)).collect();
+        self.of_exposure(&Exposure::of(self.topology, rolls))
+    }
+
+    /// See [`Self::of`].
+    pub fn of_exposure(&mut self, exposure: &Exposure) -> Option<Risk> {
+        let alike: BTreeSet<usize> = exposure.spreads.iter().map(|spread| self.number(spread)).collect();
         let answer = match self.answers.get(&alike) {
             Some(answer) => *answer,
             None => {
@@ -129,13 +175,13 @@ impl<'a> Risks<'a> {
                 answer
             }
         };
-        let [total, hardware] = self.chances(&answer?, self.share(rolls));
+        let [total, hardware] = self.chances(&answer?, self.share(&exposure.stored));
         Some(Risk { hardware_and_sites: hardware, departure: (total - hardware).max(0.0) })
     }
 
-    fn number(&mut self, roll: &RollView) -> usize {
-        let spread = Spread::new(self.topology, roll);
-        *self.known.entry(spread).or_insert_with_key(|spread| {
+    fn number(&mut self, spread: &Spread) -> usize {
+        self.known.get(spread).copied().unwrap_or_else(|| {
+            self.known.insert(spread.clone(), self.spreads.len());
             self.spreads.push(spread.clone());
             self.spreads.len() - 1
         })
@@ -159,10 +205,10 @@ impl<'a> Risks<'a> {
         Some(Frequencies { lost, bare: bare_later, reads: reads(&sparing), bare_now: reads(&bare) })
     }
 
-    /// The part of a drive that belongs to `rolls`, at most: a bad sector elsewhere does them no harm.
-    fn share(&self, rolls: &[RollView]) -> f64 {
+    /// The part of a drive that belongs to rolls with these bytes, at most: a bad sector elsewhere does them no harm.
+    fn share(&self, bytes: &[u64]) -> f64 {
         let part = |(mine, all): (&u64, &u64)| if *all == 0 { 1.0 } else { *mine as f64 / *all as f64 };
-        bytes_by_unit(self.topology, rolls).iter().zip(&self.stored).map(part).fold(0.0, f64::max).min(1.0)
+        bytes.iter().zip(&self.stored).map(part).fold(0.0, f64::max).min(1.0)
     }
 
     /// With unreadable sectors, and as a chance within a year.

@@ -44,6 +44,11 @@ impl Level {
         self.has(RELIEVED_PERCENT)
     }
 
+    /// The room that it keeps free when it takes something over.
+    pub fn spared(self) -> u64 {
+        self.capacity / 100 * ROOMY_PERCENT
+    }
+
     /// Whether it could take a shard of so many bytes over.
     pub fn could_take(self, bytes: u64) -> bool {
         self.free >= bytes && self.after(bytes).has(ROOMY_PERCENT)

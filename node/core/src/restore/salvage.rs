@@ -23,10 +23,11 @@ use safelight_proto::shard::NotABlock;
 use self::find::Gathered;
 use self::roll::OpenRoll;
 pub use self::roll::SalvageError;
+use crate::frame;
 use crate::seal::ReadingKey;
 
 /// Rolls kept open at a time: tables of checks, a stripe and a segment of each.
-const OPEN_ROLLS: usize = 4;
+const OPEN_ROLLS: usize = 8;
 
 /// Why a file is of no use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -101,12 +102,24 @@ impl<S: ShardBytes> Salvage<S> {
         mut sink: impl FnMut(&[u8]) -> Result<(), E>,
     ) -> Result<(), FileError<E>> {
         let mut hasher = blake3::Hasher::new();
+        let mut give = |bytes: &[u8]| {
+            hasher.update(bytes);
+            sink(bytes).map_err(FileError::Sink)
+        };
         for extent in &entry.extents {
-            let (open, shards) = self.roll(extent.roll.unwrap_or(roll))?;
+            let roll = extent.roll.unwrap_or(roll);
+            let (open, shards) = self.roll(roll)?;
+            let Some(inflated) = extent.inflated else {
+                open.read(shards, extent.offset, extent.len, &mut give)?;
+                continue;
+            };
+            let mut stored = Vec::new();
             open.read(shards, extent.offset, extent.len, |bytes| {
-                hasher.update(bytes);
-                sink(bytes).map_err(FileError::Sink)
+                stored.extend_from_slice(bytes);
+                Ok::<_, SalvageError>(())
             })?;
+            let plain = frame::decompress(&stored).unwrap_or_default();
+            give(plain.get(inflated.range()).ok_or(SalvageError::Extent { roll })?)?;
         }
         if Hash::from(hasher.finalize()) == entry.hash { Ok(()) } else { Err(FileError::Hash) }
     }

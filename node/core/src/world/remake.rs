@@ -11,6 +11,7 @@ use super::drive::File;
 use super::{Observer, World};
 use crate::code::unit_for;
 use crate::event::{Made, Remake, Shard};
+use crate::place::stage;
 
 impl<O: Observer> World<O> {
     /// The caretaker reads k shards, from here and from others, and takes as long as their lines do.
@@ -76,22 +77,19 @@ impl<O: Observer> World<O> {
         for volume in open.iter().filter(|volume| self.is_writable(machine, volume)) {
             room.insert(*volume, self.drives.get(volume).map_or(0, |drive| drive.room()));
         }
-        let mut shards = Vec::new();
-        for (index, wanted) in &what.make {
-            let fits = |id: &VolumeId| room.get(id).is_some_and(|room| *room >= bytes);
-            let roomiest = || room.iter().max_by_key(|(_, room)| **room).map(|(id, _)| *id);
-            let on = if fits(wanted) { Some(*wanted) } else { roomiest().filter(|id| fits(id)) };
-            let on = on.ok_or("no volume of this node has room for the shards to be made")?;
-            room.entry(on).and_modify(|room| *room -= bytes);
-            let shard = Shard {
-                hash: hash(*index),
-                bytes,
-                roll: what.roll,
-                coding: what.coding,
-                index: *index,
-                staged: false,
-            };
-            shards.push((on, shard));
+        let wanted: Vec<VolumeId> = what.make.iter().map(|(_, volume)| *volume).collect();
+        let shard = |index: u8| Shard {
+            hash: hash(index),
+            bytes,
+            roll: what.roll,
+            coding: what.coding,
+            index,
+            staged: false,
+        };
+        let staged = what.make.iter().zip(stage(&wanted, bytes, room, 0, 0));
+        let shards: Vec<_> = staged.filter_map(|((index, _), on)| Some((on?, shard(*index)))).collect();
+        if shards.is_empty() && !what.lists_new_shards() {
+            return Err("no volume of this node has room for the shards to be made".into());
         }
         // They are read back before they count.
         if !shards.iter().all(|(volume, _)| self.can_read(machine, *volume)) {

@@ -71,6 +71,9 @@ pub(super) const PHRASE_PERIOD: &str = "phrase.period";
 /// Twice a year.
 pub(super) const PHRASE_PERIOD_DEFAULT: &str = "182d";
 
+/// The setting of how long edits are gathered.
+pub const GATHER: &str = "edits.gather";
+pub(super) const GATHER_DEFAULT: &str = "10m";
 /// The settings of the working folder.
 pub const WORKING_FOLDER: &str = "working.folder";
 pub const KEEP_LOCAL: &str = "keep.local";
@@ -102,6 +105,12 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: "30d",
         about: "how often a studio rehearses the loss of each place with some of the files; 0s never does",
+    },
+    Setting {
+        key: GATHER,
+        kind: Kind::Span,
+        default: GATHER_DEFAULT,
+        about: "how long small edits wait on this computer at most, to go to other places together; 0s sends each at once",
     },
     Setting {
         key: web::GATEWAY_ADDRESS,

@@ -92,16 +92,24 @@ pub fn keep_local(store: &Store) -> Duration {
     set.and_then(|value| parse_span(&value).ok()).unwrap_or_default()
 }
 
+/// How long edits are gathered at most.
+pub fn gather(store: &Store) -> Duration {
+    span_or(store, list::GATHER, list::GATHER_DEFAULT)
+}
+
+fn span_or(store: &Store, key: &str, default: &str) -> Duration {
+    let set = store.setting(key).and_then(|value| parse_span(&value).ok());
+    set.or_else(|| parse_span(default).ok()).unwrap_or(MAX_SPAN)
+}
+
 /// Age at which a drive should be replaced.
 pub fn volume_age(store: &Store) -> Duration {
-    let set = store.setting(VOLUME_AGE).and_then(|value| parse_span(&value).ok());
-    set.or_else(|| parse_span(VOLUME_AGE_DEFAULT).ok()).unwrap_or(MAX_SPAN)
+    span_or(store, VOLUME_AGE, VOLUME_AGE_DEFAULT)
 }
 
 /// How often people are asked for the recovery phrase; zero for never.
 pub(crate) fn phrase_period(store: &Store) -> Duration {
-    let set = store.setting(PHRASE_PERIOD).and_then(|value| parse_span(&value).ok());
-    set.or_else(|| parse_span(PHRASE_PERIOD_DEFAULT).ok()).unwrap_or(MAX_SPAN)
+    span_or(store, PHRASE_PERIOD, PHRASE_PERIOD_DEFAULT)
 }
 
 pub fn check(kind: Kind, value: &str) -> Result<(), String> {

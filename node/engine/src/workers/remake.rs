@@ -13,6 +13,7 @@ use safelight_common::blocking;
 use safelight_core::code::{FinishedShard, unit_for};
 use safelight_core::event::{Event, Made, Remake};
 use safelight_core::ingest::CodingPlan;
+use safelight_core::place::stage;
 use safelight_core::restore::Rebuilder;
 use safelight_core::seal::WrappedKey;
 use safelight_drive::FsVolume;
@@ -137,10 +138,10 @@ impl Job {
         };
         let bytes = Geometry { shape: from.shape, k: remake.k, unit }.shard_len();
         let rebuilder = Rebuilder::new(from, roll.sealed_hash, &plan).map_err(|error| error.to_string())?;
-        let targets = targets(rooms, &remake.make, bytes)?;
+        let targets = targets(&rooms, remake, bytes)?;
         let mut drafts = Drafts::new();
         for (index, header) in rebuilder.headers() {
-            let volume = targets.get(&index).ok_or("a shard has no place")?;
+            let Some(volume) = targets.get(&index) else { continue };
             let draft = volume.draft(bytes).map_err(|error| error.to_string())?;
             let mut draft = Draft { volume: Arc::clone(volume), draft };
             draft.write(&header).map_err(|fault| fault.error.to_string())?;
@@ -175,23 +176,19 @@ impl Job {
     }
 }
 
-/// Where each shard is written: on the volume that it is meant for when that is here, else on the roomiest of this node's.
-fn targets(
-    mut room: Rooms,
-    make: &[(u8, VolumeId)],
-    bytes: u64,
-) -> Result<BTreeMap<u8, Arc<FsVolume>>, String> {
-    let mut targets = BTreeMap::new();
-    for (index, wanted) in make {
-        let fits = |id: &VolumeId| room.get(id).is_some_and(|(_, room)| *room >= bytes);
-        let roomiest = || room.iter().max_by_key(|(_, (_, room))| *room).map(|(id, _)| *id);
-        let id = if fits(wanted) { Some(*wanted) } else { roomiest().filter(|id| fits(id)) };
-        let slot = id.and_then(|id| room.get_mut(&id));
-        let (volume, left) = slot.ok_or("no volume of this node has room for the shards to be made")?;
-        *left -= bytes;
-        targets.insert(*index, Arc::clone(volume));
+/// Where each shard is written. Those that find no room are made in a later round, or by another node.
+fn targets(rooms: &Rooms, remake: &Remake, bytes: u64) -> Result<BTreeMap<u8, Arc<FsVolume>>, String> {
+    let (indexes, wanted): (Vec<u8>, Vec<VolumeId>) = remake.make.iter().copied().unzip();
+    let staged = stage(&wanted, bytes, rooms.iter().map(|(id, (_, room))| (*id, *room)), 0, 0);
+    let targets: BTreeMap<_, _> = indexes
+        .into_iter()
+        .zip(staged)
+        .filter_map(|(index, on)| Some((index, Arc::clone(&rooms[&on?].0))))
+        .collect();
+    match targets.is_empty() && !remake.lists_new_shards() {
+        true => Err("no volume of this node has room for the shards to be made".into()),
+        false => Ok(targets),
     }
-    Ok(targets)
 }
 
 /// Makes the new shards durable, and says what they are. One that differs from what the coding's record promises is

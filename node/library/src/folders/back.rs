@@ -236,8 +236,10 @@ impl Comparison {
         let gone = self.known.iter().filter(|file| !there.contains(file.path.as_slice()));
         let (moved, gone): (Vec<_>, Vec<_>) =
             gone.partition(|file| moved.contains(&(&file.shoot, &file.name)));
-        let removed =
-            gone.into_iter().map(|file| WorkingFile { presence: Presence::Removed, ..file.clone() });
+        let removed = gone
+            .into_iter()
+            .filter(|file| file.presence != Presence::Freed)
+            .map(|file| WorkingFile { presence: Presence::Removed, ..file.clone() });
         (
             removed.chain(self.coming.iter().cloned()).collect(),
             moved.into_iter().map(|file| file.path.clone()).collect(),

@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::{histories, lineage, with_store};
 use crate::listing::as_of::AsOf;
+use crate::thinning::Chosen;
 use crate::working::as_path;
 
 /// The key of a folder's own mode in its history.
@@ -89,7 +90,9 @@ pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failur
     if engine.reading_key.is_none() {
         return Err(RightsError::VaultCannotRead.into());
     }
-    let all = histories(engine, |history| history.subject.is_folder()).await?;
+    let mut all = histories(engine, |history| history.subject.is_folder()).await?;
+    let chosen = Chosen::of(&engine.store);
+    all.iter_mut().for_each(|history| chosen.merge_thinned(history));
     let studios = Studios::of(engine, &all).await?;
     Ok((all, studios))
 }

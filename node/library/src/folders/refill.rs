@@ -7,14 +7,17 @@ use std::sync::Arc;
 
 use safelight_common::{Content, Failure, Reporter, blocking};
 use safelight_core::files::history::Tree;
+use safelight_engine::settings::working_folder;
 use safelight_platform::fs::rights;
 use safelight_proto::id::{Hash, HistoryId};
 use safelight_proto::journal::Item;
+use safelight_proto::journal::Subject;
 use safelight_store::Store;
 use safelight_store::db::working::{Presence, WorkingFile};
 use serde::{Deserialize, Serialize};
 
 use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::record::log_of;
 use super::record::record_from;
 use super::{TOP, confined, files, left_out};
 use crate::context::Library;
@@ -90,14 +93,15 @@ pub(super) type Wish = (WorkingFile, Option<Hash>);
 /// Gives the turn of a file, the lowest first; nothing where it is not to come now.
 pub type Turn<'a> = &'a (dyn Fn(&WorkingFile) -> Option<usize> + Sync);
 
-/// Puts the missing files back.
+/// Puts the missing files back, and some that were `freed`.
 pub async fn refill(
     library: &Arc<Library>,
+    freed: Vec<WorkingFile>,
     turn: Turn<'_>,
     reporter: &Reporter,
 ) -> Result<Refilled, Failure> {
     let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-    refill_with(library, &copy, Vec::new(), turn, reporter).await
+    refill_with(library, &copy, freed.into_iter().map(|file| (file, None)).collect(), turn, reporter).await
 }
 
 /// The same, and replaces some files.
@@ -119,7 +123,11 @@ pub(super) async fn refill_with(
         }
     }
     let goal = Goal::of(&library.store);
-    let tree = Arc::new(if let Some(goal) = goal { goal.tree(library).await? } else { Tree::new() });
+    let paths = by_shoot.values().flatten().map(|(file, _)| file.path.clone());
+    let tree = Arc::new(match goal {
+        Some(goal) => goal.tree(library).await?,
+        None => as_last_seen(library, paths.collect()).await?,
+    });
     let located = Arc::new(
         locate(&library.engine, by_shoot.values().flatten().map(|(file, _)| file.content).collect()).await?,
     );
@@ -155,6 +163,15 @@ pub(super) async fn refill_with(
         Goal::keep(library, None).await?;
     }
     Ok(Refilled { copied, left_out })
+}
+
+/// What the history of the working folder says of some paths.
+async fn as_last_seen(library: &Library, paths: Vec<Vec<u8>>) -> Result<Tree, Failure> {
+    let Some(folder) = working_folder(&library.store) else { return Ok(Tree::new()) };
+    let Some(history) = log_of(Subject::Working, &folder).history(library).await? else {
+        return Ok(Tree::new());
+    };
+    with_store(library, move |store| store.items(history.id, &paths)).await
 }
 
 /// Nothing where something else lies at the path: that is somebody's work, and stays. Blocks.

@@ -126,6 +126,8 @@ pub struct Batch {
     pub stream: Option<Stream>,
     /// Rolls that are full, and carry the beginning of a file that is still being read.
     pub full: Vec<Written>,
+    /// Such rolls that are recorded already, to make room for the rest of their file.
+    pub early: Vec<RollId>,
     /// Entries of the catalog in the making.
     pub entries: Vec<Entry>,
     pub thumbnails: Thumbnails,
@@ -231,7 +233,12 @@ impl Batch {
 
     /// Nothing would be lost by forgetting it: no file waits to be recorded.
     pub fn is_empty(&self) -> bool {
-        self.tells_nothing() && self.stream.is_none() && self.full.is_empty()
+        self.tells_nothing() && self.stream.is_none() && !self.has_pieces()
+    }
+
+    /// Whether a file in it began in an earlier roll.
+    pub fn has_pieces(&self) -> bool {
+        !self.full.is_empty() || !self.early.is_empty()
     }
 }
 

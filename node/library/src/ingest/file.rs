@@ -12,6 +12,7 @@ use super::known::Listed;
 use super::reading::{Hashers, Head, ReadError, Reading};
 use super::rolls::StopReason;
 use super::survey::Source;
+use super::versions::Recipe;
 use super::worker::Worker;
 use crate::listing::kind::Kind;
 
@@ -22,7 +23,7 @@ const CACHED_BYTES: u64 = 256 << 20;
 const TRIES: u32 = 3;
 
 /// Why a file was not taken in.
-enum Trouble {
+pub(super) enum Trouble {
     /// It cannot be read.
     File(String),
     /// It changed while it was read.
@@ -168,18 +169,29 @@ impl Worker {
     ) -> Result<(), Trouble> {
         let len = reading.len();
         let Head { id, mut hasher } = head;
+        let recipe = self.recipe(source, reading, first)?;
+        if recipe.as_ref().is_some_and(|recipe| !self.batch.may_refer(&recipe.shared())) {
+            self.commit()?;
+        }
+        let new = recipe.as_ref().map_or(len, Recipe::new_bytes);
         let want = if is_litter(source.name_bytes()) { Want::Facts } else { Want::FactsAndThumbnail };
         let is_photo = self.describer.begin(&source.path, first, want);
         self.has_met_photos |= is_photo;
         if len > 0 {
-            self.make_room(if is_photo { len + THUMBNAIL_BYTES } else { len })?;
+            self.make_room(if is_photo { new + THUMBNAIL_BYTES } else { new })?;
         }
         self.copier.begin();
-        let extents = self.write(reading, &mut hasher, first)?;
+        let extents = match &recipe {
+            Some(recipe) => self.write_by(recipe, reading, &mut hasher, first)?,
+            None => self.write(reading, &mut hasher, first)?,
+        };
         let (details, thumbnail) = self.describer.finish(source);
         reading.let_go();
         reading.unchanged()?;
         let file = Entry { extents, ..reading.entry(source, id, hasher.finish(), details) };
+        if recipe.and_then(|recipe| recipe.hash).is_some_and(|compared| compared != file.hash) {
+            return Err(Trouble::Changed);
+        }
         if self.options.verify_source {
             let checked = reading.check_again(file.hash, || self.reporter.is_cancelled());
             self.check_cancelled()?;
@@ -193,7 +205,7 @@ impl Worker {
         self.add(file, source);
         self.batch.tally.new += 1;
         self.batch.tally.bytes += len;
-        if !self.batch.full.is_empty() {
+        if self.batch.has_pieces() {
             // A file of several rolls is recorded as soon as it is whole.
             self.commit()?;
         }
@@ -233,10 +245,7 @@ impl Worker {
             self.copier.write(&buffer[..filled]);
             stream.advance(filled)?;
             done += filled as u64;
-            match extents.last_mut() {
-                Some(last) if last.roll.is_none() => last.len += filled as u64,
-                _ => extents.push(Extent { roll: None, offset, len: filled as u64 }),
-            }
+            append(&mut extents, offset, filled as u64);
             self.report(done);
         }
         Ok(extents)
@@ -270,5 +279,13 @@ impl Worker {
             .known(source, self.describer.mark(source), hash)
             .into_iter()
             .for_each(|known| self.batch.tell_of(known));
+    }
+}
+
+/// Notes bytes that were written as they are into the roll in work.
+pub(super) fn append(extents: &mut Vec<Extent>, offset: u64, len: u64) {
+    match extents.last_mut().filter(|last| last.roll.is_none() && last.inflated.is_none()) {
+        Some(last) => last.len += len,
+        None => extents.push(Extent::plain(None, offset, len)),
     }
 }

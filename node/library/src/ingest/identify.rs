@@ -53,7 +53,7 @@ fn first_number(bytes: &[u8; 32]) -> u64 {
 
 impl Worker {
     /// A vault has none: it cannot read what the shoot has.
-    fn shelf(&mut self) -> Result<Option<&mut Shelf>, Failure> {
+    pub(super) fn shelf(&mut self) -> Result<Option<&mut Shelf>, Failure> {
         if self.identifier.shelf.is_none() && self.library.reading_key.is_some() {
             self.identifier.shelf =
                 Some(self.runtime.block_on(Lists::named(&self.library.engine, &self.shoot.name))?.shelf());

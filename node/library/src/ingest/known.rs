@@ -147,6 +147,11 @@ impl KnownFiles {
                 }
             }
         }
+        self.anywhere(bytes, head, hash)
+    }
+
+    /// The same, wherever it is listed.
+    pub fn anywhere(&mut self, bytes: u64, head: [u8; 16], hash: Hash) -> Result<Option<Known>, Failure> {
         let mut last = KnownFile { bytes, head, hash, roll: RollId([0; 32]), place: 0 };
         let mut looked_at = 0;
         while looked_at < LOOKED_AT {

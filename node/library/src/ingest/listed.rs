@@ -64,7 +64,7 @@ impl Listed {
         for (_, catalog) in catalogs {
             for entry in &catalog.entries {
                 let (content, custody) = (Content::of(entry), custody[&entry.hash]);
-                let file = ListedFile { content, custody, ingested_ms: catalog.ingested_ms };
+                let file = ListedFile { content, custody, ingested_ms: entry.ingested_ms(&catalog) };
                 files.insert((entry.path_bytes().to_vec(), entry.bytes, entry.modified_ns), file);
             }
         }

@@ -11,9 +11,9 @@
 //! it is durable, so no recorded roll ever waits for a piece of a file. A batch that meets a failing volume is dropped
 //! whole and its files are read again, without that volume: new rolls, new keys, nothing half-stored.
 //!
-//! Where room is short, rolls are cut smaller first, then made with fewer parity shards, and a notice says so; never
-//! with less than one whole copy. Files that still find no room are listed as failed; files that are known already
-//! need none, and go on.
+//! Where room is short, only one whole copy is written here and other nodes make the rest; then rolls are cut smaller; then the
+//! ingest waits for room while shards leave (`room`). Files that still find none are listed as failed; files that are known already
+//! need none, and go on. Of a file that has an earlier version only what changed is written (`versions`).
 //!
 //! What is left out: symbolic links inside a folder are listed as failed, because somebody may take what they point to
 //! for saved; system litter, pipes, sockets and Safelight's own data (volumes, and what nodes keep in their homes) hold no photographs
@@ -38,17 +38,20 @@ mod known;
 pub mod listed;
 mod named;
 pub mod options;
+pub(crate) mod pieces;
 pub(crate) mod place;
 pub mod preview;
 mod protect;
 mod reading;
 mod rolls;
-mod shuffle;
+mod room;
+pub(crate) mod shuffle;
 pub(crate) mod stream;
 pub mod survey;
 #[cfg(test)]
 mod tests;
 mod thumbnails;
+pub(crate) mod versions;
 mod worker;
 
 use std::collections::BTreeSet;
@@ -256,6 +259,9 @@ async fn ingest_with(
     tokio::task::spawn_blocking(memory::release_free_memory);
     if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
         reporter.notice(COPIED);
+    }
+    if request.wait == Wait::Safe {
+        library.watches.send_gathered().await;
     }
     let protection = protect(&library.engine, ids, files, &request, reporter).await?;
     Ok(outcome(&shoot, taken, working_copy, protection))

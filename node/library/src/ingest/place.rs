@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_common::units;
 use safelight_core::code::unit_for;
 use safelight_core::node::Node;
-use safelight_core::place::{LossRates, Plan, Planner, Topology, VolumeView, Whole};
+use safelight_core::place::{LossRates, Planner, Topology, VolumeView, Whole, stage};
 use safelight_drive::FsVolume;
 use safelight_engine::Engine;
 use safelight_engine::driver::Stopped;
@@ -23,6 +23,8 @@ pub struct PlacementContext {
     own: BTreeMap<VolumeId, (Arc<FsVolume>, u64)>,
     rule: Rule,
     site: Site,
+    /// Bytes of files that come after this roll. Shards beyond one whole copy leave room for them.
+    pub coming: u64,
     /// The rolls of the shoot so far, where literal copies are asked for: they belong together.
     shoot: Vec<Whole>,
 }
@@ -47,6 +49,8 @@ impl Size {
 pub struct Placement {
     /// Its size at most.
     pub size: Size,
+    /// Its layout meets the rule.
+    pub meets: bool,
     /// Shards that rebuild it.
     pub k: u8,
     /// Bytes of a unit.
@@ -55,10 +59,8 @@ pub struct Placement {
     pub shard_bytes: u64,
     /// The volume that each shard is meant for.
     pub layout: Vec<VolumeId>,
-    /// The volume of this node where each shard is written now.
-    pub staged: Vec<Arc<FsVolume>>,
-    /// What is missing for want of room here, as a sentence.
-    pub shortfall: Option<String>,
+    /// The volume of this node where each shard is written now. One without is made later, by a node that has room.
+    pub staged: Vec<Option<Arc<FsVolume>>>,
 }
 
 /// Not even the smallest roll finds room for one whole copy.
@@ -69,17 +71,6 @@ pub struct NoRoom {
     pub needed: u64,
     /// Bytes free on this node's volumes.
     pub room: u64,
-}
-
-/// What a plan must be, from the best on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Grade {
-    /// It meets the rule and all shards find room here.
-    Meets,
-    /// All shards find room here.
-    Whole,
-    /// As many shards as find room here, one whole copy at least.
-    Short,
 }
 
 impl PlacementContext {
@@ -113,7 +104,19 @@ impl PlacementContext {
         let closed = answering.volumes().iter().filter_map(beyond).collect();
         let mut topologies = vec![answering.clone().less_room(&closed), answering, all];
         topologies.dedup_by(|next, before| next.volumes() == before.volumes());
-        Ok(Self { topologies, own, rule, site: engine.site.clone(), shoot: Vec::new() })
+        Ok(Self { topologies, own, rule, site: engine.site.clone(), coming: 0, shoot: Vec::new() })
+    }
+
+    /// The same, first of all without the room that a studio keeps free, if a roll of this size meets the rule so.
+    pub async fn sparing(mut self, engine: &Engine, size: Size) -> Result<Self, Stopped> {
+        let (first, sealed) = (self.topologies[0].clone(), size.shape().sealed_len());
+        let sparing = engine.core.ask(move |node| node.sparing(&first, sealed)).await?;
+        if let Some(sparing) =
+            sparing.filter(|topology| self.planner(topology).plan(sealed).is_ok_and(|plan| plan.meets))
+        {
+            self.topologies.insert(0, sparing);
+        }
+        Ok(self)
     }
 
     /// The same, for a roll of `shoot`.
@@ -135,14 +138,14 @@ impl PlacementContext {
         let smaller =
             |size: &Size| (size.data > least).then(|| Size { data: (size.data / 2).max(least), ..*size });
         let mut planners = self.planners();
-        for grade in [Grade::Meets, Grade::Whole, Grade::Short] {
+        for must_meet in [true, false] {
             // What has to wait for somebody is planned only where that makes a difference.
-            while grade != Grade::Meets && self.is_helped_by_waiting(&mut planners, wanted) {
+            while !must_meet && self.is_helped_by_waiting(&mut planners, wanted) {
                 planners.remove(0);
             }
             for planner in &mut planners {
                 let mut sizes = std::iter::successors(Some(wanted), smaller);
-                if let Some(placement) = sizes.find_map(|size| self.at(planner, size, grade)) {
+                if let Some(placement) = sizes.find_map(|size| self.at(planner, size, must_meet)) {
                     return Ok(placement);
                 }
             }
@@ -155,15 +158,16 @@ impl PlacementContext {
 
     /// A placement that meets the rule, of all of this size.
     pub fn place_whole(&self, size: Size) -> Option<Placement> {
-        self.planners().iter_mut().find_map(|planner| self.at(planner, size, Grade::Meets))
+        self.planners().iter_mut().find_map(|planner| self.at(planner, size, true))
     }
 
     /// One planner for each topology.
     fn planners(&self) -> Vec<Planner> {
-        let planner = |topology| {
-            Planner::new(topology, self.rule, &LossRates::default(), Some(&self.site)).beside(&self.shoot)
-        };
-        self.topologies.iter().map(planner).collect()
+        self.topologies.iter().map(|topology| self.planner(topology)).collect()
+    }
+
+    fn planner(&self, topology: &Topology) -> Planner {
+        Planner::new(topology, self.rule, &LossRates::default(), Some(&self.site)).beside(&self.shoot)
     }
 
     /// Whether more of the rule can be met where shards have to wait than with the first planner.
@@ -174,50 +178,26 @@ impl PlacementContext {
         reached.windows(2).any(|pair| pair[0] != pair[1])
     }
 
-    fn at(&self, planner: &mut Planner, size: Size, grade: Grade) -> Option<Placement> {
+    fn at(&self, planner: &mut Planner, size: Size, must_meet: bool) -> Option<Placement> {
         let sealed = size.shape().sealed_len();
         let plan = planner.plan(sealed).ok()?;
-        if grade == Grade::Meets && !plan.meets {
+        if must_meet && !plan.meets {
             return None;
         }
         let unit = unit_for(sealed, plan.k);
         let shard_bytes = Geometry { shape: size.shape(), k: plan.k, unit }.shard_len();
-        let staged = self.stage(&plan, shard_bytes);
-        let whole = staged.iter().all(Option::is_some);
-        let (layout, staged): (Vec<VolumeId>, Vec<Arc<FsVolume>>) =
-            plan.assignment.iter().zip(staged).filter_map(|(volume, at)| Some((*volume, at?))).unzip();
-        if layout.len() < usize::from(plan.k) || (!whole && grade != Grade::Short) {
-            return None;
-        }
-        let shortfall = (!whole).then(|| {
-            format!(
-                "There is little room on this computer, so these photos are less protected than you asked for: {} \
-                 of {} pieces could be made.",
-                layout.len(),
-                plan.n
-            )
-        });
-        Some(Placement { size, k: plan.k, unit, shard_bytes, layout, staged, shortfall })
-    }
-
-    /// Where each shard is written: on the volume that it is meant for where that is here, else on one of this node's
-    /// that has the fewest of them.
-    fn stage(&self, plan: &Plan, shard: u64) -> Vec<Option<Arc<FsVolume>>> {
-        let mut room: BTreeMap<VolumeId, (usize, u64)> =
-            self.own.iter().map(|(id, (_, room))| (*id, (0, *room))).collect();
-        let put = |id: VolumeId, room: &mut BTreeMap<VolumeId, (usize, u64)>| {
-            let (shards, left) = room.get_mut(&id).filter(|(_, left)| *left >= shard)?;
-            (*shards, *left) = (*shards + 1, *left - shard);
-            self.own.get(&id).map(|(volume, _)| Arc::clone(volume))
-        };
-        let mut staged: Vec<_> = plan.assignment.iter().map(|id| put(*id, &mut room)).collect();
-        for slot in staged.iter_mut().filter(|slot| slot.is_none()) {
-            let roomy = room.iter().filter(|(_, (_, left))| *left >= shard);
-            let best = roomy.min_by_key(|(_, (shards, left))| (*shards, std::cmp::Reverse(*left)));
-            if let Some(id) = best.map(|(id, _)| *id) {
-                *slot = put(id, &mut room);
-            }
-        }
-        staged
+        let room = self.own.iter().map(|(id, (_, room))| (*id, *room));
+        let staged = stage(&plan.assignment, shard_bytes, room, plan.k.into(), self.coming);
+        let staged: Vec<_> = staged.into_iter().map(|on| Some(Arc::clone(&self.own[&on?].0))).collect();
+        let is_whole = staged.iter().flatten().count() >= plan.k.into();
+        is_whole.then_some(Placement {
+            size,
+            meets: plan.meets,
+            k: plan.k,
+            unit,
+            shard_bytes,
+            layout: plan.assignment,
+            staged,
+        })
     }
 }

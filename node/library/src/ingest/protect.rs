@@ -7,15 +7,19 @@ use std::time::{Duration, Instant};
 use safelight_common::units::{bytes, counted};
 use safelight_common::{Failure, Places, Progress, Reporter, Step, Verdict, blocking};
 use safelight_core::node::Node;
+use safelight_core::place::Remedy;
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
+use safelight_proto::vocabulary::Rule;
 
 use super::card::{CardVerdict, files_of, judge};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
 use crate::ingest;
+use crate::pending::Motion;
 use crate::pending::pending_bytes;
+use crate::remedy::advise;
 
 /// The verdict is asked for this often.
 const ROUND: Duration = Duration::from_millis(500);
@@ -37,6 +41,8 @@ struct Standing {
     absent: Vec<String>,
     /// Bytes that a vault took in and others take only once a studio has accepted them.
     unaccepted: u64,
+    /// Another node answers.
+    is_in_touch: bool,
 }
 
 /// People are told when the card may be formatted, should they not look here any more.
@@ -85,15 +91,22 @@ async fn wait_for(
     wait: Wait,
     reporter: &Reporter,
 ) -> Result<CardVerdict, Failure> {
-    let (mut most, mut hopeless_since) = (0, None);
+    let (mut most, mut hopeless_since, mut motion) = (0, None, Motion::default());
     loop {
         let judged = judge(engine, &mut files).await?;
         let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
         let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
-        hopeless_since = (verdict == Verdict::AtRisk).then(|| hopeless_since.unwrap_or_else(Instant::now));
+        // A vault sees only what others have checked, and a studio may better what it laid out.
+        let is_moving = engine.reading_key.is_none()
+            && now.is_in_touch
+            && !now.waiting.is_empty()
+            && motion.goes_on([now.pending, 0]);
+        hopeless_since =
+            (verdict == Verdict::AtRisk && !is_moving).then(|| hopeless_since.unwrap_or_else(Instant::now));
         let patience = if judged.missing > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
-        let may_change =
-            verdict == Verdict::CatchingUp || hopeless_since.is_some_and(|since| since.elapsed() < patience);
+        let may_change = verdict == Verdict::CatchingUp
+            || (verdict == Verdict::AtRisk && is_moving)
+            || hopeless_since.is_some_and(|since| since.elapsed() < patience);
         if wait == Wait::Stored || !may_change {
             if judged.missing > 0 {
                 let files = counted(judged.missing, "of these files was", "of these files were");
@@ -105,6 +118,15 @@ async fn wait_for(
             }
             if now.unaccepted > 0 && verdict != Verdict::Safe {
                 reporter.notice(waits_for_a_studio(now.unaccepted, engine.reading_key.is_some()));
+            }
+            if wait == Wait::Safe && verdict == Verdict::AtRisk && now.unaccepted == 0 {
+                let rolls = judged.rolls.clone();
+                if let Some(remedy) = engine.core.ask(move |node| remedy(node, &rolls)).await? {
+                    reporter.notice(format!(
+                        "These photos cannot become safe as things are. What would help: {}",
+                        advise(&remedy).text
+                    ));
+                }
             }
             return Ok(judged);
         }
@@ -133,7 +155,17 @@ fn standing(node: &Node, engine: &Engine, rolls: BTreeSet<RollId>) -> Standing {
         waiting: near.into_iter().map(name).collect(),
         absent: absent.into_iter().map(name).collect(),
         unaccepted,
+        is_in_touch: node.manifest().members().iter().any(|(id, _)| *id != node.id() && node.is_near(id)),
     }
+}
+
+/// The cheapest way to make `rolls` safe.
+fn remedy(node: &Node, rolls: &BTreeSet<RollId>) -> Option<Remedy> {
+    let rolls: Vec<_> = rolls.iter().filter_map(|roll| node.manifest().body(roll)).collect();
+    let rule = rolls.iter().map(|roll| node.rule_of(roll)).reduce(Rule::stricter)?;
+    let (sight, views) = (node.visible_drives(), node.assuming_audits_pass(node.with_references(&rolls)));
+    let found = node.find(&sight, &rule, None, &views);
+    if found.lacks_room() { node.remedy_for(&sight, &rule, views) } else { found.judgement.remedy }
 }
 
 fn progress(now: &Standing, most: u64, opens_at: Option<String>) -> Progress {
@@ -183,7 +215,13 @@ mod tests {
 
     fn standing(waiting: &[&str], absent: &[&str]) -> Standing {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-        Standing { pending: 60, waiting: names(waiting), absent: names(absent), unaccepted: 0 }
+        Standing {
+            pending: 60,
+            waiting: names(waiting),
+            absent: names(absent),
+            unaccepted: 0,
+            is_in_touch: true,
+        }
     }
 
     #[test]

@@ -208,15 +208,31 @@ impl Reading {
         Ok(Head::of(first))
     }
 
+    /// Reads exactly so many of the next bytes.
+    pub fn fill(&mut self, mut buffer: &mut [u8]) -> Result<(), ReadError> {
+        while !buffer.is_empty() {
+            let read = self.read(buffer)?;
+            buffer = &mut buffer[read..];
+        }
+        Ok(())
+    }
+
     /// Hashes the whole file, whose first bytes were read already, then goes back to behind those.
     pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<(Hash, Sums), ReadError> {
+        let mut hasher = head.hasher.clone();
+        self.look_ahead(|bytes| hasher.update(bytes), ended)?;
+        Ok(hasher.finish())
+    }
+
+    /// Shows `take` the rest of the file, then goes back.
+    pub fn look_ahead(&mut self, take: impl FnMut(&[u8]), ended: impl Fn() -> bool) -> Result<(), ReadError> {
         let first = self.at;
-        let hash = self.hash_rest(head.hasher.clone(), ended)?;
+        self.read_rest(take, ended)?;
         if self.at > first {
             self.at = first;
             self.file.seek(SeekFrom::Start(self.at))?;
         }
-        Ok(hash)
+        Ok(())
     }
 
     /// Reads all of the file once more, from its card and not from memory, and compares it with what was read before.
@@ -225,28 +241,25 @@ impl Reading {
         let _ = durable::drop_cache(&self.file);
         self.at = 0;
         self.file.seek(SeekFrom::Start(0))?;
-        match self.hash_rest(Hashers::default(), ended)?.0 == before {
+        let mut hasher = blake3::Hasher::new();
+        self.read_rest(|bytes| _ = hasher.update(bytes), ended)?;
+        match before == hasher.finalize().into() {
             true => Ok(()),
             false => Err(ReadError::Differs),
         }
     }
 
-    /// Hashes what comes from here on to the end.
-    fn hash_rest(
-        &mut self,
-        mut hasher: Hashers,
-        ended: impl Fn() -> bool,
-    ) -> Result<(Hash, Sums), ReadError> {
+    /// Shows `take` what comes from here on to the end.
+    fn read_rest(&mut self, mut take: impl FnMut(&[u8]), ended: impl Fn() -> bool) -> Result<(), ReadError> {
         let mut buffer = vec![0; if self.at < self.len { SEGMENT } else { 0 }];
         while self.at < self.len {
             if ended() {
                 return Err(cancelled());
             }
             let read = self.read(&mut buffer)?;
-            hasher.update(&buffer[..read]);
+            take(&buffer[..read]);
         }
-        self.unchanged()?;
-        Ok(hasher.finish())
+        self.unchanged()
     }
 
     /// Reads the next bytes; never beyond the length that the file had when it was opened.

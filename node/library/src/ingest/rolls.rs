@@ -4,13 +4,12 @@ use rand_chacha::rand_core::Rng;
 use safelight_common::Failure;
 use safelight_engine::writer::VolumeFault;
 use safelight_proto::catalog::{Catalog, Extent};
-use safelight_proto::id::VolumeId;
 use safelight_proto::limit::{EXTENTS_MAX, THUMBNAIL_BYTES};
 
 use super::batch::Batch;
 use super::document::RollDoc;
-use super::error::IngestError;
-use super::place::{NoRoom, Placement, PlacementContext, Size};
+use super::pieces;
+use super::place::{NoRoom, Size};
 use super::shuffle::shuffle;
 use super::stream::{Fault, Stream, Written};
 use super::survey::Source;
@@ -69,17 +68,6 @@ impl Worker {
         Ok(())
     }
 
-    /// A file takes its own length at least. Where there is less, that is said before hours are spent on filling the drives.
-    fn check_room(&self, len: u64) -> Result<(), StopReason> {
-        let rooms = self.runtime.block_on(self.library.volumes.rooms());
-        let is_used = |volume: &VolumeId| !self.broken.contains(volume) && !self.crowded.contains(volume);
-        let room = rooms.iter().filter(|(volume, _)| is_used(volume)).map(|(_, (_, room))| room).sum();
-        match len > room {
-            true => Err(StopReason::Room(NoRoom { needed: len, room })),
-            false => Ok(()),
-        }
-    }
-
     /// Ends a roll in the middle of a file and begins another.
     pub(super) fn next_roll(&mut self, extents: &mut [Extent], rest: u64) -> Result<(), StopReason> {
         if extents.len() >= EXTENTS_MAX {
@@ -104,29 +92,9 @@ impl Worker {
             data: left.max(len).min(self.settings.roll_bytes),
             catalog: self.batch.catalog_bytes(files, self.settings.roll_files),
         };
-        let placement = self.place(size)?;
+        let placement = self.place(size, len, left.saturating_sub(size.data))?;
         self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
         Ok(())
-    }
-
-    fn place(&mut self, size: Size) -> Result<Placement, StopReason> {
-        let avoid = self.broken.union(&self.crowded).copied().collect();
-        let ground = async {
-            PlacementContext::now(&self.library, self.shoot.rule, &avoid)
-                .await?
-                .beside(&self.library, self.shoot.id)
-                .await
-        };
-        let ground = self.runtime.block_on(ground).map_err(Failure::from)?;
-        if ground.is_empty() && !self.broken.is_empty() {
-            let reason = self.last_fault.clone();
-            return Err(StopReason::Stop(IngestError::NoDriveLeft { reason }.into()));
-        }
-        let placement = ground.place(size, self.settings.least_bytes).map_err(StopReason::Room)?;
-        if let Some(shortfall) = &placement.shortfall {
-            self.reporter.notice(shortfall.clone());
-        }
-        Ok(placement)
     }
 
     /// Makes the batch durable and has it recorded: only now do its files count as stored.
@@ -142,7 +110,7 @@ impl Worker {
         if self.batch.stream.is_none() {
             // Its placement is that of a catalog alone.
             let size = Size { data: 0, catalog: self.batch.catalog_bytes(0, self.settings.roll_files) };
-            let placement = self.place(size)?;
+            let placement = self.place(size, 0, 0)?;
             self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
         }
         let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
@@ -153,9 +121,14 @@ impl Worker {
         for written in std::mem::take(&mut self.batch.full).into_iter().chain([last]) {
             self.record(&written)?;
         }
+        if !std::mem::take(&mut self.batch.early).is_empty() {
+            self.runtime.block_on(pieces::release(&self.library, &catalog.references()));
+        }
         index::enter(&self.library, roll, hash, &catalog.entries);
         self.known.note(roll, &catalog.entries);
         self.crowded.clear();
+        self.has_waited_in_vain &=
+            catalog.entries.iter().all(|entry| entry.extents.iter().all(|extent| extent.roll.is_some()));
         self.known.look_again();
         self.close_tally();
         Ok(())
@@ -169,7 +142,7 @@ impl Worker {
         Ok(catalog)
     }
 
-    fn record(&mut self, written: &Written) -> Result<(), Failure> {
+    pub(super) fn record(&mut self, written: &Written) -> Result<(), Failure> {
         self.runtime.block_on(written.record(&self.library))?;
         let (k, n) = written.code();
         let id = written.roll.roll.to_string();
@@ -190,8 +163,12 @@ impl Worker {
 
     /// Rolls that carry pieces of a file that will not be whole are removed, with the one being written.
     pub(super) fn drop_pieces(&mut self) {
-        if !self.batch.full.is_empty() {
+        if self.batch.has_pieces() {
             self.batch.stream = None;
+        }
+        let early = std::mem::take(&mut self.batch.early);
+        if !early.is_empty() {
+            self.runtime.block_on(pieces::release(&self.library, &early));
         }
         for written in std::mem::take(&mut self.batch.full) {
             written.undo(&self.runtime);

@@ -74,6 +74,7 @@ impl Stream {
         let coder = RollCoder::new(&plan).map_err(|error| Fault::Stop(broke_off(error)))?;
         let mut drafts = Drafts::new();
         for ((index, header), volume) in coder.headers().zip(&placement.staged) {
+            let Some(volume) = volume else { continue };
             let fault = |error| Fault::Volume(VolumeFault { volume: volume.id(), error });
             let draft = volume.draft(placement.shard_bytes).map_err(fault)?;
             let mut draft = Draft { volume: Arc::clone(volume), draft };
@@ -212,6 +213,7 @@ impl Written {
                 // Everybody gets to see it.
                 bytes: padded(bytes),
                 replaces: None,
+                joins: Vec::new(),
             },
             coding: record::Coding {
                 roll,

@@ -31,8 +31,7 @@ impl Thumbnails {
     pub fn write(&mut self, stream: &mut Stream) -> Result<(), Fault> {
         self.waiting_bytes = 0;
         for (photo, jpeg) in self.waiting.drain(..) {
-            self.written
-                .insert(photo, Extent { roll: None, offset: stream.position(), len: jpeg.len() as u64 });
+            self.written.insert(photo, Extent::plain(None, stream.position(), jpeg.len() as u64));
             stream.write(&jpeg)?;
         }
         Ok(())

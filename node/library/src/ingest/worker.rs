@@ -59,6 +59,10 @@ pub struct Worker {
     pub(super) copier: Copier,
     /// From then on rolls are planned with room for thumbnails.
     pub(super) has_met_photos: bool,
+    /// Room was waited for and did not come, so the next files do not wait for it.
+    pub(super) has_waited_in_vain: bool,
+    /// Whether every studio reads compressed files, once that was asked.
+    pub(super) may_compress: Option<bool>,
 }
 
 impl Worker {
@@ -103,6 +107,8 @@ impl Worker {
             options: request.options.clone(),
             copier: Copier::default(),
             has_met_photos: false,
+            has_waited_in_vain: false,
+            may_compress: None,
         }
     }
 
@@ -249,6 +255,10 @@ impl Worker {
 
     /// Tells how far it is, with `more` bytes of the file in work.
     pub(super) fn report(&self, more: u64) {
+        self.report_with(more, None);
+    }
+
+    pub(super) fn report_with(&self, more: u64, note: Option<String>) {
         let bytes_done = self.done.bytes + more;
         self.reporter.progress(Progress {
             phase: "reading".into(),
@@ -256,7 +266,7 @@ impl Worker {
             bytes_total: Some(self.expected.bytes.max(bytes_done)),
             files_done: self.done.files,
             files_total: Some(self.expected.files.max(self.done.files)),
-            note: None,
+            note,
         });
     }
 }

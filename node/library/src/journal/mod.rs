@@ -84,7 +84,16 @@ pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
         return Ok(true);
     }
     let known = with_store(engine, Store::indexed_pages).await?;
-    let mut new = engine.core.ask(move |node| unread(node, &known)).await?;
+    let asked = engine.core.ask(move |node| {
+        (
+            unread(node, &known),
+            Vec::from_iter(known.into_iter().filter(|roll| node.manifest().body(roll).is_none())),
+        )
+    });
+    let (mut new, forgotten) = asked.await?;
+    if !forgotten.is_empty() && !engine.home.is_full() {
+        with_store(engine, move |store| store.forget_pages(&forgotten)).await?;
+    }
     let (mut is_whole, mut has_names) = (true, false);
     while !new.is_empty() {
         let mut bytes = 0;
@@ -100,13 +109,14 @@ pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
             rolls.iter().map(|roll| roll.roll).zip(authors).collect();
         let catalogs = local_catalogs(engine, &rolls).await?;
         is_whole &= catalogs.len() == rolls.len();
+        let joining = joining(&rolls);
         has_names |= with_store(engine, move |store| {
             let page = |(roll, catalog): (RollId, Catalog)| {
                 (roll, Page::decode(&catalog.journal).ok().filter(|page| page.studio == authors[&roll]))
             };
             let pages: Vec<_> = catalogs.into_iter().map(page).collect();
             if !pages.is_empty() {
-                store.index_pages(&pages)?;
+                index(store, &pages, &joining)?;
             }
             Ok(pages
                 .iter()
@@ -120,6 +130,22 @@ pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
         names::follow(engine).await?;
     }
     Ok(is_whole)
+}
+
+fn joining(rolls: &[Roll]) -> BTreeSet<RollId> {
+    rolls.iter().filter(|roll| !roll.joins.is_empty()).map(|roll| roll.roll).collect()
+}
+
+/// Adds pages to the index. Those that are `joining` others take their moments over. Blocks.
+fn index(
+    store: &Store,
+    pages: &[(RollId, Option<Page>)],
+    joining: &BTreeSet<RollId>,
+) -> Result<(), StoreError> {
+    for (roll, page) in pages.iter().filter(|(roll, _)| joining.contains(roll)) {
+        page.iter().try_for_each(|page| store.move_moments(*roll, page))?;
+    }
+    store.index_pages(pages)
 }
 
 /// The rolls of the journal that studios have signed and that are not `known`, with their authors.
@@ -193,12 +219,12 @@ impl Log {
         let known = with_store(engine, Store::indexed_pages).await?;
         let mut own = engine.core.ask(move |node| unread(node, &known)).await?;
         own.retain(|(_, author)| *author == me);
-        let pages =
-            local_catalogs(engine, &own.into_iter().map(|(roll, _)| roll).collect::<Vec<_>>()).await?;
+        let own: Vec<Roll> = own.into_iter().map(|(roll, _)| roll).collect();
+        let pages = local_catalogs(engine, &own).await?;
         if !pages.is_empty() {
             let pages: Vec<_> =
                 pages.into_iter().map(|(roll, list)| (roll, Page::decode(&list.journal).ok())).collect();
-            with_store(engine, move |store| store.index_pages(&pages)).await?;
+            with_store(engine, move |store| index(store, &pages, &joining(&own))).await?;
         }
         self.history(engine).await
     }
@@ -259,7 +285,10 @@ async fn last_moment(engine: &Arc<Engine>, history: &History) -> Result<Option<M
     let rolls = with_store(engine, move |store| store.pages_of(id, 1)).await?;
     let lists = local_catalogs_by_id(engine, rolls.into_iter().collect()).await?;
     let pages = lists.into_values().filter_map(|list| Page::decode(&list.journal).ok());
-    Ok(pages.flat_map(|page| page.moments).find(|moment| Some(moment.number) == number))
+    let studio = history.studio;
+    Ok(pages
+        .flat_map(|page| page.moments)
+        .find(|moment| (moment.history(studio), Some(moment.number)) == (id, number)))
 }
 
 async fn journal_shoot(engine: &Arc<Engine>, id: ShootId) -> Result<Shoot, Failure> {
@@ -270,9 +299,11 @@ async fn journal_shoot(engine: &Arc<Engine>, id: ShootId) -> Result<Shoot, Failu
 /// when somebody deletes it on an earlier release.
 pub async fn mend(engine: &Arc<Engine>) -> Result<(), Failure> {
     let gone = engine.core.ask(|node| {
+        let joined = node.manifest().joined_away();
         let rolls =
             [HISTORY_SHOOT, SETUP_SHOOT].into_iter().flat_map(|shoot| node.manifest().rolls_of(shoot));
         rolls
+            .filter(|roll| !joined.contains(&roll.roll))
             .filter(|roll| node.manifest().is_trashed(roll) || node.is_beyond_repair(&roll.roll))
             .map(|roll| roll.roll)
             .collect::<BTreeSet<_>>()

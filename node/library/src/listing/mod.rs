@@ -4,6 +4,7 @@ pub mod as_of;
 pub mod date;
 mod escape;
 pub mod groups;
+mod joined;
 pub mod kind;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,6 +92,7 @@ pub struct Place<'a> {
 pub struct Lists {
     pub lists: Vec<(RollId, Catalog)>,
     recorded: BTreeMap<RollId, Recorded>,
+    until: Option<AsOf>,
 }
 
 impl Lists {
@@ -117,7 +119,11 @@ impl Lists {
                     worker.catalogs.catalog(worker.library_id, roll, key).ok().map(|list| (roll.roll, list)),
                 );
             }
-            Self { lists, recorded: recorded.into_iter().map(|one| (one.roll.roll, one)).collect() }
+            Self {
+                lists,
+                recorded: recorded.into_iter().map(|one| (one.roll.roll, one)).collect(),
+                until: None,
+            }
         })
         .await)
     }
@@ -129,16 +135,16 @@ impl Lists {
 
     /// Lists that are all there is, without records: they go by the clocks that they were made by.
     pub fn bare(lists: Vec<(RollId, Catalog)>) -> Self {
-        Self { lists, recorded: BTreeMap::new() }
+        Self { lists, recorded: BTreeMap::new(), until: None }
     }
 
     /// Without what was taken in after a time.
     pub fn until(mut self, time: Option<AsOf>) -> Self {
         self.lists.retain(|(_, list)| time.is_none_or(|time| list.ingested_ms <= time.0));
-        self
+        Self { until: time, ..self }
     }
 
-    pub fn shelf(&self) -> Shelf {
+    fn file_lists(&self) -> Vec<FileList<'_>> {
         let list = |at: usize| {
             let (roll, catalog) = &self.lists[at];
             let recorded = self.recorded.get(roll);
@@ -150,7 +156,15 @@ impl Lists {
                 hidden: recorded.map(|recorded| &recorded.hidden),
             }
         };
-        Shelf::of(&(0..self.lists.len()).map(list).collect::<Vec<_>>(), &clock_of)
+        (0..self.lists.len()).map(list).collect()
+    }
+
+    pub fn shelf(&self) -> Shelf {
+        let mut shelf = Shelf::until(&self.file_lists(), AsOf::millis(self.until), &clock_of);
+        if self.until.is_some() {
+            shelf.skip_hidden_versions();
+        }
+        shelf
     }
 
     pub fn listing(self) -> Listing {
@@ -207,7 +221,7 @@ impl Listing {
                 roll: *roll,
                 number: *number,
                 entry: catalog.entries.get(*number as usize)?,
-                ingested_ms: catalog.ingested_ms,
+                ingested_ms: catalog.entries.get(*number as usize)?.ingested_ms(catalog),
             })
         };
         self.files.iter().filter_map(move |file| {
@@ -233,7 +247,7 @@ impl Listing {
                 roll: *roll,
                 number,
                 entry,
-                ingested_ms: list.ingested_ms,
+                ingested_ms: entry.ingested_ms(list),
             })
         })
     }

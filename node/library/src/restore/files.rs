@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::ops::Range;
 use std::time::{Duration, SystemTime};
 
 use safelight_common::Wanted;
 use safelight_engine::names::normal_name;
 use safelight_proto::catalog::Entry;
+use safelight_proto::catalog::{Extent, Inflated};
 use safelight_proto::id::RollId;
 
 use super::filter::Filter;
@@ -21,8 +23,37 @@ pub struct Part {
     pub roll: RollId,
     /// Offset in its plaintext.
     pub offset: u64,
-    /// Length, not 0.
+    /// Length there, not 0.
     pub len: u64,
+    /// See [`Extent::inflated`].
+    pub inflated: Option<Inflated>,
+}
+
+impl Part {
+    /// An extent in the list of `roll`.
+    pub fn of(roll: RollId, extent: Extent) -> Self {
+        Self {
+            roll: extent.roll.unwrap_or(roll),
+            offset: extent.offset,
+            len: extent.len,
+            inflated: extent.inflated,
+        }
+    }
+
+    pub fn extent(self) -> Extent {
+        Extent { roll: Some(self.roll), offset: self.offset, len: self.len, inflated: self.inflated }
+    }
+}
+
+/// What of a file's `parts` gives a range of it, each with the place in the file where that begins.
+pub fn parts_within(parts: &[Part], range: Range<u64>) -> impl Iterator<Item = (u64, Part)> {
+    let mut end = 0;
+    parts.iter().filter_map(move |part| {
+        let start = end;
+        end += part.extent().file_bytes();
+        let (from, to) = (range.start.max(start), range.end.min(end));
+        (from < to).then(|| (from, Part::of(part.roll, part.extent().cut(from - start..to - start))))
+    })
 }
 
 /// A file to bring back.
@@ -47,6 +78,15 @@ impl WantedFile {
     pub fn new(shown: String, path: Vec<u8>, wanted: Wanted, mut places: Vec<Vec<Part>>) -> Self {
         let parts = if places.is_empty() { Vec::new() } else { places.remove(0) };
         Self { shown, path, wanted, parts, elsewhere: places, beside: 0 }
+    }
+
+    /// Whether it is compressed or goes to and fro between rolls, so that it cannot be written as the rolls are read.
+    pub fn is_assembled(&self) -> bool {
+        let is_assembled = |parts: &Vec<Part>| {
+            parts.iter().any(|part| part.inflated.is_some())
+                || BTreeSet::from_iter(parts.iter().map(|part| part.roll)).len() < parts.len()
+        };
+        self.elsewhere.iter().chain([&self.parts]).any(is_assembled)
     }
 }
 
@@ -107,12 +147,7 @@ fn wanted_file(roll: RollId, entry: &Entry, (name, path): (&str, &[u8]), folder:
 
 /// Where the bytes of a file in the list of `roll` lie.
 pub fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
-    let part = |extent: &safelight_proto::catalog::Extent| Part {
-        roll: extent.roll.unwrap_or(roll),
-        offset: extent.offset,
-        len: extent.len,
-    };
-    entry.extents.iter().map(part).collect()
+    entry.extents.iter().map(|extent| Part::of(roll, *extent)).collect()
 }
 
 pub(crate) fn system_time(nanos: i64) -> Option<SystemTime> {
@@ -162,7 +197,7 @@ mod tests {
             rights: None,
             head: [0; 16],
             details: Default::default(),
-            extents: vec![Extent { roll: None, offset: number as u64 * 10, len: 10 }],
+            extents: vec![Extent::plain(None, number as u64 * 10, 10)],
         };
         let entries = files.iter().enumerate().map(entry).collect();
         let catalog = Catalog {
@@ -186,7 +221,10 @@ mod tests {
         let files = wanted_files(listing.files(|_, _| true), Some("Smith"), filter);
         let told: Vec<_> = files.iter().map(|f| (f.shown.as_str(), f.parts[0].roll.0[0])).collect();
         assert_eq!(told, [("Smith/b", 3), ("Smith/a.xmp", 3), ("Smith/a (earlier 1).xmp", 9)]);
-        assert_eq!(files[0].elsewhere, [vec![Part { roll: RollId([9; 32]), offset: 10, len: 10 }]]);
+        assert_eq!(
+            files[0].elsewhere,
+            [vec![Part { roll: RollId([9; 32]), offset: 10, len: 10, inflated: None }]]
+        );
         assert_eq!(files[2].path, b"Smith/a (earlier 1).xmp");
     }
 

@@ -9,6 +9,7 @@
 //! of them, `spread` cuts the plaintext into files, and `writer` writes those. `work` goes from pass to pass: it leaves out
 //! sources that failed, and waits for rolls that cannot be rebuilt yet once nothing else is left to do.
 
+mod assemble;
 mod catalogs;
 pub mod document;
 pub mod error;
@@ -18,7 +19,7 @@ pub(crate) mod outcome;
 pub(crate) mod passes;
 mod read;
 pub(crate) mod rehearsal;
-pub(crate) mod slices;
+pub mod slices;
 mod spread;
 mod stretch;
 pub(crate) mod tally;

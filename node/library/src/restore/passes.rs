@@ -161,7 +161,8 @@ mod tests {
     const B: RollId = RollId([2; 32]);
 
     fn job(parts: &[(RollId, u64, u64)]) -> Job {
-        let parts: Vec<Part> = parts.iter().map(|&(roll, offset, len)| Part { roll, offset, len }).collect();
+        let parts: Vec<Part> =
+            parts.iter().map(|&(roll, offset, len)| Part { roll, offset, len, inflated: None }).collect();
         let len = parts.iter().map(|p| p.len).sum();
         let wanted = Wanted { len, hash: Hash([0; 32]), modified: None, rights: None };
         let (shown, path) = ("x".to_owned(), b"x".to_vec());

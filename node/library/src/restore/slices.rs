@@ -1,17 +1,20 @@
 //! Stretches of files, read into memory: neighbours in one pass over their roll.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use bytes::Bytes;
+use safelight_common::blocking;
 use safelight_common::{Failure, Reporter};
+use safelight_core::frame;
 use safelight_engine::Engine;
 use safelight_engine::fetch::{Obstacle, SourceFailures};
+use safelight_proto::catalog::Inflated;
 use safelight_proto::id::{Hash, RollId};
 
-use super::files::Part;
+use super::files::{Part, parts_within};
 use super::passes::{Piece, runs};
 use super::spread::Spread;
 use super::target::Target;
@@ -30,26 +33,89 @@ pub struct Slice {
     pub hash: Option<Hash>,
 }
 
+/// Compressed bytes that one pass holds in memory, beside one more frame.
+const FRAME_BYTES_PER_PASS: u64 = 32 << 20;
+
 /// How far a slice is.
 struct Filling<'a> {
     /// Those that have not failed.
     places: &'a [Vec<Part>],
-    missing: Range<u64>,
-    chunks: Vec<Bytes>,
+    range: Range<u64>,
+    /// What has come, by where it begins in the file.
+    chunks: BTreeMap<u64, Bytes>,
 }
 
 impl Filling<'_> {
-    /// Where its next bytes lie.
-    fn wants(&self) -> Option<(RollId, Range<u64>)> {
-        let Range { mut start, mut end } = self.missing;
-        for part in self.places.first().filter(|_| start < end)? {
-            if start < part.len {
-                return Some((part.roll, part.offset + start..part.offset + end.min(part.len)));
-            }
-            (start, end) = (start - part.len, end - part.len);
+    fn gaps(&self) -> Vec<Range<u64>> {
+        let (mut gaps, mut from) = (Vec::new(), self.range.start);
+        for (at, len) in
+            self.chunks.iter().map(|(at, chunk)| (*at, chunk.len() as u64)).chain([(self.range.end, 0)])
+        {
+            gaps.extend((from < at).then_some(from..at));
+            from = at + len;
         }
-        None
+        gaps
     }
+
+    /// Where the missing bytes lie, each part with its place in the file.
+    fn wants(&self) -> impl Iterator<Item = (u64, Part)> {
+        let parts = self.places.first().map_or(&[][..], Vec::as_slice);
+        self.gaps().into_iter().flat_map(|gap| parts_within(parts, gap))
+    }
+}
+
+/// Bytes that one pass reads, and the slices that they are for.
+struct Wanted {
+    stored: Range<u64>,
+    /// The number of a slice, the place in its file, and what it takes of a frame.
+    takers: Vec<(usize, u64, Option<Inflated>)>,
+}
+
+/// What the slices lack of `roll`, in its order. A frame is read once for all of them.
+fn wanted_of(roll: RollId, fillings: &[Filling<'_>]) -> Vec<Wanted> {
+    let (mut all, mut frame_bytes) = (BTreeMap::<_, Vec<_>>::new(), 0);
+    for (number, filling) in fillings.iter().enumerate() {
+        for (at, part) in filling.wants().filter(|(_, part)| part.roll == roll) {
+            let key = (part.offset, part.len, part.inflated.is_some());
+            if key.2 && !all.contains_key(&key) {
+                if frame_bytes > FRAME_BYTES_PER_PASS {
+                    continue;
+                }
+                frame_bytes += part.len;
+            }
+            all.entry(key).or_default().push((number, at, part.inflated));
+        }
+    }
+    all.into_iter()
+        .map(|((offset, len, _), takers)| Wanted { stored: offset..offset + len, takers })
+        .collect()
+}
+
+impl Wanted {
+    /// The chunks that what `came` of it gives, each with its slice and its place in the file. Blocks.
+    fn chunks(&self, came: Vec<Bytes>) -> Vec<(usize, u64, Bytes)> {
+        let is_frame = self.takers.iter().any(|(.., inflated)| inflated.is_some());
+        let frame = is_frame.then(|| frame::decompress(&came.concat())).flatten().unwrap_or_default();
+        let mut chunks = Vec::new();
+        for (number, mut at, inflated) in self.takers.iter().copied() {
+            let own = inflated.map_or_else(
+                || came.clone(),
+                |part| cut_up(at, frame.get(part.range()).unwrap_or_default()).collect(),
+            );
+            for chunk in own {
+                at += chunk.len() as u64;
+                chunks.push((number, at - chunk.len() as u64, chunk));
+            }
+        }
+        chunks
+    }
+}
+
+/// Chunks end at round places in their file, where BLAKE3 is much faster. `at` is that of the first byte.
+fn cut_up(at: u64, bytes: &[u8]) -> impl Iterator<Item = Bytes> {
+    let (first, rest) =
+        bytes.split_at(bytes.len().min((at.next_multiple_of(CHUNK_BYTES as u64) - at) as usize));
+    first.chunks(CHUNK_BYTES).chain(rest.chunks(CHUNK_BYTES)).map(Bytes::copy_from_slice)
 }
 
 /// Remembers from one reading to the next which sources have failed.
@@ -76,15 +142,35 @@ impl SliceReader {
 }
 
 impl Work<'_> {
-    async fn slices(&mut self, slices: &[Slice]) -> Result<Result<VecDeque<Bytes>, Obstacle>, Failure> {
+    /// A range of one file. Waits for it as long as the caller has patience.
+    pub async fn slice(&mut self, slice: Slice) -> Result<Vec<u8>, Failure> {
+        loop {
+            match self.slices(std::slice::from_ref(&slice)).await? {
+                Ok(chunks) => return Ok(Vec::from(chunks).concat()),
+                Err(obstacle) if obstacle.hope && self.pause().await? => {}
+                Err(obstacle) => return Err(Failure::new(obstacle.why)),
+            }
+        }
+    }
+
+    pub(super) async fn slices(
+        &mut self,
+        slices: &[Slice],
+    ) -> Result<Result<VecDeque<Bytes>, Obstacle>, Failure> {
         let mut fillings: Vec<Filling<'_>> = slices
             .iter()
-            .map(|slice| Filling { places: &slice.places, missing: slice.range.clone(), chunks: Vec::new() })
+            .map(|slice| Filling {
+                places: &slice.places,
+                range: slice.range.clone(),
+                chunks: BTreeMap::new(),
+            })
             .collect();
         let mut hope = false;
-        while let Some(first) = fillings.iter().position(|filling| !filling.missing.is_empty()) {
-            let obstacle = match fillings[first].wants() {
-                Some((roll, _)) => self.fill(roll, &mut fillings).await?,
+        while let Some(first) = fillings.iter().position(|filling| !filling.gaps().is_empty()) {
+            self.check_cancelled()?;
+            let next = fillings[first].wants().next();
+            let obstacle = match next {
+                Some((_, part)) => self.fill(part.roll, &mut fillings).await?,
                 None => Some(misfit()),
             };
             let Some(obstacle) = obstacle else { continue };
@@ -94,21 +180,19 @@ impl Work<'_> {
                 _ => return Ok(Err(Obstacle { hope, ..obstacle })),
             }
         }
-        Ok(Ok(fillings.into_iter().flat_map(|filling| filling.chunks).collect()))
+        Ok(Ok(fillings.into_iter().flat_map(|filling| filling.chunks.into_values()).collect()))
     }
 
-    /// One pass over `roll`, for all whose next bytes lie there.
+    /// One pass over `roll`, for all that lack bytes of it.
     async fn fill(
         &mut self,
         roll: RollId,
         fillings: &mut [Filling<'_>],
     ) -> Result<Option<Obstacle>, Failure> {
-        let piece = |job: usize| {
-            fillings[job].wants().filter(|(of, _)| *of == roll).map(|(_, plain)| Piece { job, plain })
-        };
-        let mut pieces: Vec<Piece> = (0..fillings.len()).filter_map(piece).collect();
-        pieces.sort_by_key(|piece| piece.plain.start);
-        let mut next: Vec<u64> = fillings.iter().map(|filling| filling.missing.start).collect();
+        let wanted = wanted_of(roll, fillings);
+        let pieces =
+            wanted.iter().enumerate().map(|(job, one)| Piece { job, plain: one.stored.clone() }).collect();
+        let mut next: Vec<u64> = wanted.iter().map(|one| one.takers[0].1).collect();
         // No more comes than was asked for.
         let (into, came) = mpsc::channel();
         let attempt = self.read(roll, |reader| {
@@ -116,22 +200,22 @@ impl Work<'_> {
             let mut spread = Spread::new(pieces);
             let sink: Sink = Box::new(move |offset, bytes| {
                 spread.give(offset, bytes, |job, cut| {
-                    // Chunks end at round places in their file: BLAKE3 is much faster so.
-                    let lead = next[job].next_multiple_of(CHUNK_BYTES as u64) - next[job];
-                    let (first, rest) = cut.split_at(cut.len().min(lead as usize));
+                    let at = next[job];
                     next[job] += cut.len() as u64;
-                    let mut chunks = first.chunks(CHUNK_BYTES).chain(rest.chunks(CHUNK_BYTES));
-                    chunks.all(|chunk| into.send((job, Bytes::copy_from_slice(chunk))).is_ok())
+                    cut_up(at, cut).all(|chunk| into.send((job, chunk)).is_ok())
                 })
             });
             (runs, sink)
         });
-        let (attempt, mut has_moved) = (attempt.await?, false);
-        for (job, chunk) in came.try_iter() {
-            fillings[job].missing.start += chunk.len() as u64;
-            fillings[job].chunks.push(chunk);
-            has_moved = true;
-        }
+        let attempt = attempt.await?;
+        let chunks = blocking(move || {
+            let mut of_each = vec![Vec::new(); wanted.len()];
+            came.try_iter().for_each(|(job, chunk)| of_each[job].push(chunk));
+            wanted.iter().zip(of_each).flat_map(|(one, came)| one.chunks(came)).collect::<Vec<_>>()
+        })
+        .await;
+        let has_moved = !chunks.is_empty();
+        chunks.into_iter().for_each(|(number, at, chunk)| drop(fillings[number].chunks.insert(at, chunk)));
         Ok(match attempt {
             Attempt::Read if !has_moved => Some(misfit()),
             Attempt::Read | Attempt::Moved => None,

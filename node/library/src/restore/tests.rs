@@ -142,7 +142,7 @@ impl Studio {
         };
         let mut extents = Vec::new();
         for data in &new.data {
-            extents.push(Extent { roll: None, offset: encoder.position(), len: data.len() as u64 });
+            extents.push(Extent::plain(None, encoder.position(), data.len() as u64));
             let mut rest = data.as_slice();
             while !rest.is_empty() {
                 let take = encoder.buffer().len().min(rest.len());
@@ -193,6 +193,7 @@ impl Studio {
                 files: catalog.entries.len() as u64,
                 bytes: catalog.entries.iter().map(|entry| entry.bytes).sum(),
                 replaces: None,
+                joins: Vec::new(),
             }),
             Body::Coding(coding.clone()),
             Body::Layout(Layout { roll: id, coding: plan.coding, volumes: places.clone(), levels: false }),
@@ -417,7 +418,7 @@ async fn files_that_span_rolls_repeat_and_bear_hostile_names() {
     let none = |_: &[Extent]| vec![];
     let data = vec![photo(5, 50_000), head.to_vec()];
     studio.store(NewFiles { roll: 1, shoot: "Smith", ingested_ms: 1, k: 2, data, entries: &none }).await;
-    let far = |offset, len| Extent { roll: Some(RollId([1; 32])), offset, len };
+    let far = |offset, len| Extent::plain(Some(RollId([1; 32])), offset, len);
     let entries = |extents: &[Extent]| {
         vec![
             entry("movie.mov", &whole, vec![far(50_000, 1_700_000), extents[0]]),

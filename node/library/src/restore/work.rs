@@ -155,13 +155,23 @@ impl<'a> Work<'a> {
         })
         .await;
         self.settle(&mut jobs, there);
-        let writer =
-            Writer::start(Arc::clone(&self.target), jobs.iter().map(|j| &j.file), Arc::clone(&self.tally));
-        self.bring(&mut jobs, &writer).await?;
-        Ok(jobs.into_iter().filter(|job| job.came).map(|job| job.file).collect())
+        let mut assembled: Vec<Job> =
+            jobs.extract_if(.., |job| !job.over && job.file.is_assembled()).collect();
+        self.bring_directly(&mut jobs).await?;
+        if !assembled.is_empty() {
+            let writer = self.writer(&assembled);
+            self.assemble(&mut assembled, &writer).await?;
+        }
+        Ok(jobs.into_iter().chain(assembled).filter(|job| job.came).map(|job| job.file).collect())
     }
 
-    async fn bring(&mut self, jobs: &mut [Job], writer: &Writer) -> Result<(), Failure> {
+    fn writer(&self, jobs: &[Job]) -> Writer {
+        Writer::start(Arc::clone(&self.target), jobs.iter().map(|job| &job.file), Arc::clone(&self.tally))
+    }
+
+    /// Writes files as their rolls are read.
+    async fn bring_directly(&mut self, jobs: &mut [Job]) -> Result<(), Failure> {
+        let writer = &self.writer(jobs);
         let empty: Vec<usize> = jobs
             .iter()
             .enumerate()
@@ -230,7 +240,7 @@ impl<'a> Work<'a> {
     }
 
     /// Takes in what the writer finished.
-    async fn take_results(&mut self, jobs: &mut [Job], writer: &Writer) -> Result<(), Failure> {
+    pub(super) async fn take_results(&mut self, jobs: &mut [Job], writer: &Writer) -> Result<(), Failure> {
         let results = writer.results().await.ok_or_else(broken_off)?;
         self.settle(jobs, results);
         if writer.is_full() {

@@ -292,8 +292,7 @@ impl Found {
     ) -> Result<Restored, Lost> {
         let mut first = None;
         for parts in std::iter::once(&file.parts).chain(&file.elsewhere) {
-            let extents =
-                parts.iter().map(|part| Extent { roll: Some(part.roll), offset: part.offset, len: part.len });
+            let extents = parts.iter().map(|part| part.extent());
             let entry = Entry {
                 path: String::new(),
                 raw_path: None,

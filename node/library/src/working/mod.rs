@@ -8,6 +8,7 @@
 //! A file there is replaced only by a later version or by going back, and only while the library has what is in it.
 
 pub mod fill;
+pub mod free;
 pub mod origin;
 pub mod plan;
 pub mod staging;
@@ -41,10 +42,12 @@ pub enum WorkingError {
     FolderFull { needed: String },
     #[error("the working folder cannot be written to: {reason}")]
     FolderUnwritable { reason: String },
+    #[error("'{shoot}' is not safe yet, or your other places do not answer, so nothing was removed")]
+    NotSafeYet { shoot: String },
 }
 
 impl Explain for WorkingError {
     fn next(&self) -> Option<Advice> {
-        Some(Step::WorkingFolder.into())
+        Some(if matches!(self, Self::NotSafeYet { .. }) { Step::Status } else { Step::WorkingFolder }.into())
     }
 }

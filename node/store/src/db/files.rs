@@ -82,15 +82,30 @@ impl Store {
         })
     }
 
-    /// Takes out the files of rolls that are gone, each named with its catalog.
-    pub fn forget_files(&self, gone: &BTreeMap<RollId, Hash>) -> Result<()> {
+    /// Takes out the files of rolls that are gone, and their catalogs.
+    pub fn forget_files(&self, rolls: &BTreeSet<RollId>, catalogs: &BTreeSet<Hash>) -> Result<()> {
         self.db.write(|write| {
             let is_gone =
-                |key: &[u8; 92]| KnownFile::from_key(key).is_ok_and(|file| gone.contains_key(&file.roll));
+                |key: &[u8; 92]| KnownFile::from_key(key).is_ok_and(|file| rolls.contains(&file.roll));
             write.open_table(FILES)?.retain(|key, ()| !is_gone(key))?;
             let mut indexed = write.open_table(INDEXED)?;
-            gone.values().try_for_each(|catalog| indexed.remove(&catalog.0).map(drop))?;
+            let mut sizes = write.open_table(SIZES)?;
+            for catalog in catalogs {
+                indexed.remove(&catalog.0)?;
+                sizes.remove(&catalog.0)?;
+            }
             Ok(())
+        })
+    }
+
+    /// The rolls whose files are in the index. Reads all of it.
+    pub fn indexed_rolls(&self) -> Result<BTreeSet<RollId>> {
+        self.db.read(|read| {
+            let mut rolls = BTreeSet::new();
+            for row in read.open_table(FILES)?.iter()? {
+                rolls.insert(KnownFile::from_key(row?.0.value())?.roll);
+            }
+            Ok(rolls)
         })
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use redb::{ReadTransaction, ReadableTable, TableDefinition};
 use safelight_core::files::history::{History, Mark, Replay, Tree};
+use safelight_proto::id::Hash;
 use safelight_proto::id::{HistoryId, NodeId, RollId};
 use safelight_proto::journal::{Item, Moment, Page};
 
@@ -68,6 +69,58 @@ impl Store {
                 }
             }
             Ok(())
+        })
+    }
+
+    /// Notes that the moments of a page lie in `roll` from now on, which has joined theirs.
+    pub fn move_moments(&self, roll: RollId, page: &Page) -> Result<()> {
+        self.db.write(|write| {
+            let mut moments = write.open_table(MOMENTS)?;
+            for moment in &page.moments {
+                let key = (&moment.history(page.studio).0, moment.number);
+                let known = moments.get(key)?.map(|row| mark(moment.number, row.value()));
+                if let Some(Mark { time_ms, continued, pins, changes, .. }) = known {
+                    moments.insert(key, (time_ms, continued, pins, changes, &roll.0))?;
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// Lets go of the ids of pages that the manifest has forgotten. Their moments stay.
+    pub fn forget_pages(&self, rolls: &[RollId]) -> Result<()> {
+        self.db.write(|write| {
+            let mut read = write.open_table(PAGES)?;
+            rolls.iter().try_for_each(|roll| read.remove(&roll.0).map(drop))?;
+            Ok(())
+        })
+    }
+
+    /// Those of the `wanted` contents that a history has at any of some `moments`.
+    pub fn contents_at(
+        &self,
+        history: HistoryId,
+        moments: &BTreeSet<u64>,
+        wanted: impl Fn(&Hash) -> bool,
+    ) -> Result<BTreeSet<Hash>> {
+        self.read_journal(|read| {
+            let (mut found, mut last) = (BTreeSet::new(), None::<(Vec<u8>, u64, Hash)>);
+            let mut end = |(_, since, hash): (Vec<u8>, u64, Hash), until: u64| {
+                found.extend(moments.range(since..until).next().map(|_| hash))
+            };
+            each_change(read, history, |key, number, item| {
+                if let Some(before) = last.take() {
+                    let until = if before.0 == key { number } else { u64::MAX };
+                    end(before, until);
+                }
+                if let Some(Item::File(file)) = item
+                    && wanted(&file.hash)
+                {
+                    last = Some((key.to_vec(), number, file.hash));
+                }
+            })?;
+            last.into_iter().for_each(|last| end(last, u64::MAX));
+            Ok(found)
         })
     }
 

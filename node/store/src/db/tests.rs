@@ -138,6 +138,7 @@ fn since_when_a_roll_may_go_outlives_a_restart() {
         files: 2,
         bytes: 1,
         replaces: None,
+        joins: Vec::new(),
     });
     let trash = |all| Event::Say(vec![Body::Trash(Trash { roll, all, hidden: Default::default() })]);
     let mut at = |event, steady| node.handle(event, Now { wall: 5 + steady, steady });

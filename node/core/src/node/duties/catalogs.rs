@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{Hash, NodeId, RollId};
+use safelight_proto::limit::FORMAT;
 use safelight_proto::record::{Body, Head};
 
 use crate::event::Effect;
@@ -76,7 +77,11 @@ impl Catalogs {
         self.fetch_catalogs(cx);
         if self.head_due <= cx.now().steady && cx.belongs() {
             self.head_due = cx.now().steady + HEAD_INTERVAL_MS;
-            let head = Head { records: cx.manifest().count(), fingerprint: cx.manifest().fingerprint() };
+            let head = Head {
+                records: cx.manifest().count(),
+                fingerprint: cx.manifest().fingerprint(),
+                format: FORMAT,
+            };
             cx.publish(vec![Body::Head(head)]);
         }
     }
@@ -105,7 +110,12 @@ impl Catalogs {
     pub(crate) fn drop_gone(&mut self, state: &State, due: &BTreeSet<RollId>) -> Vec<Effect> {
         let named = |roll: &RollId| state.manifest().roll(roll).map(|(body, _)| body.catalog_hash);
         let gone = due.iter().filter(|roll| is_gone(state, roll)).filter_map(named);
-        let mut gone: BTreeSet<Hash> = gone.filter(|hash| self.kept.contains(hash)).collect();
+        self.drop_all(state, gone.collect())
+    }
+
+    /// Lets go of lists of files that no roll needs any more.
+    pub(crate) fn drop_all(&mut self, state: &State, mut gone: BTreeSet<Hash>) -> Vec<Effect> {
+        gone.retain(|hash| self.kept.contains(hash) || self.missing.contains_key(hash));
         if gone.is_empty() {
             return Vec::new();
         }
@@ -115,6 +125,7 @@ impl Catalogs {
                 gone.remove(&roll.catalog_hash);
             }
         }
+        self.missing.retain(|hash, _| !gone.contains(hash));
         gone.into_iter().filter(|hash| self.kept.remove(hash)).map(Effect::DropCatalog).collect()
     }
 }

@@ -7,6 +7,8 @@ pub(super) mod admission;
 pub(super) mod audit;
 pub(super) mod catalogs;
 pub(super) mod exchange;
+pub(super) mod forget;
+pub(super) mod join;
 pub(super) mod level;
 pub(super) mod pack;
 pub(super) mod repair;
@@ -20,6 +22,7 @@ impl grant::Admission for admission::Invites {}
 impl grant::Records for admission::Invites {}
 impl grant::Records for exchange::Exchange {}
 impl grant::Sessions for exchange::Exchange {}
+impl grant::Forgetting for forget::Forgetting {}
 impl grant::Planning for level::Levelling {}
 impl grant::Planning for repair::Repairs {}
 impl grant::Shards for repair::Repairs {}

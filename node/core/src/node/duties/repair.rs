@@ -11,13 +11,16 @@ use safelight_proto::id::{CodingId, RollId, VolumeId};
 use safelight_proto::record::{Body, Coding, Layout};
 use safelight_proto::vocabulary::Rule;
 
+use self::passage::Passage;
 use crate::event::{Effect, Made, Remake};
 use crate::node::state::{Context, State};
 use crate::place::{CodingView, Plan, evaluate_roll};
+use crate::repair::RollCondition;
 use crate::repair::{NOWHERE, Repair};
 
 mod economy;
 mod line;
+mod passage;
 
 use self::economy::Economy;
 use self::line::Line;
@@ -53,6 +56,7 @@ pub(crate) struct Repairs {
     /// Rolls in line whose layout or its coding is not known, and until when these are waited for.
     awaited: BTreeMap<RollId, u64>,
     economy: Economy,
+    passage: Passage,
     /// Where the literal copies of rolls are or are to be, and what counts of them, when they were last looked at.
     copies: BTreeMap<RollId, (BTreeSet<VolumeId>, Vec<CodingView>)>,
 }
@@ -168,8 +172,12 @@ impl Repairs {
     fn lay_out(&mut self, cx: &mut Context<Self>, roll: &RollId) {
         let Some(planned) = cx.plan_by(roll, cx.id()) else { return };
         cx.pool_mut().remember(&planned);
-        let (on, bytes) = planned.repair.added(&planned.condition);
-        match planned.repair {
+        self.carry_out(cx, &planned.condition, planned.repair);
+    }
+
+    fn carry_out(&mut self, cx: &mut Context<Self>, condition: &RollCondition, repair: Repair) {
+        let (roll, (on, bytes)) = (&condition.roll, repair.added(condition));
+        match repair {
             // Nothing helps as things are.
             Repair::Stays => {}
             Repair::Complete { coding, volumes } => {

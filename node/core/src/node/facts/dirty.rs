@@ -1,8 +1,10 @@
 //! Dirty tracking: the rolls and topics that a change has invalidated.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use safelight_proto::id::RollId;
+
+const LOGGED_ROLLS: usize = 16_384;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Topic {
@@ -23,6 +25,9 @@ pub(crate) struct Dirty {
     rolls: BTreeSet<RollId>,
     /// Rolls with shards still to be made, pulled, moved, dropped or audited, on any node.
     unsettled: BTreeSet<RollId>,
+    /// The latest rolls that were marked, and how many were in all.
+    log: VecDeque<RollId>,
+    logged: u64,
 }
 
 impl Dirty {
@@ -40,7 +45,29 @@ impl Dirty {
     }
 
     pub(crate) fn mark_rolls(&mut self, rolls: impl IntoIterator<Item = RollId>) {
-        self.rolls.extend(rolls);
+        for roll in rolls {
+            if self.log.len() == LOGGED_ROLLS {
+                self.log.pop_front();
+            }
+            self.log.push_back(roll);
+            self.logged += 1;
+            self.rolls.insert(roll);
+        }
+    }
+
+    pub(crate) fn serial(&self) -> u64 {
+        self.logged
+    }
+
+    /// The rolls that were marked since [`Self::serial`] was so; nothing where those are too many to tell.
+    pub(crate) fn marked_since(&self, serial: u64) -> Option<BTreeSet<RollId>> {
+        let first = self.log.len().checked_sub(usize::try_from(self.logged.checked_sub(serial)?).ok()?)?;
+        Some(self.log.range(first..).copied().collect())
+    }
+
+    /// The rolls for which something is to be done; nothing while that is not known of all.
+    pub(crate) fn unsettled(&self) -> Option<&BTreeSet<RollId>> {
+        self.rolls.is_empty().then_some(&self.unsettled)
     }
 
     /// Marks the volumes and every unsettled roll: a change in reachability may give those another caretaker.

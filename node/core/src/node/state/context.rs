@@ -9,6 +9,7 @@ use std::ops::Deref;
 use ed25519_dalek::SigningKey;
 use rand_core::Rng;
 use safelight_proto::id::{Hash, NodeId, RollId, VolumeId};
+use safelight_proto::record::Key;
 use safelight_proto::record::{Body, Record};
 
 use crate::event::{Effect, InviteState, Question, Shard, Write};
@@ -25,6 +26,7 @@ pub(crate) mod grant {
     pub(crate) trait Retention {}
     pub(crate) trait Planning {}
     pub(crate) trait Records {}
+    pub(crate) trait Forgetting {}
     pub(crate) trait Sessions {}
     pub(crate) trait Admission {}
     pub(crate) trait Process {}
@@ -192,6 +194,12 @@ impl<Duty: grant::Records> Context<'_, Duty> {
 
     pub(crate) fn take_each(&mut self, records: Vec<Record>) {
         self.0.take_each(records);
+    }
+}
+
+impl<Duty: grant::Forgetting> Context<'_, Duty> {
+    pub(crate) fn forget(&mut self, roll: RollId, keys: Vec<Key>) {
+        self.0.forget(roll, keys);
     }
 }
 

@@ -61,7 +61,7 @@ impl Writer<'_> {
             for (_, shard) in self.ledger.of_roll(&roll).filter(|(on, _)| *on == volume) {
                 held.entry(shard.coding).or_default().insert(shard.index);
             }
-            let body = Body::Holding(Holding { roll, volume, held });
+            let body = Body::Holding(Holding { roll, volume, held: held.into_iter().collect() });
             let said = self.manifest.get(&body.key(self.id())).map(|entry| &entry.body);
             if said != Some(&body) {
                 bodies.push(body);

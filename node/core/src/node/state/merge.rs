@@ -1,5 +1,6 @@
 //! Merges records: persists them, marks the affected rolls dirty, and publishes any reaction.
 
+use safelight_proto::id::RollId;
 use safelight_proto::record::{Adopt, Body, Key, Record};
 
 use crate::event::Write;
@@ -77,6 +78,9 @@ impl Writer<'_> {
 
     fn mark_affected(&mut self, record: &Record) {
         let State { manifest, dirty, .. } = &mut *self.state;
+        if let Body::Tombstone(tombstone) = &record.body {
+            dirty.mark_rolls(tombstone.rolls().iter().copied().filter(|roll| manifest.roll(roll).is_some()));
+        }
         match record.key() {
             Key::Coding(roll, ..) | Key::Layout(roll, _) | Key::Holding(roll, ..) | Key::Audit(roll, ..) => {
                 dirty.mark_rolls([roll])
@@ -95,6 +99,15 @@ impl Writer<'_> {
             Key::Volume(..) | Key::Lost(..) | Key::Rule(..) => self.state.mark_all(),
             _ => {}
         }
+    }
+
+    /// Lets go of records of `roll`, here and in the store.
+    pub(super) fn forget(&mut self, roll: RollId, keys: Vec<Key>) {
+        let mut change = Change::default();
+        self.state.manifest.forget(&roll, keys, &mut change);
+        self.step.writes.extend(change.superseded.into_iter().map(Write::DropRecord));
+        self.state.dirty.mark_rolls([roll]);
+        self.state.dirty.mark(Topic::Deletions);
     }
 
     /// Adopts rolls and codings that stood here until their author was removed. Whoever removed it adopted those that

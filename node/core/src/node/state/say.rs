@@ -112,6 +112,7 @@ mod tests {
             files: 1,
             bytes: 1,
             replaces: None,
+            joins: Vec::new(),
         }
     }
 

@@ -108,6 +108,7 @@ impl Fixture {
             files: 10,
             bytes: 1 << 19,
             replaces: None,
+            joins: Vec::new(),
         };
         let (shards, volumes) = (vec![shard(0).hash, shard(1).hash], vec![volume(STUDIO), volume(VAULT)]);
         self.receive(author, Body::from(body));

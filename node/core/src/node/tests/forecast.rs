@@ -217,7 +217,15 @@ fn crowd(rolls: u32) -> World {
         records.push(say(3, author, Body::Layout(layout)));
         for (index, v) in (0u8..).zip(&volumes) {
             let held = BTreeMap::from([(coding, BTreeSet::from([index]))]);
-            records.push(say(3, host(*v), Body::Holding(Held { roll, volume: volume(*v), held })));
+            records.push(say(
+                3,
+                host(*v),
+                Body::Holding(Held {
+                    roll,
+                    volume: volume(*v),
+                    held: Vec::from_iter::<BTreeMap<_, _>>(held),
+                }),
+            ));
         }
     }
     let mut world = World::default();

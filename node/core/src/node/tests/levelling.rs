@@ -326,8 +326,9 @@ fn a_wish_on_who_is_away_protects_nothing() {
     let mut world = with_office();
     let roll = ingested(&mut world, 1, 80, 1);
     world.pass(20 * SECOND);
-    // All that is made at the studio lies on one drive: the one with most room.
+    // All that is made at the studio lies on one drive: the other has no room.
     world.drive(1).capacity *= 2;
+    world.drive(2).capacity = 900_000;
     // The roll has lost two shards; those that take their places are away before they have come.
     world.part_from_all(4);
     lose(&mut world, 2, 1);

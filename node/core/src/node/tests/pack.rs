@@ -95,7 +95,7 @@ fn library(quarantine: u64, brake: u8) -> World {
 }
 
 /// A second studio, at home, with volume 5.
-fn second_studio(world: &mut World) {
+pub(super) fn second_studio(world: &mut World) {
     let admit = Body::Admit(Admit { node: id(4), role: Role::Studio, site: site("home") });
     world.tell(1, Event::SayAs(Box::new(key(AUTHORITY)), vec![admit]));
     let records = world.records(1);

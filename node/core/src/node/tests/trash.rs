@@ -16,11 +16,11 @@ pub(super) fn configure(world: &mut World, quarantine: u64, brake_percent: u8) {
     world.running().into_iter().for_each(|n| world.tell(n, Event::Configure(settings)));
 }
 
-fn delete(world: &mut World, n: u8, roll: RollId) {
+pub(super) fn delete(world: &mut World, n: u8, roll: RollId) {
     world.tell(n, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
 }
 
-fn hide(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
+pub(super) fn hide(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
     let hidden = places.into_iter().collect();
     world.tell(n, Event::Say(vec![Body::Trash(Trash { roll, all: false, hidden })]));
 }
@@ -43,6 +43,7 @@ fn refer(world: &mut World, n: u8, seed: u8, roll: RollId) -> RollId {
             files: 1,
             bytes: 1,
             replaces: None,
+            joins: Vec::new(),
         })]),
     );
     referring
@@ -78,7 +79,7 @@ fn files(world: &World, n: u8, seed: u8) -> usize {
     world.disk(n).iter().filter(|(_, hash)| hashes.contains(hash)).count()
 }
 
-fn all_files(world: &World, seed: u8) -> usize {
+pub(super) fn all_files(world: &World, seed: u8) -> usize {
     (1..=3).map(|n| files(world, n, seed)).sum()
 }
 

@@ -4,8 +4,10 @@
 //! studio can say either, and an honest hand can slip. Sizes and rules are a studio's word, too. So a vault also looks at what
 //! lies on its own drives, which nobody can talk it out of.
 
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
+use safelight_proto::id::NodeId;
 use safelight_proto::id::RollId;
 
 use crate::event::{MassDeletion, Memory, Shard};
@@ -40,6 +42,45 @@ impl State {
     /// Whether the brake holds, or would if these rolls died now, too.
     pub(crate) fn would_brake(&self, rolls: &[RollId]) -> bool {
         self.settings().brake_percent != 0 && (self.braked().is_some() || self.mass_beside(rolls).is_some())
+    }
+
+    /// Whether `rolls` may die for housekeeping's sake: with them, every node's brake stays below half of what engages it. The other
+    /// half is left to people.
+    pub fn is_gentle(&self, rolls: &[RollId]) -> bool {
+        let percent = u64::from(self.settings().brake_percent);
+        if percent == 0 || self.braked().is_some() {
+            return percent == 0;
+        }
+        // A node that comes back sees all at once what happened meanwhile.
+        let away = self
+            .silent()
+            .filter(|id| self.counts(id))
+            .map(|id| self.presence().away_for(&id, self.now()))
+            .max();
+        let spans = [(DAY_MS + away.unwrap_or(0), percent), (MONTH_MS, percent.max(MONTHS_PERCENT))];
+        let of_library = spans.into_iter().map(|(span, percent)| (self.gone_within(span, rolls), percent));
+        let of_vaults = self.gone_from_vaults(rolls).into_values().map(|mass| (mass, OWN_PERCENT));
+        let twice = |mass: MassDeletion| MassDeletion {
+            files: mass.files.saturating_mul(2),
+            bytes: mass.bytes.saturating_mul(2),
+            ..mass
+        };
+        !of_library.chain(of_vaults).any(|(mass, percent)| is_mass(&twice(mass), percent))
+    }
+
+    /// What [`Self::gone_from_here`] will come to on each vault if `more` rolls die, by its holdings.
+    fn gone_from_vaults(&self, more: &[RollId]) -> BTreeMap<NodeId, MassDeletion> {
+        let (manifest, mut masses) = (self.manifest(), BTreeMap::new());
+        for (roll, _) in manifest.rolls() {
+            let died = self.memory().dead.get(&roll.roll);
+            let goes = more.contains(&roll.roll) || died.is_some_and(|since| self.is_late(*since, MONTH_MS));
+            for (volume, bytes) in self.held_bytes(&roll.roll) {
+                if let Some(vault) = manifest.host_of(&volume).filter(|host| !self.is_studio(host)) {
+                    add(masses.entry(vault).or_default(), (roll.files, bytes), goes);
+                }
+            }
+        }
+        masses
     }
 
     /// What was too much, with `more` rolls.

@@ -96,7 +96,7 @@ impl State {
 
     /// The studio that packs `roll` anew and says what becomes of that: of those within reach that have `room` bytes on
     /// their volumes one that can read it without fetching anything, then by the same hash.
-    pub(crate) fn packer(&self, roll: &RollId, room: u64) -> Option<NodeId> {
+    pub fn packer(&self, roll: &RollId, room: u64) -> Option<NodeId> {
         let volumes = self.pool().of(Among::Near).volumes();
         let free = |node: &NodeId| -> u64 {
             let own = volumes.iter().filter(|volume| volume.node == *node);

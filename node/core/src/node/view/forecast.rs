@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::{Rule, Site};
 
 use crate::manifest::Stage;
@@ -157,11 +158,16 @@ impl State {
     /// The pending repair traffic, under way or still to be planned.
     pub fn work(&self) -> BTreeMap<Route, Load> {
         let (new, nothing) = (self.new_pool(), WhatIf::default());
-        let pool = if self.pool().is_like(&new) { self.pool().clone() } else { new };
-        let mut survey = Survey::new(self, pool, &self.topology(), &nothing);
-        for (body, _) in self.manifest().rolls().filter(|(body, _)| !self.is_dead(&body.roll)) {
-            let held = self.manifest().holdings(&body.roll);
-            survey.look_at(body, self.rule_of(body), &held);
+        let is_current = self.pool().is_like(&new);
+        let mut survey =
+            Survey::new(self, if is_current { self.pool().clone() } else { new }, &self.topology(), &nothing);
+        let bodies: Vec<&Roll> =
+            match self.unsettled().filter(|_| is_current && !survey.has_pressed_volumes()) {
+                Some(rolls) => rolls.iter().filter_map(|roll| self.manifest().body(roll)).collect(),
+                None => self.manifest().rolls().map(|(body, _)| body).collect(),
+            };
+        for body in bodies.into_iter().filter(|body| !self.is_dead(&body.roll)) {
+            survey.look_at(body, self.rule_of(body), &self.manifest().holdings(&body.roll));
         }
         survey.relieve();
         survey.loads

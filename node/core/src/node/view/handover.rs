@@ -77,6 +77,9 @@ impl State {
     pub fn can_be_undone(&self, body: &Body, gone: &NodeId) -> bool {
         let roll = match body {
             Body::Trash(trash) => Some(trash.roll),
+            Body::Tombstone(tombstone) => {
+                return tombstone.rolls().iter().any(|roll| self.manifest().may_be_rebuilt(roll, gone));
+            }
             Body::Packed(packed) => {
                 self.manifest().roll(&packed.roll).and_then(|(roll, _)| self.replaced(roll))
             }

@@ -11,6 +11,7 @@ use crate::manifest::{Holdings, holds};
 use crate::node::facts::pool::Pool;
 use crate::node::state::State;
 use crate::place::{LossRates, VolumeView};
+use crate::place::{Topology, kept_free};
 use crate::repair::{Level, SettledRoll, relief};
 
 impl State {
@@ -28,6 +29,23 @@ impl State {
         let going = self.reservations().total().going.get(&view.id).copied().unwrap_or(0);
         let free = view.free.saturating_add(going).min(capacity);
         (capacity > 0).then_some((view.id, Level { capacity, free }))
+    }
+
+    /// `topology` without the room that this studio keeps free for the next cards; nothing while a roll of so many bytes would leave
+    /// that alone anyhow.
+    pub fn sparing(&self, topology: &Topology, bytes: u64) -> Option<Topology> {
+        let own = || topology.volumes().iter().filter(|view| view.node == self.id() && self.am_studio());
+        let kept = |view: &VolumeView| {
+            self.manifest().volume(&view.id).map_or(0, |(_, info)| kept_free(info.capacity))
+        };
+        own().find(|view| view.free < kept(view).saturating_add(bytes))?;
+        let spared = own().map(|view| (view.id, kept(view).saturating_sub(self.staged_bytes(&view.id))));
+        Some(topology.clone().less_room(&spared.collect()))
+    }
+
+    /// Bytes that lie on a volume of this node only until others have them.
+    pub fn staged_bytes(&self, volume: &VolumeId) -> u64 {
+        self.shards().on(volume).filter(|shard| shard.staged).map(|shard| shard.bytes).sum()
     }
 
     /// Finds a move of one shard of a settled roll off `from`: its destination, the new layout, and its bytes.

@@ -1,6 +1,7 @@
 //! Queries on membership, reachability and grace periods.
 
 use safelight_proto::id::NodeId;
+use safelight_proto::limit::FORMAT;
 use safelight_proto::message::{Comparison, JoinRequest, Proof};
 use safelight_proto::record::{Grace, Leaver, Record};
 use safelight_proto::vocabulary::Role;
@@ -126,6 +127,18 @@ impl State {
             |id: &NodeId| !self.manifest().is_lost(id) && !self.manifest().is_retired(&Leaver::Node(*id));
         let members = self.manifest().members().iter().map(|(id, _)| *id);
         members.filter(move |id| !self.is_near(id) && expected(id))
+    }
+
+    /// The members in these roles that have not said that they understand this version's format, and are not given up.
+    pub fn behind(&self, role: impl Fn(Role) -> bool) -> Vec<NodeId> {
+        let manifest = self.manifest();
+        let is_up_to_date = |id: NodeId| {
+            id == self.id() || manifest.heads().any(|(of, _, head)| of == id && head.format >= FORMAT)
+        };
+        let members =
+            manifest.members().iter().filter(|(id, member)| role(member.role) && !manifest.is_lost(id));
+        let has_left = |id: &NodeId| manifest.is_retired(&Leaver::Node(*id)) && !self.is_near(id);
+        members.map(|(id, _)| *id).filter(|id| !has_left(id) && !is_up_to_date(*id)).collect()
     }
 
     /// Whether others belong to the library and none of them answers.

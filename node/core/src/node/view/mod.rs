@@ -9,6 +9,7 @@ pub(crate) mod forecast;
 pub(crate) mod handover;
 pub(crate) mod health;
 pub(crate) mod inbox;
+pub(crate) mod joining;
 pub(crate) mod levels;
 pub(crate) mod literal;
 pub(crate) mod members;

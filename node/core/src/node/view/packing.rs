@@ -62,13 +62,10 @@ impl State {
     /// all there is to them.
     pub fn sparse(&self) -> Vec<Sparse> {
         let mut found = Vec::new();
-        let much = |measure: &Measure| {
-            u128::from(measure.dead) * 100 > u128::from(measure.of) * u128::from(DEAD_PERCENT)
-        };
         let sparse = self.memory().sparse.iter();
         let measured = sparse
             .filter_map(|(roll, (mark, since))| Some((roll, self.persisted().measure(roll, mark)?, *since)));
-        let dead: Vec<_> = measured.filter(|(_, measure, _)| much(measure)).collect();
+        let dead: Vec<_> = measured.filter(|(_, measure, _)| is_much(measure)).collect();
         if dead.is_empty() {
             return found;
         }
@@ -76,11 +73,46 @@ impl State {
         for (id, measure, since) in dead.into_iter().filter(|(roll, ..)| !referred.contains(*roll)) {
             let Some(roll) = self.manifest().body(id) else { continue };
             if roll.files <= PACKED_FILES as u64 {
-                let packing = self.packing(roll, since, &topology);
+                let packing = self.packing(roll, Some(since), &topology);
                 found.push(Sparse { roll: *id, measure, packing });
             }
         }
         found
+    }
+
+    /// The rolls that only others' references keep from being packed or freed, each with the bytes that this would free, and with those
+    /// others. Once these are packed with a copy of what they need, the roll is let go. Only what this node can pack now is given.
+    pub fn pinned(&self) -> Vec<(RollId, u64, Vec<Roll>)> {
+        let (manifest, topology) = (self.manifest(), self.topology());
+        let freed = |roll: &Roll| match self.memory().sparse.get(&roll.roll) {
+            Some((mark, since)) => {
+                let is_over = since + self.settings().quarantine <= self.memory().running;
+                self.persisted()
+                    .measure(&roll.roll, mark)
+                    .filter(|measure| is_over && is_much(measure))
+                    .map(|measure| measure.dead)
+            }
+            None => Some(roll.data_bytes).filter(|_| roll.files > 0 && manifest.is_trashed(roll)),
+        };
+        let pinned = manifest.referred().into_iter().filter_map(|id| {
+            let freed = freed(manifest.body(&id)?)?;
+            let others: Vec<Roll> =
+                manifest.referring_to(&id).filter(|other| !manifest.is_trashed(other)).cloned().collect();
+            Some((id, freed, others))
+        });
+        // A list without bytes of its own is a move, which needs whole files.
+        let may_copy = |other: &Roll| {
+            other.data_bytes > 0
+                && manifest.is_shown(other)
+                && self.is_trusted(&other.roll)
+                && self.awaited(&other.roll, &topology).is_none()
+        };
+        pinned.filter(|(.., others)| others.iter().all(may_copy)).collect()
+    }
+
+    /// Whether this node may pack `roll` now, however little of it is dead.
+    pub fn may_pack(&self, roll: &Roll) -> bool {
+        self.packing(roll, None, &self.topology()) == Packing::Due && self.is_gentle(&[roll.roll])
     }
 
     /// The roll that this node is to pack now, and the places that it leaves out: the one with most to win, none of `skip`.
@@ -98,11 +130,12 @@ impl State {
         shown && self.awaited(roll, &self.topology()).is_none()
     }
 
-    fn packing(&self, roll: &Roll, since: u64, topology: &Topology) -> Packing {
+    fn packing(&self, roll: &Roll, since: Option<u64>, topology: &Topology) -> Packing {
         if let Some(awaited) = self.awaited(&roll.roll, topology) {
             return Packing::Spreading(awaited);
         }
-        let left = (since + self.settings().quarantine).saturating_sub(self.memory().running);
+        let left = since
+            .map_or(0, |since| (since + self.settings().quarantine).saturating_sub(self.memory().running));
         let laid_out = self.manifest().laid_out(&roll.roll);
         let room = laid_out
             .map_or(0, |(layout, coding)| coding.shard_bytes.saturating_mul(layout.volumes.len() as u64));
@@ -135,4 +168,8 @@ impl State {
         let view = self.manifest().body(roll).map(|roll| self.roll_view(roll));
         view.is_some_and(|view| evaluate_roll(topology, &Rule::default(), &view).readable)
     }
+}
+
+fn is_much(measure: &Measure) -> bool {
+    u128::from(measure.dead) * 100 > u128::from(measure.of) * u128::from(DEAD_PERCENT)
 }

@@ -1,7 +1,9 @@
 //! Which rolls fall short of their rule, and who could better them.
 
 use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::record::VolumeInfo;
 
+use super::volumes::free_on;
 use crate::node::facts::pool::Planned;
 use crate::node::state::State;
 use crate::repair::Repair;
@@ -19,8 +21,17 @@ impl State {
     pub fn can_be_improved(&self, roll: &RollId) -> bool {
         self.falls_short(roll)
             && !self.waits_in_inbox(roll)
-            && (!self.unmade(roll, self.pool()).is_empty()
+            && (self.can_be_completed(roll)
                 || self.caretaker(roll).is_some_and(|by| self.can_better(roll, by)))
+    }
+
+    /// Whether the layout of `roll` wants a shard that nobody has, and somebody within reach has the room to make one.
+    fn can_be_completed(&self, roll: &RollId) -> bool {
+        let bytes = self.manifest().laid_out(roll).map_or(0, |(_, coding)| coding.shard_bytes);
+        let has_room = |(host, info): (NodeId, &VolumeInfo)| {
+            self.is_near(&host) && info.absent == 0 && free_on(info) >= bytes
+        };
+        !self.unmade(roll, self.pool()).is_empty() && self.manifest().each_volume().any(has_room)
     }
 
     /// Whether `roll` falls short and waits for a studio: it takes a new coding, which vaults do not make, and no studio

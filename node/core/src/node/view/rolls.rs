@@ -8,7 +8,7 @@ use safelight_proto::shard::StreamShape;
 use safelight_proto::vocabulary::Rule;
 
 use crate::event::Want;
-use crate::manifest::{Held, Holdings, holds};
+use crate::manifest::{Holdings, holds};
 use crate::node::state::State;
 use crate::node::view::volumes::turns_away;
 use crate::place::{Care, CodingView, Holding, Risks, RollView, Topology, evaluate_roll};
@@ -63,14 +63,18 @@ impl State {
 
     /// The yearly risks of a library of `rolls`, cared for as this node's settings say.
     pub fn risks<'a>(&self, topology: &'a Topology, rolls: &[RollView]) -> Risks<'a> {
+        Risks::new(topology, self.care(), rolls)
+    }
+
+    /// How soon losses are noticed, by this node's settings.
+    pub fn care(&self) -> Care {
         const DAY: f64 = 86_400_000.0;
         let days = |millis: u64| millis as f64 / DAY;
-        let care = Care {
+        Care {
             notice_drive: days(self.grace().node),
             notice_site: days(self.grace().site),
             scrub: days(self.settings().scrub_period),
-        };
-        Risks::new(topology, care, rolls)
+        }
     }
 
     /// The rolls of `shoots` that show files, and every roll that they refer to.
@@ -144,11 +148,19 @@ impl State {
 
     /// Bytes of the shards of `roll` on all volumes, by their hosts' word.
     pub fn stored_bytes(&self, roll: &RollId) -> u64 {
-        let bytes = |coding| self.manifest().coding(roll, coding).map_or(0, |coding| coding.shard_bytes);
-        let holdings = self.manifest().holdings(roll);
-        let of = |held: &Held| held.values().map(|s| s.len() as u64).sum::<u64>();
-        let stored = holdings.iter().map(|(coding, held)| of(held).saturating_mul(bytes(coding)));
-        stored.fold(0, u64::saturating_add)
+        self.held_bytes(roll).into_iter().map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
+    }
+
+    /// The same for each volume and coding.
+    pub fn held_bytes(&self, roll: &RollId) -> Vec<(VolumeId, u64)> {
+        let mut bytes = Vec::new();
+        for (coding, held) in self.manifest().holdings(roll) {
+            let each = self.manifest().coding(roll, &coding).map_or(0, |coding| coding.shard_bytes);
+            bytes.extend(
+                held.into_iter().map(|(volume, shards)| (volume, each.saturating_mul(shards.len() as u64))),
+            );
+        }
+        bytes
     }
 
     /// Bytes of `roll`: at least what its shards make, for its size is the word of whoever took it in.

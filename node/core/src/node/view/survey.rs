@@ -76,6 +76,11 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Whether rolls that rest may have to move, too.
+    pub(crate) fn has_pressed_volumes(&self) -> bool {
+        !self.pressed.is_empty()
+    }
+
     /// Notes what is to be done for one roll, and says where its shards are wanted in the end.
     pub(crate) fn look_at(&mut self, body: &Roll, rule: Rule, held: &Holdings) -> Option<Target<'a>> {
         let state = self.state;

@@ -9,6 +9,7 @@ use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 
 use crate::node::state::State;
+use crate::place::VolumeView;
 use crate::place::{
     Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, Verdict, evaluate, judge, what_helps,
 };
@@ -28,8 +29,22 @@ pub struct VisibleDrives {
     last: Option<Topology>,
 }
 
+impl VisibleDrives {
+    /// Whether both see the same drives in the same way, whatever room they have. Then what is safe by one is so by the other.
+    pub fn is_like(&self, other: &Self) -> bool {
+        let bare = |topology: &Topology| -> Vec<VolumeView> {
+            topology.volumes().iter().map(|view| VolumeView { free: 0, used: 0, ..view.clone() }).collect()
+        };
+        let all = |of: &Self| {
+            [Some(&of.judged), Some(&of.answering), Some(&of.lately), of.last.as_ref()]
+                .map(|one| one.map(bare))
+        };
+        all(self) == all(other)
+    }
+}
+
 /// One shoot, as a person is told of it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Finding {
     /// The verdict, with reason and remedy.
     pub judgement: Judgement,
@@ -41,6 +56,13 @@ pub struct Finding {
     pub may_format: bool,
     /// Nobody answers now, and it was safe when somebody last did.
     pub was_safe: bool,
+}
+
+impl Finding {
+    /// Whether it is at risk for want of drives or room, so that [`State::remedy_for`] knows what helps.
+    pub fn lacks_room(&self) -> bool {
+        self.judgement.verdict == Verdict::AtRisk && self.judgement.remedy.is_none()
+    }
 }
 
 /// Something that has to be switched on or plugged in.
@@ -97,29 +119,15 @@ impl State {
         }
     }
 
-    /// Fills in remedies for the shoots at risk, each with its rolls: one remedy for all that have the same rule. A shoot
-    /// that something else helps keeps that.
-    pub fn add_remedies(
+    /// The cheapest way to make all of these shoots meet `rule`: one drive for all of them, rather than one for each.
+    pub fn remedy_for(
         &self,
         sight: &VisibleDrives,
-        rules: &[Rule],
-        rolls: &[Vec<RollView>],
-        found: &mut [Finding],
-    ) {
-        let is_open =
-            |found: &Finding| found.judgement.verdict == Verdict::AtRisk && found.judgement.remedy.is_none();
-        let mut short: BTreeMap<Rule, BTreeMap<RollId, &RollView>> = BTreeMap::new();
-        for ((rule, rolls), _) in rules.iter().zip(rolls).zip(&*found).filter(|(_, found)| is_open(found)) {
-            short.entry(*rule).or_default().extend(rolls.iter().map(|roll| (roll.roll, roll)));
-        }
-        let remedies = short.into_iter().filter_map(|(rule, rolls)| {
-            let rolls: Vec<RollView> = rolls.into_values().cloned().collect();
-            Some((rule, what_helps(&sight.judged, &rule, &LossRates::default(), &rolls)?))
-        });
-        let remedies: BTreeMap<Rule, Remedy> = remedies.collect();
-        for (rule, found) in rules.iter().zip(found).filter(|(_, found)| is_open(found)) {
-            found.judgement.remedy = remedies.get(rule).cloned();
-        }
+        rule: &Rule,
+        rolls: impl IntoIterator<Item = RollView>,
+    ) -> Option<Remedy> {
+        let rolls: BTreeMap<RollId, RollView> = rolls.into_iter().map(|roll| (roll.roll, roll)).collect();
+        what_helps(&sight.judged, rule, &LossRates::default(), &Vec::from_iter(rolls.into_values()))
     }
 
     /// The verdict by the drives of `topology`, with what only a node knows: what moves, and where drives belong.

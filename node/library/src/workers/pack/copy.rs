@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use safelight_common::Failure;
 use safelight_proto::id::Hash;
 
-use super::outline::Outline;
+use super::outline::Kept;
 use crate::ingest::stream::{Fault, Stream};
 use crate::restore::passes::Piece;
 
@@ -36,23 +36,23 @@ struct File {
 
 impl Copy {
     /// Nothing has come yet.
-    pub fn new(outline: &Outline, stream: Stream) -> Self {
-        let file = |(parts, hash): &(Vec<Range<u64>>, Hash)| File {
+    pub fn new(kept: &Kept, stream: Stream) -> Self {
+        let file = |(parts, hash): (&Vec<(u64, u64)>, &Hash)| File {
             hasher: None,
-            left: parts.iter().map(|part| part.end - part.start).sum(),
+            left: parts.iter().map(|(start, end)| end - start).sum(),
             hash: *hash,
         };
-        let numbered = outline.checks.iter().enumerate();
+        let numbered = kept.checks.keys().enumerate();
         let mut parts: Vec<(Range<u64>, usize)> = numbered
-            .flat_map(|(number, (parts, _))| parts.iter().map(move |part| (part.clone(), number)))
+            .flat_map(|(number, parts)| parts.iter().map(move |(start, end)| (*start..*end, number)))
             .collect();
         parts.sort_by_key(|(part, _)| part.start);
         Self(Arc::new(Mutex::new(State {
             stream: Some(stream),
             fault: None,
-            wanted: outline.stretches.iter().cloned().collect(),
+            wanted: kept.stretches.iter().cloned().collect(),
             parts: parts.into(),
-            files: outline.checks.iter().map(file).collect(),
+            files: kept.checks.iter().map(file).collect(),
         })))
     }
 

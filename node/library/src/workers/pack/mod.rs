@@ -9,10 +9,14 @@
 //! how much of each roll is dead. The new roll is sealed with a key of its own, placed, made durable and read back like
 //! any other; nothing of it is on a disk in the clear. What becomes of the old one follows from the new one's record.
 //!
+//! Small rolls are joined (`join`) and rolls freed of references (`unpin`) in the same way.
+//!
 //! One roll at a time. It waits while others work with the drives, and outside of hours; a restart begins anew.
 
 mod copy;
+mod join;
 mod outline;
+mod unpin;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,13 +24,17 @@ use std::time::{Duration, Instant};
 
 use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, blocking, catch_panic};
 use safelight_core::event::{Event, Measure};
+use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
+use safelight_proto::limit::REFERENCES;
 use safelight_proto::record::{Replaced, Roll};
 use tokio::runtime::Handle;
 
 use self::copy::Copy;
+use self::join::Joiner;
+use self::outline::Kept;
 use self::outline::Outline;
 use crate::index;
 use crate::ingest::place::{PlacementContext, Size};
@@ -41,6 +49,9 @@ use crate::rewrite::shoot_for_replacement;
 const LOOK: Duration = Duration::from_secs(1);
 /// A roll that could not be packed is tried again after this.
 const AGAIN: Duration = Duration::from_secs(600);
+/// Between two looks for rolls to join: this part of the quarantine, or so many times as long as a look takes.
+const TIDY_DIVISOR: u64 = 1800;
+const TIDY_FACTOR: u32 = 200;
 /// Between two looks whether the hours have begun again.
 const HOURS: Duration = Duration::from_secs(5);
 /// Bytes that are read in one go: then others have their turn, and the limit of what comes in is kept to.
@@ -52,6 +63,7 @@ pub async fn run(engine: Arc<Engine>) {
         return;
     }
     let mut failed: BTreeMap<RollId, Instant> = BTreeMap::new();
+    let (mut joiner, mut tidy_at) = (Joiner::default(), Instant::now());
     loop {
         tokio::time::sleep(LOOK).await;
         if measure(&engine).await.is_err() {
@@ -63,10 +75,15 @@ pub async fn run(engine: Arc<Engine>) {
         }
         let skip: BTreeSet<RollId> = failed.keys().copied().collect();
         let Ok(due) = engine.core.ask(move |node| node.pack_due(&skip)).await else { return };
-        let Some((old, left_out)) = due else { continue };
+        let Some((old, left_out)) = due else {
+            if tidy_at <= Instant::now() {
+                tidy_at = tidy(&engine, &mut joiner).await;
+            }
+            continue;
+        };
         let roll = old.roll;
         tracing::info!(%roll, deleted = left_out.len(), "a roll is packed anew, without what was deleted");
-        match catch_panic("packing", pack(&engine, old, left_out)).await.flatten() {
+        match catch_panic("packing", pack(&engine, old, left_out, None)).await.flatten() {
             Ok(new) => {
                 tracing::info!(%roll, %new, "a roll was packed anew; it goes once the new one is safe")
             }
@@ -76,6 +93,23 @@ pub async fn run(engine: Arc<Engine>) {
             }
         }
     }
+}
+
+/// Writes one roll that nobody waits for, if there is a reason to. Gives the time to look again.
+async fn tidy(engine: &Arc<Engine>, joiner: &mut Joiner) -> Instant {
+    let work = async { Ok(joiner.join_next(engine).await? || unpin::unpin_next(engine).await?) };
+    let begun = Instant::now();
+    match catch_panic("joining", work).await.flatten() {
+        Ok(true) => return Instant::now(),
+        Ok(false) => {}
+        Err(failure) => tracing::warn!("small or shared rolls stay as they are for now: {failure}"),
+    }
+    let quarantine = engine.core.ask(|node| node.settings().quarantine).await.unwrap_or(u64::MAX);
+    Instant::now()
+        + Duration::from_millis(quarantine / TIDY_DIVISOR)
+            .min(AGAIN)
+            .max(begun.elapsed() * TIDY_FACTOR)
+            .min(6 * AGAIN)
 }
 
 /// Tells the core how much is dead of the rolls that it does not know it of. What cannot be read yet is looked at again.
@@ -105,28 +139,56 @@ fn catalog_of(engine: &Engine, roll: &Roll) -> Result<Catalog, Failure> {
     engine.catalogs.catalog(engine.library_id, roll, key).map_err(|error| Failure::new(error.to_string()))
 }
 
-/// Makes the new roll and has it recorded.
-async fn pack(engine: &Arc<Engine>, old: Roll, left_out: BTreeSet<u32>) -> Result<RollId, Failure> {
+/// Makes the new roll and has it recorded. It gets a copy of what its files have in the roll that is to be `freed`.
+async fn pack(
+    engine: &Arc<Engine>,
+    old: Roll,
+    left_out: BTreeSet<u32>,
+    freed: Option<RollId>,
+) -> Result<RollId, Failure> {
     let (worker, roll) = (Arc::clone(engine), old.clone());
-    let catalog = blocking(move || catalog_of(&worker, &roll)).await?;
-    let outline =
-        Outline::new(catalog, &left_out).ok_or_else(|| Failure::new("its list of files cannot be"))?;
-    let (shoot, stream) = start(engine, &old, &outline).await?;
-    let stream = read(engine, &old, &outline, stream).await?;
-    let worker = Arc::clone(engine);
-    let (catalog, runtime) = (outline.catalog, Handle::current());
-    let finish = move || stream.finish(&shoot, &catalog, &runtime).map(|written| (written, catalog));
-    let (mut written, catalog) = blocking(finish).await?;
+    let list = outline::carried_on(old.roll, blocking(move || catalog_of(&worker, &roll)).await?, &left_out);
+    let (mut written, catalog) =
+        write(engine, &old, list, &Vec::from_iter(freed.into_iter().chain([old.roll]))).await?;
     written.roll.replaces = Some(Replaced { roll: old.roll, left_out });
-    if !engine.core.ask(move |node| node.may_replace(&old.roll)).await? {
+    record(engine, written, catalog, move |node| node.may_replace(&old.roll)).await
+}
+
+/// Writes a roll of the same shoot as one that it is `like`, with this list and the bytes that lie in the `copied` rolls.
+async fn write(
+    engine: &Arc<Engine>,
+    like: &Roll,
+    list: Catalog,
+    copied: &[RollId],
+) -> Result<(Written, Catalog), Failure> {
+    let outline =
+        Outline::new(list, copied).filter(|outline| outline.catalog.references().len() <= REFERENCES);
+    let outline = outline.ok_or_else(|| Failure::new("its list of files cannot be"))?;
+    let (shoot, mut stream) = start(engine, like, &outline).await?;
+    for (roll, kept) in &outline.sources {
+        stream = read(engine, *roll, kept, stream).await?;
+    }
+    let (catalog, runtime) = (outline.catalog, Handle::current());
+    Ok(blocking(move || stream.finish(&shoot, &catalog, &runtime).map(|written| (written, catalog))).await?)
+}
+
+async fn record(
+    engine: &Arc<Engine>,
+    written: Written,
+    catalog: Catalog,
+    is_of_use: impl FnOnce(&Node) -> bool + Send + 'static,
+) -> Result<RollId, Failure> {
+    if !engine.core.ask(is_of_use).await? {
         undo(written).await;
         return Err(Failure::new(
-            "it is of no use any more: the roll was deleted or packed by another meanwhile",
+            "it is of no use any more: files were deleted, or packed by another meanwhile",
         ));
     }
     written.record(engine).await?;
-    let (new, hash) = (written.roll.roll, written.roll.catalog_hash);
-    blocking(move || index::enter(&worker, new, hash, &catalog.entries)).await;
+    let (worker, new, hash) = (Arc::clone(engine), written.roll.roll, written.roll.catalog_hash);
+    if catalog.journal.is_empty() {
+        blocking(move || index::enter(&worker, new, hash, &catalog.entries)).await;
+    }
     Ok(new)
 }
 
@@ -141,6 +203,8 @@ async fn start(engine: &Arc<Engine>, old: &Roll, outline: &Outline) -> Result<(S
     let ground = PlacementContext::now(engine, shoot.rule, &BTreeSet::new()).await?;
     let size = Size { data: outline.bytes, catalog: outline.catalog_bytes };
     let placement = ground
+        .sparing(engine, size)
+        .await?
         .place_whole(size)
         .ok_or_else(|| Failure::new("there is no room for a new roll that meets the rule"))?;
     let (worker, of) = (Arc::clone(engine), shoot.clone());
@@ -150,17 +214,12 @@ async fn start(engine: &Arc<Engine>, old: &Roll, outline: &Outline) -> Result<(S
 }
 
 /// Reads what is kept of the old roll into the new one, piece by piece.
-async fn read(
-    engine: &Arc<Engine>,
-    old: &Roll,
-    outline: &Outline,
-    stream: Stream,
-) -> Result<Stream, Failure> {
+async fn read(engine: &Arc<Engine>, old: RollId, kept: &Kept, stream: Stream) -> Result<Stream, Failure> {
     // Dropped with this future when the node stops, which ends what still reads.
     let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
     let mut work = Work::new(engine, Target::Nowhere, Vec::new(), &reporter, "packing");
     (work.polite, work.urgent) = (true, false);
-    let copy = Copy::new(outline, stream);
+    let copy = Copy::new(kept, stream);
     loop {
         let pieces = copy.next(CHUNK);
         if pieces.is_empty() {
@@ -171,7 +230,7 @@ async fn read(
             tokio::time::sleep(HOURS).await;
         }
         let into = copy.clone();
-        let attempt = work.read(old.roll, |reader| {
+        let attempt = work.read(old, |reader| {
             let (runs, _) = passes::runs(reader, pieces);
             (runs, Box::new(move |offset, bytes| into.take(offset, bytes)))
         });

@@ -3,98 +3,109 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use safelight_proto::catalog::{Catalog, Extent};
+use safelight_proto::catalog::Catalog;
+use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
+use safelight_proto::id::RollId;
 use safelight_proto::shard::padded;
+
+use crate::extents::{covered_bytes, extents_of, stretches};
 
 /// The new roll as it will be.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {
-    /// Its list of files: that of the old one without what is left out, and with new places for the bytes.
+    /// Its list of files, with new places for the bytes that are copied.
     pub catalog: Catalog,
     /// Bytes of that list.
     pub catalog_bytes: u64,
-    /// The stretches of the old roll's plaintext that are kept, in order; they neither touch nor overlap.
-    pub stretches: Vec<Range<u64>>,
+    /// What is copied, in the order in which it will lie.
+    pub sources: BTreeMap<RollId, Kept>,
     pub bytes: u64,
-    /// Files that lie in these stretches from their first byte to their last: where, and with what hash. Of others the
+}
+
+/// What is kept of one roll.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Kept {
+    /// Stretches of its plaintext, in order; they neither touch nor overlap.
+    pub stretches: Vec<Range<u64>>,
+    /// Files that lie in these stretches as they are, from their first byte to their last: where, and with what hash. Of others the
     /// seal of every segment has to do.
-    pub checks: Vec<(Vec<Range<u64>>, Hash)>,
+    pub checks: BTreeMap<Vec<(u64, u64)>, Hash>,
 }
 
 impl Outline {
-    /// What is kept of a roll with that list of files; nothing where that cannot be.
-    pub fn new(catalog: Catalog, left_out: &BTreeSet<u32>) -> Option<Self> {
-        let stretches = stretches(&catalog, |place| !left_out.contains(&place));
-        let mut starts = BTreeMap::new();
-        let mut bytes = 0;
-        for stretch in &stretches {
-            starts.insert(stretch.start, bytes);
+    /// For a list whose extents all name their rolls, with a copy of the bytes that lie in those that are `copied`; nothing where
+    /// that cannot be.
+    pub fn new(mut catalog: Catalog, copied: &[RollId]) -> Option<Self> {
+        let (mut sources, mut starts, mut bytes) = (BTreeMap::<RollId, Kept>::new(), BTreeMap::new(), 0);
+        for (roll, stretch) in stretches(catalog.entries.iter().flat_map(extents_of).copied()) {
+            let Some(roll) = roll.filter(|roll| copied.contains(roll)) else { continue };
+            starts.insert((roll, stretch.start), bytes);
             bytes += stretch.end - stretch.start;
+            sources.entry(roll).or_default().stretches.push(stretch);
         }
-        let own = |extent: &Extent| extent.roll.is_none();
-        let moved = |extent: &Extent| -> Option<Extent> {
-            let (start, new) = starts.range(..=extent.offset).next_back()?;
-            Some(Extent { roll: None, offset: new + (extent.offset - start), len: extent.len })
-        };
-        let (mut checks, mut catalog) = (BTreeMap::new(), catalog.without(left_out));
         for entry in &mut catalog.entries {
-            let parts: Vec<Range<u64>> = entry.extents.iter().map(Extent::range).collect();
-            let in_order = parts.windows(2).all(|pair| pair[0].end <= pair[1].start);
-            if in_order && !parts.is_empty() && entry.extents.iter().all(own) {
-                let key: Vec<(u64, u64)> = parts.iter().map(|part| (part.start, part.end)).collect();
-                checks.insert(key, (parts, entry.hash));
+            if let Some(kept) = plainly_in(entry).and_then(|roll| sources.get_mut(&roll)) {
+                kept.checks.insert(
+                    entry.extents.iter().map(|extent| (extent.offset, extent.range().end)).collect(),
+                    entry.hash,
+                );
             }
-            for extent in
-                entry.extents.iter_mut().chain(&mut entry.details.thumbnail).filter(|extent| own(extent))
-            {
-                *extent = moved(extent)?;
+            for extent in entry.extents.iter_mut().chain(&mut entry.details.thumbnail) {
+                let Some(roll) = extent.roll.take_if(|roll| copied.contains(roll)) else { continue };
+                let ((_, start), new) = starts.range(..=(roll, extent.offset)).next_back()?;
+                extent.offset = new + (extent.offset - start);
             }
         }
         let catalog_bytes = catalog.to_plain(padded(bytes)).ok()?.len() as u64;
-        let checks = checks.into_values().collect();
-        Some(Self { catalog, catalog_bytes, stretches, bytes, checks })
+        Some(Self { catalog, catalog_bytes, sources, bytes })
     }
+}
+
+/// The list of `roll` without some places, and with every extent naming its roll.
+pub fn carried_on(roll: RollId, catalog: Catalog, left_out: &BTreeSet<u32>) -> Catalog {
+    let mut catalog = catalog.without(left_out);
+    catalog.entries.iter_mut().for_each(|entry| *entry = entry.referred_to(roll));
+    catalog
+}
+
+/// The one roll in which all of a file lies, in order and as it is.
+fn plainly_in(entry: &Entry) -> Option<RollId> {
+    let roll = entry.extents.first()?.roll;
+    let in_order = entry.extents.windows(2).all(|pair| pair[0].range().end <= pair[1].offset);
+    roll.filter(|_| {
+        in_order && entry.extents.iter().all(|extent| extent.roll == roll && extent.inflated.is_none())
+    })
 }
 
 /// Bytes in the roll's own data that the files at these places take.
 pub fn bytes(catalog: &Catalog, places: impl Fn(u32) -> bool) -> u64 {
-    stretches(catalog, places).into_iter().map(|stretch| stretch.end - stretch.start).sum()
-}
-
-/// Where the files at these places, and their thumbnails, lie in the roll's own data, what touches or overlaps taken together.
-fn stretches(catalog: &Catalog, places: impl Fn(u32) -> bool) -> Vec<Range<u64>> {
     let entries = (0u32..).zip(&catalog.entries).filter(|(place, _)| places(*place));
-    let own = entries.flat_map(|(_, entry)| entry.extents.iter().chain(&entry.details.thumbnail));
-    let own = own.filter(|extent| extent.roll.is_none());
-    let mut all: Vec<Range<u64>> = own.map(Extent::range).collect();
-    all.sort_by_key(|range| (range.start, range.end));
-    let mut stretches: Vec<Range<u64>> = Vec::new();
-    for range in all {
-        match stretches.last_mut().filter(|last| range.start <= last.end) {
-            Some(last) => last.end = last.end.max(range.end),
-            None => stretches.push(range),
-        }
-    }
-    stretches
+    covered_bytes(
+        entries.flat_map(|(_, entry)| extents_of(entry)).filter(|extent| extent.roll.is_none()).copied(),
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use safelight_proto::catalog::Entry;
-    use safelight_proto::id::{RollId, ShootId};
+    use safelight_proto::catalog::Extent;
+    use safelight_proto::id::ShootId;
 
     use super::*;
 
     const OTHER: RollId = RollId([9; 32]);
+    const OWN: RollId = RollId([1; 32]);
+
+    fn packed(catalog: Catalog, left_out: &BTreeSet<u32>) -> (Outline, Kept) {
+        let outline = Outline::new(carried_on(OWN, catalog, left_out), &[OWN]).expect("in bounds");
+        let kept = outline.sources.get(&OWN).cloned().unwrap_or_default();
+        (outline, kept)
+    }
 
     fn entry(extents: &[(bool, u64, u64)]) -> Entry {
-        let extent = |(own, offset, len): &(bool, u64, u64)| Extent {
-            roll: (!own).then_some(OTHER),
-            offset: *offset,
-            len: *len,
-        };
+        let extent =
+            |(own, offset, len): &(bool, u64, u64)| Extent::plain((!own).then_some(OTHER), *offset, *len);
         let extents: Vec<Extent> = extents.iter().map(extent).collect();
         Entry {
             path: "a".into(),
@@ -141,8 +152,8 @@ mod tests {
             left_out in prop::collection::btree_set(0u32..12, 0..12),
         ) {
             let old = catalog(files.iter().map(|extents| entry(extents)).collect());
-            let outline = Outline::new(old.clone(), &left_out).expect("in bounds");
-            let stream: Vec<u64> = outline.stretches.iter().cloned().flatten().map(|at| byte(true, at)).collect();
+            let (outline, Kept { stretches, .. }) = packed(old.clone(), &left_out);
+            let stream: Vec<u64> = stretches.iter().cloned().flatten().map(|at| byte(true, at)).collect();
             prop_assert_eq!(stream.len() as u64, outline.bytes);
             let kept: Vec<&Entry> = (0u32..).zip(&old.entries).filter(|(p, _)| !left_out.contains(p)).map(|(_, e)| e).collect();
             prop_assert_eq!(outline.catalog.entries.len(), kept.len());
@@ -153,17 +164,17 @@ mod tests {
             let wanted: BTreeSet<u64> = (0u32..).zip(&old.entries).filter(|(p, _)| !left_out.contains(p))
                 .flat_map(|(_, e)| e.extents.iter().filter(|x| x.roll.is_none()).flat_map(Extent::range)).collect();
             prop_assert_eq!(wanted.len() as u64, outline.bytes);
-            prop_assert!(outline.stretches.windows(2).all(|pair| pair[0].end < pair[1].start));
+            prop_assert!(stretches.windows(2).all(|pair| pair[0].end < pair[1].start));
         }
     }
 
     #[test]
     fn thumbnails_move_with_their_photos() {
-        let at = |offset| Some(Extent { roll: None, offset, len: 3 });
+        let at = |offset| Some(Extent::plain(None, offset, 3));
         let mut files = vec![entry(&[(true, 0, 10)]), entry(&[(true, 10, 10)])];
         (files[0].details.thumbnail, files[1].details.thumbnail) = (at(20), at(23));
-        let outline = Outline::new(catalog(files), &[0].into()).expect("in bounds");
-        assert_eq!(outline.stretches, [10..20, 23..26]);
+        let (outline, Kept { stretches, .. }) = packed(catalog(files), &[0].into());
+        assert_eq!(stretches, [10..20, 23..26]);
         assert_eq!(outline.catalog.entries[0].details.thumbnail, at(10));
     }
 
@@ -177,11 +188,7 @@ mod tests {
             entry(&[(true, 50, 5), (true, 60, 5)]),
             entry(&[]),
         ];
-        let outline = Outline::new(catalog(files.to_vec()), &BTreeSet::new()).expect("in bounds");
-        let ends =
-            |parts: Vec<Range<u64>>| parts.iter().map(|part| (part.start, part.end)).collect::<Vec<_>>();
-        let checked: Vec<Vec<(u64, u64)>> =
-            outline.checks.into_iter().map(|(parts, _)| ends(parts)).collect();
+        let checked = Vec::from_iter(packed(catalog(files.to_vec()), &BTreeSet::new()).1.checks.into_keys());
         assert_eq!(checked, [vec![(0, 10)], vec![(50, 55), (60, 65)]]);
         assert_eq!(
             bytes(&catalog(files.to_vec()), |place| place < 2),

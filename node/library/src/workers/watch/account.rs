@@ -85,6 +85,10 @@ impl<'a> Account<'a> {
         (Self { gaps, ..account }, changed)
     }
 
+    pub fn folder(&self) -> &Path {
+        &self.look.folder
+    }
+
     /// Whether every file is in the library, left out, or about to be taken in.
     pub fn is_plain(&self) -> bool {
         self.gaps.is_empty() && self.open_catalog.is_none()
@@ -115,7 +119,7 @@ impl<'a> Account<'a> {
         (gaps, tally)
     }
 
-    fn gap(&self, path: &Path, reason: &str) -> (String, Gap) {
+    pub fn gap(&self, path: &Path, reason: &str) -> (String, Gap) {
         let around = || {
             let mut folders = path.strip_prefix(&self.look.folder).ok()?.ancestors();
             folders.find_map(|folder| self.shoots.get(folder).copied())

@@ -1,6 +1,7 @@
 //! One folder, looked through again and again. While neither it nor the library changes, that costs no more than the look. An edit
 //! that the system tells of costs a look at the folder that it lies in.
 
+mod gathering;
 mod watcher;
 
 use std::collections::BTreeMap;
@@ -23,6 +24,8 @@ use crate::working::{WorkingError, staging};
 /// Between two looks when the system tells of no change: this, or so many times as long as a look takes.
 const RESCAN: Duration = Duration::from_secs(10);
 const RESCAN_FACTOR: u32 = 100;
+/// And this long for each file, without a limit: a look takes some 10 µs for one.
+const RESCAN_PER_FILE: Duration = Duration::from_millis(2);
 /// The same when it does.
 const REST: Duration = Duration::from_secs(1);
 const REST_FACTOR: u32 = 5;
@@ -47,12 +50,19 @@ pub async fn keep(
     watched: Option<&WatchedFolder>,
 ) {
     let (mut watcher, hints) =
-        (Watcher::new(library, subject, folder, watched), Arc::new(ChangeHints::default()));
+        (Watcher::new(library, subject, folder, watched).await, Arc::new(ChangeHints::default()));
     let scope = Scope::with_folders_of(&watcher.records(None).await.unwrap_or_default());
     let (mut done, mut changed): (Option<Done>, _) = (None, Changed::Anywhere);
     // When to try again what has failed, and when to look at everything.
     let (mut again, mut backoff, mut patience, mut rescan) = (None, RESCAN, LONGEST, Instant::now());
+    let (mut hurry, mut files) = (library.watches.hurry.subscribe(), 0);
+    // Where the folder has changed while edits were gathered: its next moment has to show that.
+    let mut unrecorded = Changed::NOWHERE;
     while let Ok(check) = watcher.due_check().await {
+        let has_sent = watcher.send_if_due().await;
+        if has_sent {
+            changed.add(std::mem::replace(&mut unrecorded, Changed::NOWHERE));
+        }
         if again.take_if(|again| *again <= Instant::now()).is_some() {
             done = None;
             watcher.settling.try_again();
@@ -75,10 +85,17 @@ pub async fn keep(
                 }
             },
             Ok(mut look) => {
+                files = look.files.len() as u32;
                 let now = Done { marks: std::mem::take(&mut look.marks), fillings };
-                let is_same =
-                    done.as_ref() == Some(&now) && check.is_none() && cost < patience && watcher.is_done();
+                let is_same = !has_sent
+                    && done.as_ref() == Some(&now)
+                    && check.is_none()
+                    && cost < patience
+                    && watcher.is_done();
                 done = (is_same || watcher.round(&look, check).await).then_some(now);
+                if !is_same {
+                    changed = Changed::Anywhere;
+                }
             }
             Err(why) => {
                 done = None;
@@ -91,16 +108,21 @@ pub async fn keep(
             (again, backoff) = (Some(Instant::now() + backoff), LONGEST.min(2 * backoff));
         }
         if is_whole {
-            let pause = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST);
+            let pause = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST).max(RESCAN_PER_FILE * files);
             (rescan, patience) = (Instant::now() + pause, pause.max(HANGS));
         }
-        let waits = watcher.settling.waits();
+        let (waits, due) = (watcher.settling.waits(), watcher.gathered_due());
+        if due.is_some() {
+            unrecorded.add(changed.clone());
+        }
         if !waits {
             changed = Changed::NOWHERE;
         }
+        let next = if waits { Instant::now() + SETTLED - REST } else { rescan };
         tokio::select! {
-            () = tokio::time::sleep_until((if waits { Instant::now() + SETTLED - REST } else { rescan }).into()) => {}
-            more = hints.changed() => changed.add(more),
+        () = tokio::time::sleep_until(due.map_or(next, |due| due.min(next)).into()) => {}
+        more = hints.changed() => changed.add(more),
+        _ = hurry.changed() => { watcher.gathered.force(Instant::now()); }
         }
         tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
         changed.add(hints.take());

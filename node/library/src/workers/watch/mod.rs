@@ -7,6 +7,7 @@ mod cards;
 mod catalogs;
 mod edits;
 mod folder;
+mod gathered;
 mod guard;
 mod recent;
 mod round;
@@ -89,6 +90,7 @@ pub async fn run(library: Arc<Library>) {
             .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
             .await;
         let paths: Vec<String> = jobs.iter().filter_map(Job::folder).collect();
+        gathered::keep_only(&library, paths.clone()).await;
         if let Err(failure) =
             Alarm::change(&library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
         {

@@ -13,11 +13,21 @@ pub const SETTLED: Duration = Duration::from_secs(5);
 /// A file is usually in the library so long after it was first seen. From then on it counts in the verdict.
 pub const USUAL_WAIT: Duration = Duration::from_secs(30);
 
-/// Files that are taken in at a time: after a restart no more are read again.
+/// Files that are taken in at a time: after a restart no more are read again. In a large folder this part of it, since each round
+/// looks at all of it.
 const AT_A_TIME: usize = 2000;
+const ROUNDS: usize = 16;
 
 #[derive(Default)]
-pub struct Settling(HashMap<PathBuf, Pending>);
+pub struct Settling {
+    files: HashMap<PathBuf, Pending>,
+    /// Files that are given out at a time.
+    most: usize,
+}
+
+fn stem(file: &Seen) -> (Option<&Path>, Option<&std::ffi::OsStr>) {
+    (file.source.path.parent(), file.source.path.file_prefix())
+}
 
 struct Pending {
     mark: u64,
@@ -41,7 +51,9 @@ pub enum Delay<'a> {
 impl Settling {
     /// Those of the `changed` files that have stayed as they are for long enough, each once. The others are waited for.
     pub fn settled(&mut self, changed: Vec<&Seen>, now: Instant) -> Vec<Seen> {
-        let (mut before, mut settled) = (std::mem::take(&mut self.0), Vec::<Seen>::new());
+        self.most =
+            if self.files.is_empty() { 0 } else { self.most }.max(changed.len() / ROUNDS).max(AT_A_TIME);
+        let (mut before, mut settled) = (std::mem::take(&mut self.files), Vec::<Seen>::new());
         for file in changed {
             let mut pending = match before.remove(&file.source.path) {
                 Some(same) if same.mark == file.mark => same,
@@ -56,13 +68,11 @@ impl Settling {
                     }
                 }
             };
-            let has_room = settled.len() < AT_A_TIME
-                || settled
-                    .last()
-                    .is_some_and(|last| last.source.path.file_prefix() == file.source.path.file_prefix());
+            let has_room =
+                settled.len() < self.most || settled.last().is_some_and(|last| stem(last) == stem(file));
             let is_due = has_room && !pending.was_given && now - pending.last_changed >= SETTLED;
             pending.was_given |= is_due;
-            self.0.insert(file.source.path.clone(), pending);
+            self.files.insert(file.source.path.clone(), pending);
             settled.extend(is_due.then(|| file.clone()));
         }
         settled
@@ -70,14 +80,14 @@ impl Settling {
 
     /// Notes what came of a file that was given out.
     pub fn conclude(&mut self, path: &Path, failure: Option<String>) {
-        match self.0.get_mut(path) {
+        match self.files.get_mut(path) {
             Some(pending) if failure.is_some() => pending.failure = failure,
-            _ => drop(self.0.remove(path)),
+            _ => drop(self.files.remove(path)),
         }
     }
 
     pub fn delays(&self, now: Instant) -> impl Iterator<Item = (&Path, Delay<'_>)> {
-        self.0.iter().map(move |(path, pending)| {
+        self.files.iter().map(move |(path, pending)| {
             let delay = match &pending.failure {
                 Some(why) => Delay::Failed(why),
                 None if now - pending.first_seen < USUAL_WAIT => Delay::Usual,
@@ -89,23 +99,23 @@ impl Settling {
     }
 
     pub fn waits(&self) -> bool {
-        self.0.values().any(|file| !file.was_given)
+        self.files.values().any(|file| !file.was_given)
     }
 
     /// Whether nothing waits but files that never stand still. They do not hold up the rest of the folder.
     pub fn is_at_rest(&self, now: Instant) -> bool {
-        self.0.values().all(|file| {
+        self.files.values().all(|file| {
             file.was_given || (now - file.first_seen >= USUAL_WAIT && now - file.last_changed < SETTLED)
         })
     }
 
     pub fn has_failures(&self) -> bool {
-        self.0.values().any(|file| file.was_given)
+        self.files.values().any(|file| file.was_given)
     }
 
     /// What has failed is given out once more.
     pub fn try_again(&mut self) {
-        self.0.values_mut().for_each(|file| file.was_given = false);
+        self.files.values_mut().for_each(|file| file.was_given = false);
     }
 }
 

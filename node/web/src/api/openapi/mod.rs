@@ -105,6 +105,7 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         people::PeopleError,
         resolve::NameError,
         working::WorkingError,
+        safelight_commands::thin::ThinError,
     ]
 }
 

@@ -1,6 +1,6 @@
 //! What is done after a look at a folder: take in what has settled, write down the moment, and report the rest.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher};
 use std::path::Path;
 use std::sync::Arc;
@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::plain;
 use safelight_common::{Failure, blocking};
-use safelight_core::files::split;
 use safelight_core::node::Node;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::Subject;
@@ -19,9 +18,11 @@ use safelight_store::db::working::{Presence, WorkingFile};
 use super::super::account::Account;
 use super::super::catalogs::{Snapshots, last_kept};
 use super::super::edits;
+use super::super::gathered::Gathered;
 use super::super::guard::Guard;
 use super::super::round::{Round, adopt};
 use super::super::settling::Settling;
+use super::gathering::{ONLY_HERE, simple};
 use super::{LONGEST, RESCAN};
 use crate::backlog::file_gap;
 use crate::context::Library;
@@ -39,27 +40,30 @@ const INDEX_LAG: Duration = Duration::from_secs(4);
 
 pub struct Watcher<'a> {
     pub library: &'a Arc<Library>,
-    subject: WatchTarget,
+    pub(super) subject: WatchTarget,
     inlet: Inlet,
     pub folder: &'a Path,
     /// `None` for the working folder.
     pub watched: Option<&'a WatchedFolder>,
     pub settling: Settling,
+    pub gathered: Gathered,
+    /// Why the gathered edits were not taken in.
+    pub(super) unsent: Option<String>,
     guard: Guard<'a>,
     displaced: Vec<WorkingFile>,
     /// Contents of recorded files that the library no longer has.
-    lacking: HashMap<Hash, Custody>,
+    pub(super) lacking: HashMap<Hash, Custody>,
     /// The library's [`losses`] when it had all of them.
     checked: Option<u64>,
     /// A version of the manifest, and its losses.
     losses: Option<(u64, u64)>,
     next_check: Instant,
     /// The state of the whole folder, if nothing was amiss. Only then a look at a part of it will do.
-    plain: Option<WatchState>,
+    pub(super) plain: Option<WatchState>,
 }
 
 impl<'a> Watcher<'a> {
-    pub fn new(
+    pub async fn new(
         library: &'a Arc<Library>,
         subject: WatchTarget,
         folder: &'a Path,
@@ -75,6 +79,8 @@ impl<'a> Watcher<'a> {
             folder,
             watched,
             settling,
+            gathered: Gathered::open(library, folder).await,
+            unsent: None,
             guard,
             displaced,
             lacking,
@@ -145,18 +151,14 @@ impl<'a> Watcher<'a> {
         let (whole, known) =
             (self.plain.clone().ok_or(())?, self.records(look.within.clone()).await.map_err(drop)?);
         let (mut account, changed) = Account::of(look, self.shoot(), &known, &self.lacking);
-        let there = || known.iter().filter(|file| file.presence == Presence::There);
-        let stems: HashSet<&[u8]> = there().map(|file| split(&file.path).0).collect();
-        let recorded = |file: &Seen| record_of(&known, file.source.name_bytes());
-        let is_simple = |file: &&Seen| match recorded(file) {
-            Some(before) => {
-                before.presence == Presence::There && before.times.modified_ns <= file.times.modified_ns
-            }
-            None => stems.contains(split(file.source.name_bytes()).0),
-        };
+        let (is_simple, recorded) =
+            (simple(&known), |file: &Seen| record_of(&known, file.source.name_bytes()));
         let has_all = look.files.iter().filter(|file| recorded(file).is_some()).count()
-            == known.iter().filter(|file| file.presence != Presence::Removed).count();
-        if !(has_all && account.is_plain() && changed.iter().all(is_simple)) {
+            == known
+                .iter()
+                .filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
+                .count();
+        if !(has_all && account.is_plain() && changed.iter().all(|file| is_simple(file))) {
             return Err(());
         }
         let (mut tally, edited) =
@@ -166,7 +168,7 @@ impl<'a> Watcher<'a> {
         self.take(look, &known, account, changed).await.map_err(|_| self.settling.try_again())
     }
 
-    async fn working_round(&self) -> Option<tokio::sync::MutexGuard<'a, ()>> {
+    pub(super) async fn working_round(&self) -> Option<tokio::sync::MutexGuard<'a, ()>> {
         match self.watched {
             Some(_) => None,
             None => Some(self.library.watches.working_round.lock().await),
@@ -179,8 +181,10 @@ impl<'a> Watcher<'a> {
         look: &Look,
         known: &[WorkingFile],
         mut account: Account<'_>,
-        changed: Vec<&Seen>,
+        mut changed: Vec<&Seen>,
     ) -> Result<bool, Failure> {
+        changed.retain(|file| !self.gathered.has(file));
+        let may_gather = self.may_gather(look, known, &changed);
         let (count, settled) = (changed.len() as u64, self.settling.settled(changed, Instant::now()));
         let inspected = self.guard.inspect(look, known, &settled).await;
         if self.guard.holds() {
@@ -190,7 +194,8 @@ impl<'a> Watcher<'a> {
             return Ok(false);
         }
         inspected?;
-        let is_at_rest = self.settling.is_at_rest(Instant::now());
+        let settled = if may_gather { self.gather(known, settled).await } else { settled };
+        let is_at_rest = self.settling.is_at_rest(Instant::now()) && self.gathered.saves().is_empty();
         let (mut failed, mut course) =
             self.ingest(look, known, &account, settled.clone(), is_at_rest).await?;
         for file in &settled {
@@ -230,7 +235,7 @@ impl<'a> Watcher<'a> {
     }
 
     /// Gives why files were not taken in.
-    async fn ingest(
+    pub(super) async fn ingest(
         &mut self,
         look: &Look,
         known: &[WorkingFile],
@@ -329,7 +334,10 @@ impl<'a> Watcher<'a> {
     }
 
     async fn report(&self, account: &Account<'_>, mut course: WatchState) {
-        let (gaps, tally) = account.with(&self.settling, self.library.backlog.gaps(&self.inlet));
+        let mut before = self.library.backlog.gaps(&self.inlet);
+        before.retain(|_, gap| !gap.reason.starts_with(ONLY_HERE));
+        let (mut gaps, tally) = account.with(&self.settling, before);
+        gaps.extend(self.gathered_gaps(account));
         course.notes.extend(account.open_catalog.clone().filter(|note| !course.notes.contains(note)));
         self.library.watches.note(self.subject.clone(), WatchState { tally, ..course });
         self.library.backlog.report(vec![(self.inlet.clone(), gaps)]).await;
@@ -346,7 +354,7 @@ impl<'a> Watcher<'a> {
         self.library.backlog.report(vec![(self.inlet.clone(), gaps)]).await;
     }
 
-    fn shoot(&self) -> Option<&'a str> {
+    pub(super) fn shoot(&self) -> Option<&'a str> {
         self.watched.map(|watched| watched.shoot.as_str())
     }
 }

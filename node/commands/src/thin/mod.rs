@@ -1,0 +1,149 @@
+//! `thin`: old versions go to the trash by a policy. Until the owner chooses one, all are kept.
+//!
+//! It is an ordinary deletion, so quarantine, brake and `undelete` hold for it, and a thief gains nothing by it.
+
+mod needed;
+mod plan;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, wall_millis};
+use safelight_engine::rights;
+use safelight_library::journal::with_store;
+use safelight_library::thinning::{Chosen, KEY, Keep};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Mutex;
+
+use crate::action::Action;
+use crate::app::App;
+
+/// Between two runs: this part of the quarantine, so a day by default, within these limits. The first is an hour after the start.
+const PERIOD_DIVISOR: u64 = 30;
+const MIN_PERIOD: Duration = Duration::from_secs(5);
+const MAX_PERIOD: Duration = Duration::from_secs(86_400);
+const FIRST_RUN: Duration = Duration::from_secs(3600);
+
+/// Held while versions are thinned out, or the choice changes.
+static THINNING: Mutex<()> = Mutex::const_new(());
+
+/// Shows what thinning out old versions would gain, or turns it on or off on this studio.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Thin {
+    /// Every version is kept so long; null for as it is set, or 30 days.
+    pub all_seconds: Option<u64>,
+    /// The last of each day; or 90 days.
+    pub daily_seconds: Option<u64>,
+    /// The last of each week; or a year.
+    pub weekly_seconds: Option<u64>,
+    /// True does it now and every day, false ends that; null changes nothing.
+    pub apply: Option<bool>,
+}
+
+/// `thin`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ThinDoc {
+    /// The policy that the figures are for.
+    pub keep: Keep,
+    /// This studio thins out by itself.
+    pub is_on: bool,
+    /// The figures tell what was put into the trash now, not what could be.
+    pub applied: bool,
+    /// Earlier versions.
+    pub versions: u64,
+    /// The bytes that no other version needs, before redundancy.
+    pub bytes: u64,
+    /// Versions that go on later days, so that the brake stays quiet, or once their shoots are safe.
+    pub versions_later: u64,
+}
+
+impl Action for Thin {
+    type Document = ThinDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ThinDoc>, Failure> {
+        rights::studio_only(&app.engine, "thin out versions")?;
+        let _alone = THINNING.lock().await;
+        let chosen = Chosen::of(&app.store);
+        let set = chosen.keep.unwrap_or_default();
+        let keep = Keep {
+            all_seconds: self.all_seconds.unwrap_or(set.all_seconds),
+            daily_seconds: self.daily_seconds.unwrap_or(set.daily_seconds),
+            weekly_seconds: self.weekly_seconds.unwrap_or(set.weekly_seconds),
+        };
+        if self.apply == Some(false) {
+            with_store(app, move |store| store.keep_document(KEY, &Chosen { keep: None, ..chosen })).await?;
+            return Ok(Outcome::done(ThinDoc { keep, ..ThinDoc::default() }));
+        }
+        Ok(Outcome::done(thin(app, keep, self.apply.is_some(), reporter).await?))
+    }
+}
+
+async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) -> Result<ThinDoc, Failure> {
+    let now_ms = wall_millis();
+    let plans = plan::plan(app, keep, now_ms, reporter).await?;
+    if applied {
+        with_store(app, move |store| {
+            store.keep_document(KEY, &Chosen { keep: Some(keep), last: Some((keep, now_ms)) })
+        })
+        .await?;
+    }
+    let mut document =
+        ThinDoc { keep, is_on: Chosen::of(&app.store).keep.is_some(), applied, ..ThinDoc::default() };
+    for mut plan in plans {
+        if applied {
+            document.versions_later += plan.apply(app).await?;
+        }
+        document.versions += plan.versions();
+        document.bytes += plan.bytes();
+    }
+    Ok(document)
+}
+
+/// Thins out by the chosen policy until the node stops.
+pub(crate) async fn run(app: Arc<App>) {
+    let (mut waited, mut longest) = (Duration::ZERO, FIRST_RUN);
+    while app.reading_key.is_some()
+        && let Ok(quarantine) = app.core.ask(|node| node.settings().quarantine).await
+    {
+        tokio::time::sleep(MIN_PERIOD).await;
+        waited += MIN_PERIOD;
+        if waited < Duration::from_millis(quarantine / PERIOD_DIVISOR).min(longest) {
+            continue;
+        }
+        let _alone = THINNING.lock().await;
+        let Some(keep) = Chosen::of(&app.store).keep else { continue };
+        let (reporter, _reports) = Reporter::new(Duration::ZERO);
+        let thinned = thin(&app, keep, true, &reporter).await;
+        (waited, longest) = (Duration::ZERO, if thinned.is_ok() { MAX_PERIOD } else { FIRST_RUN });
+        match thinned {
+            Ok(done) => tracing::info!(
+                versions = done.versions,
+                later = done.versions_later,
+                "old versions were thinned out"
+            ),
+            Err(failure) => tracing::warn!("old versions are thinned out later: {failure}"),
+        }
+    }
+}
+
+/// Why nothing is thinned out.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum ThinError {
+    #[error(
+        "{studios} must answer and run this version of Safelight, to tell which versions it needs; nothing was changed"
+    )]
+    StudioUnheard { studios: String },
+    #[error("the history of your folders has not all arrived here yet; nothing was changed")]
+    HistoryIncomplete,
+    #[error("interrupted; nothing was changed")]
+    ThinningInterrupted,
+}
+
+impl Explain for ThinError {
+    fn next(&self) -> Option<Advice> {
+        Some(Step::Status.into())
+    }
+}

@@ -1,0 +1,198 @@
+//! Which versions of each shoot go, and their way into the trash.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use safelight_common::{Failure, Progress, Reporter, blocking};
+use safelight_core::event::Event;
+use safelight_core::node::Node;
+use safelight_core::place::Verdict;
+use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
+use safelight_library::extents::{covered_bytes, extents_of};
+use safelight_library::listing::{Lists, shown};
+use safelight_library::shoots::{ShootView, list_shoots};
+use safelight_library::thinning::Keep;
+use safelight_proto::catalog::{Entry, Extent};
+use safelight_proto::id::{Hash, RollId};
+use safelight_proto::record::Body;
+
+use super::{ThinError, needed};
+use crate::app::App;
+use crate::links::sent::mark_of;
+use crate::trash::choose::{Chosen, pieces_of_deleted};
+
+/// What may go of one shoot.
+pub struct Plan {
+    shoot: ShootView,
+    /// The oldest first.
+    going: Vec<Version>,
+    /// Of the files that stay, in the rolls that those which may go lie in.
+    staying: Vec<Extent>,
+}
+
+#[derive(Clone)]
+struct Version {
+    hash: Hash,
+    ingested_ms: u64,
+    places: Vec<(RollId, u32)>,
+    extents: Vec<Extent>,
+}
+
+pub async fn plan(
+    app: &Arc<App>,
+    keep: Keep,
+    now_ms: u64,
+    reporter: &Reporter,
+) -> Result<Vec<Plan>, Failure> {
+    needed::hear_all(app).await?;
+    let linked = needed::linked(app).await?;
+    let (marks, hashes) =
+        (linked.iter().map(|file| file.mark), linked.iter().filter_map(|file| Some(file.version?.1.hash)));
+    let linked = Arc::new((marks.collect::<HashSet<_>>(), hashes.collect::<HashSet<_>>()));
+    let (shoots, mut plans) = (list_shoots(&app.engine).await?, Vec::new());
+    let files_total = Some(shoots.iter().map(ShootView::files).sum());
+    let mut progress = Progress { phase: "looking at versions".into(), files_total, ..Progress::default() };
+    for shoot in shoots {
+        if reporter.is_cancelled() {
+            return Err(ThinError::ThinningInterrupted.into());
+        }
+        progress.files_done += shoot.files();
+        let (lists, linked) = (Lists::of(&app.engine, &shoot, Vec::new()).await?, Arc::clone(&linked));
+        let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
+        let trusted = app
+            .core
+            .ask(move |node| rolls.into_iter().filter(|roll| node.is_trusted(roll)).collect())
+            .await?;
+        let is_linked =
+            move |entry: &Entry| linked.1.contains(&entry.hash) || linked.0.contains(&mark_of(entry));
+        plans.extend(blocking(move || Plan::of(shoot, &lists, (keep, now_ms), &trusted, is_linked)).await);
+        reporter.progress(progress.clone());
+    }
+    let candidates = plans.iter().flat_map(|plan| &plan.going).map(|version| version.hash).collect();
+    let needed = needed::in_folders(app, keep, now_ms, Arc::new(candidates)).await?;
+    for Plan { going, staying, .. } in &mut plans {
+        staying.extend(
+            going
+                .extract_if(.., |version| needed.contains(&version.hash))
+                .flat_map(|version| version.extents),
+        );
+    }
+    Ok(plans)
+}
+
+impl Plan {
+    fn of(
+        shoot: ShootView,
+        lists: &Lists,
+        (keep, now_ms): (Keep, u64),
+        trusted: &BTreeSet<RollId>,
+        is_linked: impl Fn(&Entry) -> bool,
+    ) -> Option<Self> {
+        let (shelf, lists, is_shown) = (lists.shelf(), &lists.lists, shown(&shoot));
+        let entry =
+            |(list, place): (usize, u32)| lists[list].1.entries[place as usize].referred_to(lists[list].0);
+        let outdated = shelf.outdated(&keep.at(now_ms), |(list, place)| {
+            trusted.contains(&lists[list].0) && is_shown(&lists[list].0, place)
+        });
+        let mut going = Vec::new();
+        for (hash, mut places) in outdated {
+            places.retain(|(list, place)| is_shown(&lists[*list].0, *place));
+            let entries: Vec<Entry> = places.iter().copied().map(entry).collect();
+            if !entries.is_empty() && !entries.iter().any(&is_linked) {
+                let (ingested_ms, extents) = (
+                    entries[0].ingested_ms(&lists[places[0].0].1),
+                    entries.iter().flat_map(extents_of).copied().collect(),
+                );
+                going.push(Version {
+                    hash,
+                    ingested_ms,
+                    extents,
+                    places: places.into_iter().map(|(list, place)| (lists[list].0, place)).collect(),
+                });
+            }
+        }
+        going.sort_by_key(|version| version.ingested_ms);
+        let places: BTreeSet<_> = going.iter().flat_map(|version| &version.places).collect();
+        let rolls: BTreeSet<_> =
+            going.iter().flat_map(|version| &version.extents).map(|extent| extent.roll).collect();
+        let all = lists
+            .iter()
+            .enumerate()
+            .flat_map(|(number, (_, list))| (0..list.entries.len() as u32).map(move |place| (number, place)));
+        let others = all.filter(|(list, place)| {
+            !rolls.is_empty()
+                && is_shown(&lists[*list].0, *place)
+                && !places.contains(&(lists[*list].0, *place))
+        });
+        let staying = others
+            .flat_map(|place| Vec::from_iter(extents_of(&entry(place)).copied()))
+            .filter(|extent| rolls.contains(&extent.roll))
+            .collect();
+        (!going.is_empty()).then_some(Self { shoot, going, staying })
+    }
+
+    pub fn versions(&self) -> u64 {
+        self.going.len() as u64
+    }
+
+    /// Bytes that only the versions which go need.
+    pub fn bytes(&self) -> u64 {
+        let (staying, going) =
+            (self.staying.iter().copied(), self.going.iter().flat_map(|version| &version.extents));
+        covered_bytes(staying.clone().chain(going.copied())) - covered_bytes(staying)
+    }
+
+    /// Deletes as many as may go now, and keeps these in the plan. Gives the number of the others.
+    pub async fn apply(&mut self, app: &App) -> Result<u64, Failure> {
+        let _one = CHANGE_LOCK.lock().await;
+        let (shoot, going) = (self.shoot.clone(), self.going.clone());
+        let (count, words) = app.core.ask(move |node| deletions(node, &shoot, &going)).await?;
+        app.core.settle(Event::Say(words)).await?;
+        let later = self.going.split_off(count);
+        self.staying.extend(later.iter().flat_map(|version| &version.extents));
+        Ok(later.len() as u64)
+    }
+}
+
+/// How many of the first versions can go now, and the records that delete them. None can unless the shoot is safe, and shows all
+/// that it did when they were chosen: the version that replaces one may have been deleted meanwhile.
+fn deletions(node: &Node, shoot: &ShootView, going: &[Version]) -> (usize, Vec<Body>) {
+    let (manifest, none) = (node.manifest(), BTreeSet::new());
+    let hidden = |roll: &RollId| shoot.hidden.get(roll).unwrap_or(&none);
+    let is_same = shoot.rolls.iter().all(|roll| {
+        manifest
+            .body(&roll.roll)
+            .is_some_and(|now| manifest.is_shown(now) && manifest.hidden(now) == *hidden(&now.roll))
+    });
+    let may = !going.is_empty()
+        && is_same
+        && shoot.find(node, &node.visible_drives()).judgement.verdict == Verdict::Safe;
+    for count in
+        std::iter::successors(may.then_some(going.len()), |count| Some(count / 2).filter(|half| *half > 0))
+    {
+        let mut chosen = Chosen::default();
+        going[..count]
+            .iter()
+            .flat_map(|version| &version.places)
+            .for_each(|(roll, place)| chosen.add(*roll, *place, 0));
+        let (pieces, places) = (pieces_of_deleted(shoot, &chosen), chosen.only_places());
+        let emptied = shoot.rolls.iter().filter(|roll| {
+            places
+                .get(&roll.roll)
+                .is_some_and(|places| (places.len() + hidden(&roll.roll).len()) as u64 >= roll.files)
+        });
+        let dying: Vec<RollId> = emptied.map(|roll| roll.roll).chain(pieces.iter().copied()).collect();
+        if dying.is_empty() || node.is_gentle(&dying) {
+            return (
+                count,
+                manifest
+                    .deleting(&places)
+                    .into_iter()
+                    .map(Body::Trash)
+                    .chain(pieces.into_iter().map(trash_whole_roll))
+                    .collect(),
+            );
+        }
+    }
+    (0, Vec::new())
+}

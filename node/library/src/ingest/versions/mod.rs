@@ -1,0 +1,224 @@
+//! A new version costs what changed: it refers to the bytes that the version before has, and the rest is compressed where that pays.
+//!
+//! No index of chunks is kept. The version before is read and cut when it is needed, so files from cards pay nothing.
+
+mod chunks;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use safelight_common::Failure;
+use safelight_core::files::{Stored, is_film, is_raw, split};
+use safelight_core::frame;
+use safelight_proto::catalog::{Extent, Inflated};
+use safelight_proto::id::Hash;
+use safelight_proto::limit::SEGMENT;
+use safelight_proto::vocabulary::Role;
+
+use self::chunks::{Chunks, Run, fits_frames, runs};
+use super::file::Trouble;
+use super::reading::{Hashers, Reading};
+use super::survey::Source;
+use super::worker::Worker;
+use crate::restore::files::Part;
+use crate::restore::slices::{Slice, SliceReader};
+
+/// A shorter file is not worth a second roll to depend on.
+const MIN_SHARING_BYTES: u64 = 128 << 10;
+/// A file that has grown by more than this factor has too little to gain.
+const MAX_GROWTH: u64 = 8;
+/// The version before is read in windows of this length.
+const WINDOW_BYTES: u64 = 16 << 20;
+/// Files whose chunks are remembered; each takes 1 MiB at most, up to a length of 32 GiB.
+const REMEMBERED_FILES: usize = 16;
+/// A frame is compressed only if a sample of this length from its middle pays.
+const SAMPLE_BYTES: usize = 4 << 10;
+
+/// The chunks of the files that were saved last, which are likely to be saved again.
+#[derive(Default)]
+pub struct RecentChunks(Mutex<VecDeque<(Hash, Arc<Chunks>)>>);
+
+impl RecentChunks {
+    fn get(&self, file: Hash) -> Option<Arc<Chunks>> {
+        self.0.lock().iter().find(|(hash, _)| *hash == file).map(|(_, chunks)| Arc::clone(chunks))
+    }
+
+    fn put(&self, file: Hash, chunks: Chunks) {
+        let mut recent = self.0.lock();
+        recent.truncate(REMEMBERED_FILES - 1);
+        recent.push_front((file, Arc::new(chunks)));
+    }
+}
+
+/// The chunks of the version before, and where it lies.
+type Earlier = (Arc<Chunks>, Vec<Part>);
+
+/// How a file is written that shares bytes or may be compressed.
+pub struct Recipe {
+    runs: Vec<Run>,
+    compresses: bool,
+    /// Of the file as it was when it was compared.
+    pub hash: Option<Hash>,
+}
+
+impl Recipe {
+    pub fn shared(&self) -> Vec<Extent> {
+        self.runs
+            .iter()
+            .filter_map(|run| if let Run::Shared(extent) = run { Some(*extent) } else { None })
+            .collect()
+    }
+
+    pub fn new_bytes(&self) -> u64 {
+        self.runs.iter().map(|run| if let Run::New(len) = run { *len } else { 0 }).sum()
+    }
+}
+
+impl Worker {
+    /// Nothing for a file that is written as it is. The reading stands behind the `first` bytes, before and after.
+    pub(super) fn recipe(
+        &mut self,
+        source: &Source,
+        reading: &mut Reading,
+        first: &[u8],
+    ) -> Result<Option<Recipe>, Trouble> {
+        let (len, ending) = (reading.len(), split(source.name_bytes()).1);
+        let mark = (!self.options.are_edits).then(|| self.describer.mark(source));
+        let before = self.shelf()?.and_then(|shelf| shelf.version_before(source.name_bytes(), mark));
+        let gets_versions =
+            before.is_some() || self.options.are_edits || first.starts_with(b"SQLite format 3\0");
+        let is_dense = is_raw(ending) || is_film(ending) || first.starts_with(&[0xff, 0xd8]);
+        let compresses = gets_versions && !is_dense && len > 0 && fits_frames(len) && self.may_compress()?;
+        let earlier =
+            match before.filter(|before| len >= MIN_SHARING_BYTES && len / MAX_GROWTH <= before.bytes) {
+                Some(before) => self.earlier(before)?,
+                None => None,
+            };
+        let Some((earlier, parts)) = earlier else {
+            return Ok(compresses.then(|| Recipe { runs: runs(len, Vec::new()), compresses, hash: None }));
+        };
+        let (mut chunks, mut hasher) = (Chunks::new(earlier.average), blake3::Hasher::new());
+        let mut take = |bytes: &[u8]| {
+            chunks.push(bytes);
+            hasher.update(bytes);
+        };
+        take(first);
+        let read = reading.look_ahead(take, || self.reporter.is_cancelled());
+        self.check_cancelled()?;
+        read?;
+        let (chunks, hash) = (chunks.finish(), hasher.finalize().into());
+        let runs = runs(len, chunks.shared_with(&earlier, &parts));
+        self.library.recent_chunks.put(hash, chunks);
+        Ok(Some(Recipe { runs, compresses, hash: Some(hash) }))
+    }
+
+    fn may_compress(&mut self) -> Result<bool, Failure> {
+        if self.may_compress.is_none() && self.library.reading_key.is_some() {
+            let all_read_it =
+                self.library.core.ask(|node| node.behind(|role| role == Role::Studio).is_empty());
+            self.may_compress = Some(self.runtime.block_on(all_read_it)?);
+        }
+        Ok(self.may_compress == Some(true))
+    }
+
+    /// Nothing where the version before cannot be read now.
+    fn earlier(&mut self, before: Stored) -> Result<Option<Earlier>, Failure> {
+        let Some(known) = self.known.anywhere(before.bytes, before.head, before.hash)? else {
+            return Ok(None);
+        };
+        let parts: Vec<Part> =
+            known.extents.iter().filter_map(|extent| Some(Part::of(extent.roll?, *extent))).collect();
+        if let Some(chunks) = self.library.recent_chunks.get(before.hash) {
+            return Ok(Some((chunks, parts)));
+        }
+        let (mut chunks, mut hasher) =
+            (Chunks::new(Chunks::average_for(before.bytes)), blake3::Hasher::new());
+        let (engine, places): (_, Arc<[_]>) = (&self.library.engine, Arc::new([parts.clone()]));
+        let mut reader = SliceReader::new(engine);
+        for start in (0..before.bytes).step_by(WINDOW_BYTES as usize) {
+            self.check_cancelled()?;
+            let slice = Slice {
+                places: Arc::clone(&places),
+                range: start..before.bytes.min(start + WINDOW_BYTES),
+                hash: None,
+            };
+            let Ok(window) = self.runtime.block_on(reader.read(engine, &[slice]))? else { return Ok(None) };
+            window.iter().for_each(|bytes| {
+                chunks.push(bytes);
+                hasher.update(bytes);
+            });
+        }
+        Ok((before.hash == hasher.finalize().into()).then(|| (Arc::new(chunks.finish()), parts)))
+    }
+
+    /// Reads all of a file, and writes what is new of it. Gives where its bytes lie.
+    pub(super) fn write_by(
+        &mut self,
+        recipe: &Recipe,
+        reading: &mut Reading,
+        hasher: &mut Hashers,
+        mut first: &[u8],
+    ) -> Result<Vec<Extent>, Trouble> {
+        let (mut extents, mut buffer, mut done, mut rest) = (Vec::new(), Vec::new(), 0, recipe.new_bytes());
+        for run in &recipe.runs {
+            let (mut left, step) = match *run {
+                Run::Shared(extent) => (extent.file_bytes(), SEGMENT as u64),
+                Run::New(len) => (len, len),
+            };
+            while left > 0 {
+                self.check_cancelled()?;
+                buffer.resize(left.min(step) as usize, 0);
+                let (hashed, unread) = buffer.split_at_mut(first.len().min(left.min(step) as usize));
+                hashed.copy_from_slice(&first[..hashed.len()]);
+                first = &first[hashed.len()..];
+                reading.fill(unread)?;
+                hasher.update(unread);
+                self.copier.write(&buffer);
+                (left, done) = (left - buffer.len() as u64, done + buffer.len() as u64);
+                self.report(done);
+            }
+            match *run {
+                Run::Shared(extent) => extents.push(extent),
+                Run::New(len) => {
+                    self.write_new(&buffer, recipe.compresses, rest, &mut extents)?;
+                    rest -= len;
+                }
+            }
+        }
+        Ok(extents)
+    }
+
+    /// Writes the first bytes of the `rest` of what is new in a file.
+    fn write_new(
+        &mut self,
+        mut bytes: &[u8],
+        compresses: bool,
+        mut rest: u64,
+        extents: &mut Vec<Extent>,
+    ) -> Result<(), Trouble> {
+        let pays = || {
+            bytes.len() < 4 * SAMPLE_BYTES
+                || frame::compress(&bytes[bytes.len() / 2..][..SAMPLE_BYTES]).is_some()
+        };
+        let frame = (compresses && pays()).then(|| frame::compress(bytes)).flatten();
+        if let (Some(frame), Some(stream)) = (frame, &mut self.batch.stream)
+            && frame.len() as u64 <= stream.room()
+        {
+            let inflated = Some(Inflated { skip: 0, take: bytes.len() as u32 });
+            extents.push(Extent { inflated, ..Extent::plain(None, stream.position(), frame.len() as u64) });
+            return Ok(stream.write(&frame)?);
+        }
+        while !bytes.is_empty() {
+            let Some(stream) = self.batch.stream.as_mut().filter(|stream| stream.room() > 0) else {
+                self.next_roll(extents, rest)?;
+                continue;
+            };
+            let len = stream.room().min(bytes.len() as u64);
+            super::file::append(extents, stream.position(), len);
+            stream.write(&bytes[..len as usize])?;
+            (bytes, rest) = (&bytes[len as usize..], rest - len);
+        }
+        Ok(())
+    }
+}
