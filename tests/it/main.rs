@@ -64,3 +64,4 @@ mod tidy;
 mod verdicts;
 mod web;
 mod working;
+mod years;

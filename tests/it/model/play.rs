@@ -12,6 +12,7 @@ use std::{process, thread};
 use serde_json::Value;
 
 use super::story::{Act, Day, NODES, Node, STUDIOS, Step, draw};
+use super::told::SAVED;
 use super::told::{Files, Told};
 use crate::hours::another_hour;
 use crate::support::photos::{noise, write};
@@ -199,7 +200,10 @@ impl Player {
 
     /// Makes the files that an act hands over, and gives its command.
     fn prepare(&mut self, at: Node, act: &Act) -> Vec<OsString> {
-        let folder = self.cluster.place(&format!("step-{}", self.told.step));
+        let folder = match act {
+            Act::Save => self.cluster.place(&format!("saves at {at}")),
+            _ => self.cluster.place(&format!("step-{}", self.told.step)),
+        };
         let words = match act {
             Act::Card { card, shoot } => {
                 write_card(&folder, card);
@@ -209,6 +213,14 @@ impl Player {
                 let edit = format!("edited in step {}", self.told.step);
                 write(&folder, &(prefix(card) + "keep1.xmp"), edit.as_bytes());
                 words!["ingest", folder, "--shoot", name(shoot)].to_vec()
+            }
+            Act::Save => {
+                write(&folder, SAVED, format!("saved in step {}", self.told.step).as_bytes());
+                words!["ingest", folder, "--shoot", name(&0)].to_vec()
+            }
+            Act::Thin => {
+                self.told.thins = true;
+                words!["thin", "--all", "0s", "--daily", "0s", "--weekly", "0s", "--apply"].to_vec()
             }
             Act::Archive(cards) => {
                 cards

@@ -46,6 +46,10 @@ pub enum Act {
         card: usize,
         shoot: usize,
     },
+    /// One more version of a sidecar of the first card, always from the same folder.
+    Save,
+    /// Only the latest versions are kept from now on.
+    Thin,
     Rename {
         shoot: usize,
         into: usize,
@@ -106,7 +110,11 @@ pub fn draw(seed: u64) -> Story {
         day = author.day_after(day);
         days.push((day, (0..author.pick(&[2, 3, 4])).map(|_| author.step(day)).collect()));
     }
-    Story { days, fire: author.pick(&["studio", "studio", "laptop", "friend", "cloud"]) }
+    let fire = author.pick(&["studio", "studio", "laptop", "friend", "cloud"]);
+    if seed % 4 == 1 {
+        author.add_editing(&mut days);
+    }
+    Story { days, fire }
 }
 
 #[derive(Clone, Copy)]
@@ -208,6 +216,20 @@ impl Author {
             Kind::Cull => Act::DeleteRejects { card, shoot },
             Kind::Delete => Act::DeleteShoot { shoot, cards: self.may_be_in(shoot) },
             Kind::Move => self.move_from(card, other),
+        }
+    }
+
+    /// Enough saves for their rolls to be joined and forgotten in the nights, and a day on which they are thinned out.
+    fn add_editing(&mut self, days: &mut [(Day, Vec<Step>)]) {
+        days[0].1.extend((0..8).map(|_| Step { at: "studio", act: Act::Save, power_cut: None }));
+        let thinning = 1 + self.dice.below(DAYS as u64) as usize;
+        for (number, (day, steps)) in days.iter_mut().enumerate().skip(1) {
+            let at = self.pick(&Vec::from_iter(STUDIOS.into_iter().filter(|studio| day.has(studio))));
+            let power_cut = self.one_in(3).then(|| (at, self.dice.below(300)));
+            steps.insert(
+                0,
+                Step { at, act: if number == thinning { Act::Thin } else { Act::Save }, power_cut },
+            );
         }
     }
 

@@ -7,6 +7,9 @@ use super::story::{Node, STUDIOS};
 /// Names of files by their content's hash. Moves and edits change names, so only the content has to come back.
 pub type Files = BTreeMap<[u8; 32], String>;
 
+/// The file that is saved again and again.
+pub const SAVED: &str = "card0_keep2.xmp";
+
 /// One ingest. Moments are numbers of steps.
 struct Handover {
     at: Node,
@@ -39,6 +42,8 @@ impl Deletion {
 pub struct Told {
     /// The number of the present step.
     pub step: usize,
+    /// The owner has asked to keep only the latest versions.
+    pub thins: bool,
     /// By the step in which they began.
     handovers: BTreeMap<usize, Handover>,
     deletions: Vec<Deletion>,
@@ -79,7 +84,9 @@ impl Told {
         for (begun, handover) in self.handovers.iter().filter(|(_, one)| one.called_safe.is_some()) {
             for (content, name) in &handover.files {
                 let mut deletions = self.deletions.iter().filter(|one| one.contents.contains(content));
-                if deletions.all(|deletion| deletion.spares(*begun, handover)) {
+                let mut later = self.handovers.range(begun + 1..).flat_map(|(_, later)| later.files.values());
+                let is_thinned = self.thins && name == SAVED && later.any(|other| other == SAVED);
+                if !is_thinned && deletions.all(|deletion| deletion.spares(*begun, handover)) {
                     due.insert(*content, format!("{name} (step {begun})"));
                 }
             }

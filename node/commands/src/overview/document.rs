@@ -54,6 +54,9 @@ pub struct StatusDoc {
     /// Declarations are taken as they are (`SAFELIGHT_TRUST_DECLARED`): for demonstrations only.
     #[serde(default)]
     pub trust_declared: bool,
+    /// Signed records that this node keeps. Its memory goes by these.
+    #[serde(default)]
+    pub records: u64,
     /// Computers and drives that belong to the library and do not answer now.
     #[serde(default)]
     pub silent: Vec<SilentDoc>,

@@ -75,6 +75,7 @@ pub fn status(node: &Node, app: &App, local: &Local, shoots: Shoots) -> Result<S
         phrase: None,
         damaged_folders: Vec::new(),
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
+        records: node.manifest().count(),
     })
 }
 

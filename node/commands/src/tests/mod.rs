@@ -181,6 +181,7 @@ fn status() {
         warnings: vec![],
         risk: None,
         trust_declared: true,
+        records: 40,
         silent: vec![SilentDoc {
             kind: SilentKind::Volume,
             id: "0b".into(),
@@ -209,7 +210,7 @@ fn status() {
             "drills": [{"without": "studio", "passed": true, "at": "2026-11-22T10:00:00Z", "age_seconds": 7,
                         "files_tested": 1, "files": 3, "bytes": 10, "failed": 0, "covers_all": false, "outdated": false,
                         "by": "tom"}],
-            "warnings": [], "risk": null, "trust_declared": true,
+            "warnings": [], "risk": null, "trust_declared": true, "records": 40,
         }),
     );
 }
