@@ -26,12 +26,13 @@ const ROWS: [(&str, &str); 12] = [
     ("shoots", "Roll.shoot Roll.shoot_name Roll.references"),
     (
         "deletions",
-        "Trash.roll Trash.all Trash.hidden Packed.roll Packed.stands Replaced.roll Replaced.left_out",
+        "Trash.roll Trash.all Trash.hidden Packed.roll Packed.stands Replaced.roll Replaced.left_out \
+         Roll.joins Trash.erased",
     ),
     ("times", "Claim.hlc Claim.author Drill.newest"),
     (
         "machines",
-        "Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
+        "Head.format Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
          Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
          JoinReply.refused Confirm.attended Confirm.site Refused.reason",
     ),

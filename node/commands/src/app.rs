@@ -7,7 +7,7 @@ use safelight_library::Library;
 
 use crate::accounts::People;
 use crate::alerts::notifier::Notifier;
-use crate::overview::board::Board;
+use crate::board::Board;
 use crate::web_server::WebServer;
 
 /// The library, and the state that concerns people. Dereferences to the library.

@@ -12,6 +12,7 @@ mod alerting;
 pub mod alerts;
 mod app;
 pub mod archive;
+pub mod board;
 pub mod cards;
 mod command;
 pub mod config;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::Engine;
@@ -236,6 +237,8 @@ async fn forget_missing(library: &Library) -> Result<(), Failure> {
     Goal::keep(library, None).await
 }
 
+const CATCHING_UP: Duration = Duration::from_secs(10);
+
 /// Frees nothing unless every one of the shoots is safe on drives that answered lately.
 async fn free_shoots(
     library: &Arc<Library>,
@@ -249,6 +252,11 @@ async fn free_shoots(
         BTreeMap::new(),
         Vec::new(),
     );
+    // A computer that has just come back has not told yet what it knows.
+    let patience = Instant::now() + CATCHING_UP;
+    while Instant::now() < patience && library.core.ask(|node| node.is_behind()).await? {
+        tokio::time::sleep(CATCHING_UP / 50).await;
+    }
     for text in shoots {
         let (shoot, members) = (find_shoot(&all, text)?, Members::of(library, text).await?);
         let (lists, is_shown) = (local_catalogs(&library.engine, &shoot.rolls).await?, shown(&shoot));

@@ -1,6 +1,6 @@
 //! The handle that ingest, browsing and the library's workers share.
 
-use crate::ingest::versions::RecentChunks;
+use crate::chunks::RecentChunks;
 use crate::shoots::load_names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;

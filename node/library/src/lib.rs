@@ -14,6 +14,7 @@ pub mod browse;
 pub mod cache;
 pub mod cards;
 pub mod catalogs;
+mod chunks;
 mod context;
 pub mod deletions;
 pub mod destination;

@@ -66,13 +66,7 @@ pub(super) fn to_schema(body: &Body) -> Wire {
         Body::Scrubbed(b) => {
             Wire::Scrubbed(schema::Scrubbed { volume: b.volume.0.to_vec(), shards: b.shards, bad: b.bad })
         }
-        Body::Retired(b) => {
-            let (node, volume) = match b.what {
-                Leaver::Node(node) => (node.0.to_vec(), Vec::new()),
-                Leaver::Volume(volume) => (Vec::new(), volume.0.to_vec()),
-            };
-            Wire::Retired(schema::Retired { node, volume, retired: b.retired })
-        }
+        Body::Retired(b) => Wire::Retired(retired_to_schema(b.what, b.retired)),
         Body::Seeding(b) => Wire::Seeding(schema::Seeding {
             node: b.node.0.to_vec(),
             at: b.at.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
@@ -147,6 +141,14 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
         Wire::Adopt(b) => Body::Adopt(Adopt::from_schema(b)?),
         Wire::Packed(b) => Body::Packed(Packed { roll: RollId::from_slice(&b.roll)?, stands: b.stands }),
     })
+}
+
+fn retired_to_schema(what: Leaver, retired: bool) -> schema::Retired {
+    let (node, volume) = match what {
+        Leaver::Node(node) => (node.0.to_vec(), Vec::new()),
+        Leaver::Volume(volume) => (Vec::new(), volume.0.to_vec()),
+    };
+    schema::Retired { node, volume, retired }
 }
 
 fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {

@@ -7,7 +7,6 @@ use safelight_library::backlog::BacklogDoc;
 use safelight_library::shoots::{ShootDoc, all_shoots};
 use safelight_library::shoots::{guess_shoot, report_guess};
 
-use super::board::Row;
 use super::document::{HoursDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
@@ -16,6 +15,7 @@ use super::volumes::volumes;
 use super::warnings::{aged, warnings};
 use super::{certificates, links, silence, versions};
 use crate::app::App;
+use crate::board::Row;
 
 /// The shoots that a status tells of.
 pub enum Shoots {

@@ -1,6 +1,5 @@
 //! The state of the library as documents: shoots, computers, drives, transfers and warnings. `status` and other commands show them.
 
-pub mod board;
 mod certificates;
 mod collisions;
 mod consent;

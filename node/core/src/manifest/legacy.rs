@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_proto::id::{NodeId, RollId, ShootId, VolumeId};
+use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
 use safelight_proto::record::{Body, Coding, Grace, Holding, Key, Leaver, Record, Trash};
 use safelight_proto::vocabulary::Rule;
 
@@ -12,6 +12,17 @@ use super::{Entry, Manifest};
 use crate::time::Now;
 
 impl Manifest {
+    /// What the standing adoptions carry and does not stand.
+    pub(super) fn adopted(&self) -> Vec<Record> {
+        let (low, high) = (Key::Adopt(Hash([0; 32]), LOW_NODE), Key::Adopt(Hash([0xff; 32]), HIGH_NODE));
+        let carried = self.range(low..=high).flat_map(|(_, entry)| match &entry.body {
+            Body::Adopt(adopt) => adopt.records.as_slice(),
+            _ => &[],
+        });
+        let missing = |record: &&Record| !self.ids.contains(&(record.hlc, record.id));
+        carried.filter(missing).cloned().collect()
+    }
+
     /// The records that would have to be adopted so that nothing of value goes with `node`: what it said of rolls and of
     /// other members as far as it is the last word, and what nobody but it has adopted.
     pub fn legacy(&self, node: &NodeId, now: Now) -> Vec<Record> {

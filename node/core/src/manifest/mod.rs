@@ -15,14 +15,13 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use safelight_proto::id::{Hash, LibraryId, NodeId, RecordId, RollId};
+use safelight_proto::id::{LibraryId, NodeId, RecordId, RollId};
 use safelight_proto::record::{Body, Hlc, Key, Record};
 
 use crate::members::{Members, Permission};
 use crate::sync::Ids;
 use entries::Entries;
 use index::Index;
-use view::{HIGH_NODE, LOW_NODE};
 
 mod drill;
 mod entries;
@@ -341,17 +340,6 @@ impl Manifest {
         let bears = record.is_some_and(|record| self.members.learn(&record));
         change.members |= bears;
         bears
-    }
-
-    /// What the standing adoptions carry and does not stand.
-    fn adopted(&self) -> Vec<Record> {
-        let (low, high) = (Key::Adopt(Hash([0; 32]), LOW_NODE), Key::Adopt(Hash([0xff; 32]), HIGH_NODE));
-        let carried = self.range(low..=high).flat_map(|(_, entry)| match &entry.body {
-            Body::Adopt(adopt) => adopt.records.as_slice(),
-            _ => &[],
-        });
-        let missing = |record: &&Record| !self.ids.contains(&(record.hlc, record.id));
-        carried.filter(missing).cloned().collect()
     }
 
     /// The standing record of `key`.

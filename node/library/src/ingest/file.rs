@@ -178,7 +178,7 @@ impl Worker {
         let is_photo = self.describer.begin(&source.path, first, want);
         self.has_met_photos |= is_photo;
         if len > 0 {
-            self.make_room(if is_photo { new + THUMBNAIL_BYTES } else { new })?;
+            self.make_room(if is_photo { new + THUMBNAIL_BYTES } else { new }, len - new)?;
         }
         self.copier.begin();
         let extents = match &recipe {

@@ -51,7 +51,7 @@ pub mod survey;
 #[cfg(test)]
 mod tests;
 mod thumbnails;
-pub(crate) mod versions;
+mod versions;
 mod worker;
 
 use std::collections::BTreeSet;

@@ -42,8 +42,9 @@ impl From<Failure> for StopReason {
 }
 
 impl Worker {
-    /// A stream that takes a file of `len` bytes whole if any roll does; else one that begins with it.
-    pub(super) fn make_room(&mut self, len: u64) -> Result<(), StopReason> {
+    /// A stream that takes a file of `len` bytes whole if any roll does; else one that begins with it. The file has `shared` bytes more,
+    /// which lie in other rolls.
+    pub(super) fn make_room(&mut self, len: u64, shared: u64) -> Result<(), StopReason> {
         if self
             .batch
             .stream
@@ -57,13 +58,13 @@ impl Worker {
             self.commit()?;
         }
         self.check_room(len)?;
-        self.start(len)?;
+        self.start(len, shared)?;
         let short = self.batch.stream.as_ref().is_some_and(|stream| stream.room() < len);
         if short && !self.batch.entries.is_empty() {
             // The file spans rolls after all, for want of room: what goes before it is recorded first.
             self.batch.stream = None;
             self.commit()?;
-            self.start(len)?;
+            self.start(len, shared)?;
         }
         Ok(())
     }
@@ -80,11 +81,11 @@ impl Worker {
             self.batch.full.push(written);
             extents.iter_mut().filter(|extent| extent.roll.is_none()).for_each(|e| e.roll = Some(roll));
         }
-        self.start(rest)
+        self.start(rest, 0)
     }
 
-    fn start(&mut self, len: u64) -> Result<(), StopReason> {
-        let left = self.expected.bytes.saturating_sub(self.done.bytes);
+    fn start(&mut self, len: u64, shared: u64) -> Result<(), StopReason> {
+        let left = self.expected.bytes.saturating_sub(self.done.bytes + shared);
         let files = self.expected.files.saturating_sub(self.done.files);
         let thumbnails = self.expected.thumbnail_bytes.min(files * THUMBNAIL_BYTES) + THUMBNAIL_BYTES;
         let left = if self.has_met_photos { left + thumbnails } else { left };

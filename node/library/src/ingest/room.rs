@@ -1,7 +1,7 @@
 //! Finds room for the next roll. Where there is none, it waits while shards leave for other nodes.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use safelight_common::Failure;
 use safelight_core::node::Node;
@@ -16,6 +16,8 @@ use super::worker::Worker;
 use crate::pending::{Motion, pending_bytes};
 
 const ROUND: Duration = Duration::from_millis(250);
+/// The room of a shard is free a moment after the ledger has let go of it.
+const FREEING: Duration = Duration::from_secs(2);
 /// While room is coming, a roll waits for this part of the drives, so that an archive does not end in small rolls.
 const PASSING_DIVISOR: u64 = 8;
 
@@ -82,7 +84,7 @@ impl Worker {
 
     /// The place of a roll that begins with the `rest` of a file, and after which so many bytes are `coming`.
     pub(super) fn place(&mut self, size: Size, rest: u64, coming: u64) -> Result<Placement, StopReason> {
-        let mut motion = Motion::default();
+        let (mut motion, mut last_leaving) = (Motion::default(), Instant::now());
         loop {
             let ground = self.ground(size, coming)?;
             let whole = ground.place(size, size.data);
@@ -98,13 +100,16 @@ impl Worker {
                 && outflow.staged_bytes > 0
                 && (motion.goes_on([outflow.staged_bytes, outflow.pending_bytes])
                     || self.library.gate.opens_at().is_some());
+            if is_leaving {
+                last_leaving = Instant::now();
+            }
             let least = if is_leaving { passing } else { self.settings.least_bytes.min(passing) };
             match ground.place(size, least.max(2 * rest / EXTENTS_MAX as u64)) {
                 Ok(placement) => return Ok(placement),
                 Err(_) if can_leave && self.library.reading_key.is_some() && !self.batch.full.is_empty() => {
                     self.record_early()?
                 }
-                Err(_) if is_leaving => self.wait_for_room()?,
+                Err(_) if can_leave && last_leaving.elapsed() < FREEING => self.wait_for_room()?,
                 Err(no_room) => {
                     self.has_waited_in_vain = true;
                     return Err(StopReason::Room(no_room));

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_commands::overview::board::Row;
+use safelight_commands::board::Row;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::{App, status};
 use safelight_common::{Failure, blocking};

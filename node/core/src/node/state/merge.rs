@@ -79,7 +79,8 @@ impl Writer<'_> {
     fn mark_affected(&mut self, record: &Record) {
         let State { manifest, dirty, .. } = &mut *self.state;
         if let Body::Tombstone(tombstone) = &record.body {
-            dirty.mark_rolls(tombstone.rolls().iter().copied().filter(|roll| manifest.roll(roll).is_some()));
+            let known = tombstone.rolls().iter().filter(|roll| manifest.roll(roll).is_some());
+            dirty.mark_rolls(known.flat_map(|roll| manifest.family_of(roll)));
         }
         match record.key() {
             Key::Coding(roll, ..) | Key::Layout(roll, _) | Key::Holding(roll, ..) | Key::Audit(roll, ..) => {
@@ -89,6 +90,8 @@ impl Writer<'_> {
                 // The rolls that it refers to must meet its rule, too.
                 let references = manifest.body(&roll).into_iter().flat_map(|body| &body.references).copied();
                 dirty.mark_rolls(references.filter(|other| manifest.roll(other).is_some()).chain([roll]));
+                // Which files a roll shows depends on the others of its lineage.
+                dirty.mark_rolls(manifest.family_of(&roll).into_iter().filter(|other| *other != roll));
                 // A new roll bears on deletions only if it was deleted before it came, is part of a packing, or refers to others.
                 let unrelated = manifest.deletion(&roll).is_none() && manifest.relative(&roll).is_none();
                 if !matches!(&record.body, Body::Roll(new) if unrelated && new.references.is_empty()) {

@@ -47,7 +47,7 @@ fn erased_rolls_leave_memory_and_store_and_an_old_copy_of_a_home_revives_nothing
 #[test]
 fn nothing_is_forgotten_while_a_node_with_a_longer_quarantine_holds_some_of_it() {
     let (mut world, rolls) = library();
-    world.tell(3, Event::Configure(Settings::default()));
+    world.tell(3, Event::Configure(Settings { brake_percent: 0, ..Settings::default() }));
     rolls.iter().for_each(|roll| delete(&mut world, 1, *roll));
     world.pass(60 * SECOND);
     assert_eq!(known(&world, 1), 9);

@@ -38,7 +38,10 @@ impl State {
         let kept = |view: &VolumeView| {
             self.manifest().volume(&view.id).map_or(0, |(_, info)| kept_free(info.capacity))
         };
-        own().find(|view| view.free < kept(view).saturating_add(bytes))?;
+        let (free, wanted) = own().fold((0u64, bytes), |(free, wanted), view| {
+            (free.saturating_add(view.free), wanted.saturating_add(kept(view)))
+        });
+        own().next().filter(|_| free < wanted)?;
         let spared = own().map(|view| (view.id, kept(view).saturating_sub(self.staged_bytes(&view.id))));
         Some(topology.clone().less_room(&spared.collect()))
     }

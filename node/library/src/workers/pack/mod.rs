@@ -50,7 +50,7 @@ const LOOK: Duration = Duration::from_secs(1);
 /// A roll that could not be packed is tried again after this.
 const AGAIN: Duration = Duration::from_secs(600);
 /// Between two looks for rolls to join: this part of the quarantine, or so many times as long as a look takes.
-const TIDY_DIVISOR: u64 = 1800;
+const TIDY_DIVISOR: u32 = 1800;
 const TIDY_FACTOR: u32 = 200;
 /// Between two looks whether the hours have begun again.
 const HOURS: Duration = Duration::from_secs(5);
@@ -63,7 +63,7 @@ pub async fn run(engine: Arc<Engine>) {
         return;
     }
     let mut failed: BTreeMap<RollId, Instant> = BTreeMap::new();
-    let (mut joiner, mut tidy_at) = (Joiner::default(), Instant::now());
+    let (mut joiner, mut rest) = (Joiner::default(), None::<Rest>);
     loop {
         tokio::time::sleep(LOOK).await;
         if measure(&engine).await.is_err() {
@@ -74,10 +74,11 @@ pub async fn run(engine: Arc<Engine>) {
             continue;
         }
         let skip: BTreeSet<RollId> = failed.keys().copied().collect();
-        let Ok(due) = engine.core.ask(move |node| node.pack_due(&skip)).await else { return };
+        let asked = engine.core.ask(move |node| (node.pack_due(&skip), node.settings().quarantine));
+        let Ok((due, quarantine)) = asked.await else { return };
         let Some((old, left_out)) = due else {
-            if tidy_at <= Instant::now() {
-                tidy_at = tidy(&engine, &mut joiner).await;
+            if rest.as_ref().is_none_or(|rest| rest.is_over(Duration::from_millis(quarantine))) {
+                rest = tidy(&engine, &mut joiner).await;
             }
             continue;
         };
@@ -95,21 +96,29 @@ pub async fn run(engine: Arc<Engine>) {
     }
 }
 
-/// Writes one roll that nobody waits for, if there is a reason to. Gives the time to look again.
-async fn tidy(engine: &Arc<Engine>, joiner: &mut Joiner) -> Instant {
+/// The pause after a look for rolls to join that brought nothing.
+struct Rest {
+    since: Instant,
+    look_took: Duration,
+}
+
+impl Rest {
+    fn is_over(&self, quarantine: Duration) -> bool {
+        let by_cost = (self.look_took * TIDY_FACTOR).min(6 * AGAIN).min(5 * quarantine);
+        self.since.elapsed() >= (quarantine / TIDY_DIVISOR).min(AGAIN).max(by_cost)
+    }
+}
+
+/// Writes one roll that nobody waits for, if there is a reason to. Gives no rest when it did.
+async fn tidy(engine: &Arc<Engine>, joiner: &mut Joiner) -> Option<Rest> {
     let work = async { Ok(joiner.join_next(engine).await? || unpin::unpin_next(engine).await?) };
     let begun = Instant::now();
     match catch_panic("joining", work).await.flatten() {
-        Ok(true) => return Instant::now(),
+        Ok(true) => return None,
         Ok(false) => {}
         Err(failure) => tracing::warn!("small or shared rolls stay as they are for now: {failure}"),
     }
-    let quarantine = engine.core.ask(|node| node.settings().quarantine).await.unwrap_or(u64::MAX);
-    Instant::now()
-        + Duration::from_millis(quarantine / TIDY_DIVISOR)
-            .min(AGAIN)
-            .max(begun.elapsed() * TIDY_FACTOR)
-            .min(6 * AGAIN)
+    Some(Rest { since: Instant::now(), look_took: begun.elapsed() })
 }
 
 /// Tells the core how much is dead of the rolls that it does not know it of. What cannot be read yet is looked at again.

@@ -42,6 +42,36 @@ struct Done {
     fillings: u64,
 }
 
+/// When to try again what has failed, and when to look at everything.
+struct Pace {
+    again: Option<Instant>,
+    backoff: Duration,
+    rescan: Instant,
+    /// A look that takes longer hangs.
+    patience: Duration,
+    /// Of the last whole look.
+    files: u32,
+}
+
+impl Pace {
+    fn new() -> Self {
+        Self { again: None, backoff: RESCAN, rescan: Instant::now(), patience: LONGEST, files: 0 }
+    }
+
+    /// Notes a round, with the cost of its look if that was at everything.
+    fn note(&mut self, has_failures: bool, whole_look: Option<Duration>) {
+        if !has_failures {
+            (self.again, self.backoff) = (None, RESCAN);
+        } else if self.again.is_none() {
+            (self.again, self.backoff) = (Some(Instant::now() + self.backoff), LONGEST.min(2 * self.backoff));
+        }
+        if let Some(cost) = whole_look {
+            let pause = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST).max(RESCAN_PER_FILE * self.files);
+            (self.rescan, self.patience) = (Instant::now() + pause, pause.max(HANGS));
+        }
+    }
+}
+
 /// Takes in what appears in a folder that is `watched`, or else in the working folder.
 pub async fn keep(
     library: &Arc<Library>,
@@ -49,13 +79,11 @@ pub async fn keep(
     folder: &Path,
     watched: Option<&WatchedFolder>,
 ) {
-    let (mut watcher, hints) =
-        (Watcher::new(library, subject, folder, watched).await, Arc::new(ChangeHints::default()));
+    let mut watcher = Watcher::new(library, subject, folder, watched).await;
+    let hints = Arc::new(ChangeHints::default());
     let scope = Scope::with_folders_of(&watcher.records(None).await.unwrap_or_default());
     let (mut done, mut changed): (Option<Done>, _) = (None, Changed::Anywhere);
-    // When to try again what has failed, and when to look at everything.
-    let (mut again, mut backoff, mut patience, mut rescan) = (None, RESCAN, LONGEST, Instant::now());
-    let (mut hurry, mut files) = (library.watches.hurry.subscribe(), 0);
+    let (mut pace, mut hurry) = (Pace::new(), library.watches.hurry.subscribe());
     // Where the folder has changed while edits were gathered: its next moment has to show that.
     let mut unrecorded = Changed::NOWHERE;
     while let Ok(check) = watcher.due_check().await {
@@ -63,16 +91,15 @@ pub async fn keep(
         if has_sent {
             changed.add(std::mem::replace(&mut unrecorded, Changed::NOWHERE));
         }
-        if again.take_if(|again| *again <= Instant::now()).is_some() {
+        if pace.again.take_if(|again| *again <= Instant::now()).is_some() {
             done = None;
             watcher.settling.try_again();
         }
         let (fillings, begun) = (watcher.fillings().await, Instant::now());
-        let is_known =
-            done.as_ref().is_some_and(|done| done.fillings == fillings) && check.is_none() && begun < rescan;
-        let within = folders_of(&changed).filter(|_| is_known);
+        let is_known = done.as_ref().is_some_and(|done| done.fillings == fillings) && check.is_none();
+        let within = folders_of(&changed).filter(|_| is_known && begun < pace.rescan);
         let is_whole = within.is_none();
-        let look = look_patiently(&watcher, &hints, (scope.clone(), within), patience).await;
+        let look = look_patiently(&watcher, &hints, (scope.clone(), within), pace.patience).await;
         let cost = begun.elapsed();
         match look {
             Ok(look) if !is_whole => match watcher.round_within(&look).await {
@@ -85,13 +112,10 @@ pub async fn keep(
                 }
             },
             Ok(mut look) => {
-                files = look.files.len() as u32;
+                pace.files = look.files.len() as u32;
                 let now = Done { marks: std::mem::take(&mut look.marks), fillings };
-                let is_same = !has_sent
-                    && done.as_ref() == Some(&now)
-                    && check.is_none()
-                    && cost < patience
-                    && watcher.is_done();
+                let is_quiet = !has_sent && check.is_none() && cost < pace.patience;
+                let is_same = is_quiet && done.as_ref() == Some(&now) && watcher.is_done();
                 done = (is_same || watcher.round(&look, check).await).then_some(now);
                 if !is_same {
                     changed = Changed::Anywhere;
@@ -102,15 +126,7 @@ pub async fn keep(
                 watcher.report_trouble(why).await;
             }
         }
-        if !watcher.settling.has_failures() {
-            (again, backoff) = (None, RESCAN);
-        } else if again.is_none() {
-            (again, backoff) = (Some(Instant::now() + backoff), LONGEST.min(2 * backoff));
-        }
-        if is_whole {
-            let pause = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST).max(RESCAN_PER_FILE * files);
-            (rescan, patience) = (Instant::now() + pause, pause.max(HANGS));
-        }
+        pace.note(watcher.settling.has_failures(), is_whole.then_some(cost));
         let (waits, due) = (watcher.settling.waits(), watcher.gathered_due());
         if due.is_some() {
             unrecorded.add(changed.clone());
@@ -118,15 +134,29 @@ pub async fn keep(
         if !waits {
             changed = Changed::NOWHERE;
         }
-        let next = if waits { Instant::now() + SETTLED - REST } else { rescan };
-        tokio::select! {
-        () = tokio::time::sleep_until(due.map_or(next, |due| due.min(next)).into()) => {}
-        more = hints.changed() => changed.add(more),
-        _ = hurry.changed() => { watcher.gathered.force(Instant::now()); }
-        }
-        tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
-        changed.add(hints.take());
+        let next = if waits { Instant::now() + SETTLED - REST } else { pace.rescan };
+        changed
+            .add(pause(&mut watcher, &hints, &mut hurry, due.map_or(next, |due| due.min(next)), cost).await);
     }
+}
+
+/// Waits until it is time for the `next` look, something changes or somebody is in a hurry. Gives where things have changed.
+async fn pause(
+    watcher: &mut Watcher<'_>,
+    hints: &ChangeHints,
+    hurry: &mut tokio::sync::watch::Receiver<()>,
+    next: Instant,
+    cost: Duration,
+) -> Changed {
+    let mut changed = Changed::NOWHERE;
+    tokio::select! {
+        () = tokio::time::sleep_until(next.into()) => {}
+        more = hints.changed() => changed.add(more),
+        _ = hurry.changed() => watcher.gathered.force(Instant::now()),
+    }
+    tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
+    changed.add(hints.take());
+    changed
 }
 
 fn folders_of(changed: &Changed) -> Option<Within> {

@@ -1,11 +1,13 @@
-//! Content-defined chunks, and which of them a new version shares with the one before. Pure.
+//! Content-defined chunks, and which of them a new version shares with the one before.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::ops::Range;
+use std::sync::Arc;
 
 use fastcdc::v2020::FastCDC;
+use parking_lot::Mutex;
 use safelight_proto::catalog::Extent;
-use safelight_proto::id::RollId;
+use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::{EXTENTS_MAX, FRAME_BYTES};
 
 use crate::restore::files::{Part, parts_within};
@@ -21,6 +23,9 @@ const MAX_RUNS: u64 = EXTENTS_MAX as u64 * 3 / 4;
 /// What is new is compressed in frames of this length, and longer ones in a file that would have more than so many.
 const MIN_FRAME_BYTES: u64 = 64 << 10;
 const MAX_FRAMES: u64 = 256;
+
+/// Files whose chunks are remembered; each takes 1 MiB at most, up to a length of 32 GiB.
+const REMEMBERED_FILES: usize = 16;
 
 /// The chunks of one file.
 #[derive(Debug)]
@@ -135,6 +140,22 @@ pub fn runs(len: u64, mut shared: Vec<(u64, Extent)>) -> Vec<Run> {
 /// Whether the frames of a file fit into its entry. A longer one is not compressed.
 pub fn fits_frames(len: u64) -> bool {
     len <= MAX_FRAMES * u64::from(FRAME_BYTES)
+}
+
+/// The chunks of the files that were saved last, which are likely to be saved again.
+#[derive(Default)]
+pub struct RecentChunks(Mutex<VecDeque<(Hash, Arc<Chunks>)>>);
+
+impl RecentChunks {
+    pub fn get(&self, file: Hash) -> Option<Arc<Chunks>> {
+        self.0.lock().iter().find(|(hash, _)| *hash == file).map(|(_, chunks)| Arc::clone(chunks))
+    }
+
+    pub fn put(&self, file: Hash, chunks: Chunks) {
+        let mut recent = self.0.lock();
+        recent.truncate(REMEMBERED_FILES - 1);
+        recent.push_front((file, Arc::new(chunks)));
+    }
 }
 
 #[cfg(test)]

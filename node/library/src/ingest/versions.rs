@@ -2,12 +2,8 @@
 //!
 //! No index of chunks is kept. The version before is read and cut when it is needed, so files from cards pay nothing.
 
-mod chunks;
-
-use std::collections::VecDeque;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use safelight_common::Failure;
 use safelight_core::files::{Stored, is_film, is_raw, split};
 use safelight_core::frame;
@@ -16,11 +12,11 @@ use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
 use safelight_proto::vocabulary::Role;
 
-use self::chunks::{Chunks, Run, fits_frames, runs};
 use super::file::Trouble;
 use super::reading::{Hashers, Reading};
 use super::survey::Source;
 use super::worker::Worker;
+use crate::chunks::{Chunks, Run, fits_frames, runs};
 use crate::restore::files::Part;
 use crate::restore::slices::{Slice, SliceReader};
 
@@ -30,26 +26,8 @@ const MIN_SHARING_BYTES: u64 = 128 << 10;
 const MAX_GROWTH: u64 = 8;
 /// The version before is read in windows of this length.
 const WINDOW_BYTES: u64 = 16 << 20;
-/// Files whose chunks are remembered; each takes 1 MiB at most, up to a length of 32 GiB.
-const REMEMBERED_FILES: usize = 16;
 /// A frame is compressed only if a sample of this length from its middle pays.
 const SAMPLE_BYTES: usize = 4 << 10;
-
-/// The chunks of the files that were saved last, which are likely to be saved again.
-#[derive(Default)]
-pub struct RecentChunks(Mutex<VecDeque<(Hash, Arc<Chunks>)>>);
-
-impl RecentChunks {
-    fn get(&self, file: Hash) -> Option<Arc<Chunks>> {
-        self.0.lock().iter().find(|(hash, _)| *hash == file).map(|(_, chunks)| Arc::clone(chunks))
-    }
-
-    fn put(&self, file: Hash, chunks: Chunks) {
-        let mut recent = self.0.lock();
-        recent.truncate(REMEMBERED_FILES - 1);
-        recent.push_front((file, Arc::new(chunks)));
-    }
-}
 
 /// The chunks of the version before, and where it lies.
 type Earlier = (Arc<Chunks>, Vec<Part>);
