@@ -13,7 +13,7 @@ use std::path::Path;
 
 use blake3::hazmat::{ChainingValue, HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 use safelight_core::code::{HashedTree, TreeHasher};
-use safelight_platform::fs::direct::read_through;
+use safelight_platform::fs::direct::{Reader, read_through};
 use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
 
@@ -25,6 +25,26 @@ const PAIR: u64 = 64;
 /// Length of the outboard of a shard of `len` bytes; zero where the shard is one group.
 pub(crate) fn outboard_len(len: u64) -> u64 {
     count(len).saturating_sub(1) * PAIR
+}
+
+/// Reads the wanted groups of a shard's file, many at a time.
+pub(crate) struct GroupReader<'a> {
+    reader: Reader<'a>,
+    len: u64,
+    want: &'a Groups,
+}
+
+impl<'a> GroupReader<'a> {
+    pub(crate) fn new(file: &'a File, len: u64, want: &'a Groups) -> Self {
+        Self { reader: Reader::new(file, want.within(len).count() * GROUP), len, want }
+    }
+
+    /// The bytes of one group, unverified.
+    pub(crate) fn read(&mut self, bytes: Range<u64>) -> io::Result<&[u8]> {
+        let ranges = self.want.ranges();
+        let run = ranges.get(ranges.partition_point(|run| run.end <= bytes.start / GROUP));
+        self.reader.read(bytes, run.map_or(0, |run| run.end.saturating_mul(GROUP).min(self.len)))
+    }
 }
 
 /// A shard's data and outboard, to be read with every group checked.
@@ -47,8 +67,15 @@ impl Tree<'_> {
         visit: &mut impl FnMut(Range<u64>, Option<&[u8]>) -> Result<(), E>,
     ) -> Result<(), E> {
         let groups = 0..count(self.len).max(1);
-        let mut buffer = vec![0; GROUP as usize];
-        self.node(groups, 0, &self.hash.0, true, want, &mut buffer, visit)
+        self.node(
+            groups,
+            0,
+            &self.hash.0,
+            true,
+            want,
+            &mut GroupReader::new(self.data, self.len, want),
+            visit,
+        )
     }
 
     #[expect(clippy::too_many_arguments, reason = "the state of one recursion, of at most 64 levels")]
@@ -59,7 +86,7 @@ impl Tree<'_> {
         expected: &ChainingValue,
         root: bool,
         want: &Groups,
-        buffer: &mut [u8],
+        reader: &mut GroupReader<'_>,
         visit: &mut impl FnMut(Range<u64>, Option<&[u8]>) -> Result<(), E>,
     ) -> Result<(), E> {
         if !want.touches(&groups) {
@@ -67,17 +94,18 @@ impl Tree<'_> {
         }
         let bytes = groups.start * GROUP..(groups.end * GROUP).min(self.len);
         if groups.end - groups.start == 1 {
-            let buffer = &mut buffer[..(bytes.end - bytes.start) as usize];
-            let good = self.data.read_exact_at(buffer, bytes.start).is_ok()
-                && leaf_hash(bytes.start, buffer, root) == *expected;
-            return visit(bytes, good.then_some(&*buffer));
+            let content = reader
+                .read(bytes.clone())
+                .ok()
+                .filter(|content| leaf_hash(bytes.start, content, root) == *expected);
+            return visit(bytes, content);
         }
         let Some((left, right)) = self.pair(pair, expected, root) else {
             return visit(bytes, None);
         };
         let middle = groups.start + left_groups(groups.end - groups.start);
-        self.node(groups.start..middle, pair + 1, &left, false, want, buffer, visit)?;
-        self.node(middle..groups.end, pair + (middle - groups.start), &right, false, want, buffer, visit)
+        self.node(groups.start..middle, pair + 1, &left, false, want, reader, visit)?;
+        self.node(middle..groups.end, pair + (middle - groups.start), &right, false, want, reader, visit)
     }
 
     /// The pair at a place of the outboard, if it is readable and right.

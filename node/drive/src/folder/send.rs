@@ -1,10 +1,12 @@
 //! Held shards as verified streams: to peers that ask for groups, and to auditors that ask for proofs.
 
+use std::cell::RefCell;
 use std::io;
 use std::io::Write;
 
 use bao_tree::io::EncodeError;
 use bao_tree::io::outboard::PreOrderOutboard;
+use bao_tree::io::sync::ReadAt;
 use bao_tree::io::sync::encode_ranges_validated;
 use bytes::Bytes;
 use safelight_proto::id::Hash;
@@ -14,6 +16,7 @@ use tokio::sync::mpsc;
 use super::read::ShardReader;
 use super::volume::FsVolume;
 use crate::bao::stream::{MAX_PROOF_GROUPS, chunk_ranges, tree};
+use crate::bao::tree::GroupReader;
 use crate::error::{DriveError, Result};
 use crate::groups::Groups;
 
@@ -85,8 +88,19 @@ fn encode(
     let outboard = PreOrderOutboard { root: hash.0.into(), tree: tree(len), data };
     let mut out = Pieces { pieces, piece: Vec::with_capacity(PIECE) };
     out.write_all(&len.to_le_bytes())?;
-    encode_ranges_validated(reader.data(), outboard, &chunk_ranges(groups), &mut out)?;
+    let data = Data(RefCell::new(GroupReader::new(reader.data(), len, groups)));
+    encode_ranges_validated(data, outboard, &chunk_ranges(groups), &mut out)?;
     Ok(out.flush()?)
+}
+
+/// A shard's file, as bao reads it: group by group.
+struct Data<'a>(RefCell<GroupReader<'a>>);
+
+impl ReadAt for Data<'_> {
+    fn read_at(&self, at: u64, into: &mut [u8]) -> io::Result<usize> {
+        into.copy_from_slice(self.0.borrow_mut().read(at..at + into.len() as u64)?);
+        Ok(into.len())
+    }
 }
 
 async fn write(

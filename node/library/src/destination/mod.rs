@@ -21,12 +21,15 @@ use safelight_common::{Check, Wanted};
 use safelight_core::files::{is_photo, split};
 use safelight_platform::device::Device;
 use safelight_platform::fs::dir::{Dir, is_bad_name};
+use safelight_platform::fs::direct;
 use safelight_platform::fs::rights;
 
 use self::contents::Contents;
 use self::folders::{Folder, Folders};
 use self::names::{SafePath, beside, tame_name};
 
+/// From this length on, the page cache costs more processor time than a thread and its buffers.
+const DIRECT_BYTES: u64 = 2 << 20;
 /// Names tried beside files that are in the way before giving up.
 const MAX_ATTEMPTS: u32 = 10_000;
 /// How the temporary names of files on their way back begin and end.
@@ -166,7 +169,13 @@ impl RestoreTarget {
         let file = folder.handle.create_file(&temporary).map_err(|e| RestoreError::io(&safe.to_path(), e))?;
         // For others to see that it is being written; where there are no locks, it is never swept away either.
         let _ = file.try_lock();
+        let direct = || direct::Writer::new(file.try_clone()?, Arc::new(|| true));
+        let direct = (wanted.len >= DIRECT_BYTES)
+            .then(direct)
+            .transpose()
+            .map_err(|e| RestoreError::io(&safe.to_path(), e))?;
         Ok(RestoreFile {
+            direct,
             file,
             check: Check::new(wanted),
             name: safe.name,
@@ -192,6 +201,8 @@ impl RestoreTarget {
 /// A file on its way back. Dropped before [`RestoreFile::finish`], it leaves nothing behind.
 #[derive(Debug)]
 pub struct RestoreFile {
+    /// Writes a large file past the page cache.
+    direct: Option<direct::Writer>,
     file: File,
     check: Check,
     name: OsString,
@@ -207,12 +218,20 @@ impl RestoreFile {
     /// Adds the next bytes. More than the file has is refused.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), RestoreError> {
         self.check.take(bytes).map_err(|why| self.not_the_file(why))?;
-        self.file.write_all(bytes).map_err(|e| RestoreError::io(&self.path(), e))
+        let written = match &mut self.direct {
+            Some(direct) => direct.write_all(bytes),
+            None => self.file.write_all(bytes),
+        };
+        written.map_err(|e| RestoreError::io(&self.path(), e))
     }
 
     /// Checks length and hash, makes the bytes durable and gives the file its name.
-    pub fn finish(self) -> Result<Restored, RestoreError> {
+    pub fn finish(mut self) -> Result<Restored, RestoreError> {
         self.check.finish().map_err(|why| self.not_the_file(why))?;
+        self.direct
+            .take()
+            .map_or(Ok(()), |mut direct| direct.finish())
+            .map_err(|e| RestoreError::io(&self.path(), e))?;
         if let Some(time) = self.wanted.modified {
             // A time the file system cannot hold is not worth a photograph.
             if let Err(error) = self.file.set_modified(time) {

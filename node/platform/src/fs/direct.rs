@@ -5,7 +5,7 @@
 //! system has no direct transfers (some in memory, some over a network) the same calls go through the cache.
 
 use std::fs::File;
-use std::ops::{Deref, DerefMut};
+use std::ops::{Deref, DerefMut, Range};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -127,6 +127,47 @@ pub fn read_through(file: &File, mut each: impl FnMut(&[u8])) -> io::Result<u64>
             // The end, most likely. From such a place only the cache can tell.
             bypass_cache(file, false)?;
         }
+    }
+}
+
+/// Serves short reads of a file from long ones past the cache.
+pub struct Reader<'a> {
+    file: &'a File,
+    block: Block,
+    /// What of the file is in the block.
+    held: Range<u64>,
+    /// A long read has failed before this place. Up to here each read stands alone, so that a bad sector costs only its own.
+    careful_until: u64,
+}
+
+impl<'a> Reader<'a> {
+    /// For reading so many bytes in all.
+    pub fn new(file: &'a File, bytes: u64) -> Self {
+        Self { file, block: Block::for_file(bytes), held: 0..0, careful_until: 0 }
+    }
+
+    /// The bytes of `range`, which is no longer than a block. Those after it are wanted next, `until` this place.
+    pub fn read(&mut self, range: Range<u64>, until: u64) -> io::Result<&[u8]> {
+        let len = (range.end - range.start) as usize;
+        if range.start < self.held.start || range.end > self.held.end {
+            self.held = 0..0;
+            let ahead = (until.saturating_sub(range.start) as usize).min(self.block.len()) / ALIGN * ALIGN;
+            let is_long = ahead >= len.max(BLOCK / 4) && range.start >= self.careful_until;
+            if is_long && self.fill(range.start, ahead, true).is_err() {
+                self.careful_until = range.start + ahead as u64;
+            }
+            if self.held.is_empty() {
+                self.fill(range.start, len, false)?;
+            }
+        }
+        Ok(&self.block[(range.start - self.held.start) as usize..][..len])
+    }
+
+    fn fill(&mut self, at: u64, len: usize, bypass: bool) -> io::Result<()> {
+        bypass_cache(self.file, bypass)?;
+        self.file.read_exact_at(self.block.get_mut(..len).ok_or(io::ErrorKind::InvalidInput)?, at)?;
+        self.held = at..at + len as u64;
+        Ok(())
     }
 }
 
