@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use safelight_common::{Advice, Failure, Outcome, Reporter, Step, advice};
 use safelight_engine::rights::studio_only;
-use safelight_library::journal::with_store;
+use safelight_library::store::with_store;
 use safelight_store::sealed::{AUTHORITY, AUTHORITY_FOUNDER, Sealed};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

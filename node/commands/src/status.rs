@@ -61,7 +61,8 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     let local = local_state(app);
     let asked = app.core.ask(move |node| {
         let home = worker.home.look(worker.core.is_held_up());
-        library::status(node, &worker, &local, shoots).map(|document| home::tell(document, home))
+        library::status(node, &worker, &mut worker.board.lock(), &local, shoots)
+            .map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
     document.verdict = document.verdict.max(app.crashes.verdict());

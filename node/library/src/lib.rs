@@ -37,6 +37,7 @@ pub mod salvage;
 pub mod shoots;
 pub mod spelling;
 mod sqlite;
+pub mod store;
 pub mod tally;
 pub mod thinning;
 pub mod walk;

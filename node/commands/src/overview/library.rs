@@ -3,6 +3,7 @@
 use safelight_common::Reporter;
 use safelight_common::{Advice, Failure, Step, Verdict, advice, units, wall_millis};
 use safelight_core::node::Node;
+use safelight_engine::Engine;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::shoots::{ShootDoc, all_shoots};
 use safelight_library::shoots::{guess_shoot, report_guess};
@@ -14,8 +15,8 @@ use super::transfers::transfers;
 use super::volumes::volumes;
 use super::warnings::{aged, warnings};
 use super::{certificates, links, silence, versions};
-use crate::app::App;
-use crate::board::Row;
+
+use crate::board::{Board, Row};
 
 /// The shoots that a status tells of.
 pub enum Shoots {
@@ -26,8 +27,14 @@ pub enum Shoots {
 }
 
 /// `status`, of all shoots or of one.
-pub fn status(node: &Node, app: &App, local: &Local, shoots: Shoots) -> Result<StatusDoc, Failure> {
-    let (names, key, mut board) = (&app.names, app.reading_key.as_ref(), app.board.lock());
+pub fn status(
+    node: &Node,
+    engine: &Engine,
+    board: &mut Board,
+    local: &Local,
+    shoots: Shoots,
+) -> Result<StatusDoc, Failure> {
+    let (names, key) = (&engine.names, engine.reading_key.as_ref());
     let sight = board.update(node, names, key);
     #[cfg(debug_assertions)]
     board.assert_current(node, names, key);

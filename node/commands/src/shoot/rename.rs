@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Reporter, Verdict};
-use safelight_library::journal::{self, with_store};
+use safelight_library::journal::{self};
 use safelight_library::shoots::rolls_named;
+use safelight_library::store::with_store;
 use safelight_proto::vocabulary::Role;
 use safelight_store::Store;
 

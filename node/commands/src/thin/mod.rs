@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, wall_millis};
 use safelight_engine::rights;
-use safelight_library::journal::with_store;
+use safelight_library::store::with_store;
 use safelight_library::thinning::{Chosen, KEY, Keep};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use safelight_common::Failure;
 use safelight_core::node::Node;
-use safelight_library::journal::{read_new, with_store};
+use safelight_library::journal::read_new;
+use safelight_library::store::with_store;
 use safelight_library::thinning::{Keep, kept_moments};
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::journal::Subject;

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use ed25519_dalek::SigningKey;
 use proptest::prelude::*;
-use safelight_proto::id::CodingId;
+use safelight_proto::id::{CodingId, Hash};
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::record::{
     Admit, Adopt, Audit, Coding, Delegate, Drill, Founding, Head, Holding, Layout, Leaver, Lost, NodeInfo,

@@ -169,7 +169,7 @@ impl RestoreTarget {
         let file = folder.handle.create_file(&temporary).map_err(|e| RestoreError::io(&safe.to_path(), e))?;
         // For others to see that it is being written; where there are no locks, it is never swept away either.
         let _ = file.try_lock();
-        let direct = || direct::Writer::new(file.try_clone()?, Arc::new(|| true));
+        let direct = || direct::Writer::new(file.try_clone()?, Arc::new(|| true)).map(Box::new);
         let direct = (wanted.len >= DIRECT_BYTES)
             .then(direct)
             .transpose()
@@ -202,7 +202,7 @@ impl RestoreTarget {
 #[derive(Debug)]
 pub struct RestoreFile {
     /// Writes a large file past the page cache.
-    direct: Option<direct::Writer>,
+    direct: Option<Box<direct::Writer>>,
     file: File,
     check: Check,
     name: OsString,

@@ -19,9 +19,9 @@ use serde::{Deserialize, Serialize};
 
 use super::contents::locate;
 use super::look::{Look, Seen, record_of};
-use crate::journal::with_store;
 use crate::listing::as_of::AsOf;
 use crate::listing::kind::Kind;
+use crate::store::with_store;
 use crate::working::as_path;
 
 const KEY: &str = "damaged-folders";

@@ -11,8 +11,8 @@ use safelight_store::db::files::KnownFile;
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::index;
-use crate::journal::with_store;
 use crate::restore::files::{Part, parts};
+use crate::store::with_store;
 
 /// Of many equal files so many are tried.
 pub(crate) const MAX_PLACES: usize = 4;

@@ -30,8 +30,9 @@ use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::journal::{histories, lineage, with_store};
+use crate::journal::{histories, lineage};
 use crate::listing::as_of::AsOf;
+use crate::store::with_store;
 use crate::thinning::Chosen;
 use crate::working::as_path;
 

@@ -21,7 +21,7 @@ use super::record::log_of;
 use super::record::record_from;
 use super::{TOP, confined, files, left_out};
 use crate::context::Library;
-use crate::journal::with_store;
+use crate::store::with_store;
 use crate::working::fill::{CopiedDoc, WorkingCopy};
 use crate::working::plan::Placing;
 use crate::working::{WorkingError, as_path};

@@ -9,7 +9,7 @@ use safelight_engine::Engine;
 use safelight_proto::id::RollId;
 
 use crate::deletions::{CHANGE_LOCK, trash_whole_roll};
-use crate::journal::with_store;
+use crate::store::with_store;
 
 const KEY: &str = "unfinished-pieces";
 

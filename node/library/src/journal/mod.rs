@@ -12,7 +12,7 @@ pub mod names;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Verdict, blocking, wall_millis};
+use safelight_common::{Failure, Verdict, wall_millis};
 use safelight_core::files::history::{History, Tree, changes, parts};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
@@ -27,6 +27,7 @@ use tokio::sync::Mutex;
 use crate::catalogs::{local_catalogs, local_catalogs_by_id};
 use crate::ingest::{Shoot, find_or_name, new_rng};
 use crate::rewrite::store_list;
+use crate::store::with_store;
 
 /// A moment with more changes than this is written in parts, in bytes.
 const PAGE_BYTES: usize = 8 << 20;
@@ -39,15 +40,6 @@ pub const PREDECESSORS: &str = "predecessors";
 
 /// Held by whoever writes pages.
 static WRITING: Mutex<()> = Mutex::const_new(());
-
-/// Works with the store on a thread that may block.
-pub async fn with_store<T: Send + 'static>(
-    engine: &Engine,
-    work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
-) -> Result<T, Failure> {
-    let store = Arc::clone(&engine.store);
-    Ok(blocking(move || work(&store)).await?)
-}
 
 /// This computer and those that it replaces, the latest first.
 pub fn lineage(store: &Store, me: NodeId) -> Vec<NodeId> {

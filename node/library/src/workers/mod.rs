@@ -8,14 +8,19 @@ mod pack;
 mod watch;
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use safelight_common::blocking;
 use safelight_engine::tasks::Tasks;
+use safelight_platform::memory;
 
 pub use self::watch::settling::USUAL_WAIT;
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
 use crate::ingest::pieces;
+
+const MEMORY_ROUND: Duration = Duration::from_secs(50);
 
 /// Starts the library's background work.
 pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
@@ -31,4 +36,13 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.spawn("backing up watched and working folders", watch::run(Arc::clone(library)));
     tasks.spawn("storing photos from phones and browsers", landing::run(Arc::clone(library)));
     tasks.spawn("keeping search and thumbnails up to date", browse::run(Arc::clone(library)));
+    tasks.spawn("returning free memory", return_memory());
+}
+
+/// A start reads all records at once, and forgetting lets go of many.
+async fn return_memory() {
+    loop {
+        blocking(memory::release_free_memory).await;
+        tokio::time::sleep(MEMORY_ROUND).await;
+    }
 }

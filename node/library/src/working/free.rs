@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use super::staging::is_marked;
 use super::{WorkingError, as_path};
 use crate::context::Library;
-use crate::journal::with_store;
 use crate::lookup::custody::{Custody, custody, is_readable};
 use crate::restore::tally::Tally;
 use crate::sqlite::is_database;
+use crate::store::with_store;
 
 /// So many files are compared, noted and removed at a time.
 const AT_A_TIME: usize = 256;

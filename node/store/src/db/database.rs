@@ -19,7 +19,7 @@ use safelight_platform::fs::reserve::{LAST_RESERVE, Reserve, is_full};
 use super::{Result, StoreError};
 
 /// Bytes of its pages that the database keeps in memory: all records are in the core anyhow.
-const CACHE: usize = 32 << 20;
+const CACHE: usize = 12 << 20;
 /// A file shorter than this is not worth the time.
 const WORTH_SHRINKING: u64 = 16 << 20;
 /// Work that meets the failures of others is tried so often: more do not write at a time.

@@ -14,7 +14,7 @@ use safelight_commands::links;
 use safelight_common::Failure;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::recent::Recent;
-use safelight_library::journal::with_store;
+use safelight_library::store::with_store;
 use safelight_proto::id::Hash;
 use safelight_store::db::links::Link;
 use tokio::sync::Mutex;

@@ -12,7 +12,7 @@ use safelight_commands::App;
 use safelight_common::{Failure, NodeError};
 use safelight_library::browse::stream::{ByteStream, bytes, joined, slice};
 use safelight_library::cache::albums::AlbumFile;
-use safelight_library::journal::with_store;
+use safelight_library::store::with_store;
 use safelight_proto::id::Hash;
 
 use super::{Archive, Member, records};

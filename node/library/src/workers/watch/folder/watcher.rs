@@ -28,8 +28,8 @@ use crate::backlog::file_gap;
 use crate::context::Library;
 use crate::folders::look::{Look, Seen, Within, record_of};
 use crate::folders::refill::inherit;
-use crate::journal::with_store;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
+use crate::store::with_store;
 use crate::tally::Fate;
 use crate::watches::{WatchState, WatchTarget, WatchedFolder};
 
