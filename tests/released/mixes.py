@@ -22,6 +22,8 @@ def check(one, other, folder):
     """A studio and a cloud of version `one` and a friend's vault of `other`, from the first invite to the recovery."""
     folder = Path(folder)
     two_studios(one, other, folder / "studios")
+    if run(one, "thin", "--help")[0] == 0:
+        years(one, other, folder / "years")
     cards = {shoot: folder / "cards" / shoot for shoot in SHOOTS}
     for shoot, files in SHOOTS.items():
         card(cards[shoot], files)
@@ -56,6 +58,35 @@ def check(one, other, folder):
         document = new.ask("recover", "--phrase-file", folder / "phrase", "--peer", friend.address(), *new.words(),
                            "--to", folder / "recovered")
         came_back(document, folder / "recovered", expected, "recover")
+
+
+def years(today, release, folder):
+    """Vaults of a release free what was joined or thinned out, and keep what later versions share with it."""
+    (folder / "job").mkdir(parents=True)
+    with Nodes() as nodes:
+        studio = nodes.add(today, folder, "studio", {"studio-ssd": "ssd", "studio-hdd": "hdd"})
+        studio.ask("init", *studio.words(), "--phrase-out", folder / "phrase")
+        studio.start()
+        for name, medium in (("friend", "nas"), ("cloud", "cloud")):
+            join(nodes.add(release, folder, name, {name + "-disk": medium}), studio)
+        studio.until_safe([], 3)
+        pixels = random.Random(1).randbytes(18_000_000)
+        for save in range(8):
+            (folder / "job/cover.psd").write_bytes(b"keyword;" * save + pixels)
+            (folder / "job/cover.xmp").write_text(f"edit {save}" * 500)
+            studio.ask("ingest", folder / "job", "--shoot", "Job", "--wait", "safe")
+        for node in nodes:
+            node.ask("config", "brake", "0%")
+            node.ask("config", "quarantine", "2s")
+        disks = [folder / "friend-disk", folder / "cloud-disk"]
+        studio.until("small rolls are joined", lambda: all(len(list(disk.rglob("*.shard"))) == 2 for disk in disks))
+        joined = {shard for disk in disks for shard in disk.rglob("*.shard")}
+        thinned = studio.ask("thin", "--all", "0s", "--daily", "0s", "--weekly", "0s", "--apply")
+        must(thinned["versions"] == 12, f"other versions are thinned out: {thinned}")
+        studio.until("their room is free", lambda: sum(shard.exists() for shard in joined) <= 2)
+        studio.until_safe(["Job"], 3)
+        document = studio.ask("restore", "Job", "--without", "studio", "--to", folder / "back")
+        came_back(document, folder / "back", files_in(folder / "job"), "restore after thinning")
 
 
 def join(newcomer, host):

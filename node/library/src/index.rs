@@ -20,6 +20,9 @@ const ROUND: Duration = Duration::from_secs(3);
 /// And no sooner than after so many times as long as the last look took.
 const ROUND_FACTOR: u32 = 100;
 
+/// Erased rolls are taken out once they are this part of all, because that reads the whole index.
+const ERASED_DIVISOR: usize = 16;
+
 /// Keeps the index until the node stops. A vault has none.
 pub async fn run(engine: Arc<Engine>) {
     if engine.reading_key.is_none() {
@@ -67,15 +70,18 @@ fn is_erased(node: &Node, roll: &RollId) -> bool {
     node.time_left(roll) == Some(0) || node.manifest().body(roll).is_none()
 }
 
-/// The rolls that are to be indexed, and those of the `known` catalogs whose rolls are erased.
+/// The rolls that are to be indexed, and those of the `known` catalogs whose rolls are erased, if these are enough.
 fn compare(node: &Node, engine: &Engine, mut known: BTreeSet<Hash>) -> (Vec<Roll>, BTreeSet<Hash>) {
-    let (manifest, mut fresh) = (node.manifest(), Vec::new());
+    let (manifest, mut fresh, indexed) = (node.manifest(), Vec::new(), known.len());
     for (roll, _) in
         manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot) && !is_erased(node, &roll.roll))
     {
         let is_known = known.remove(&roll.catalog_hash) && engine.names.is_exact(roll);
         // What is taken back from the trash is met again in a later round.
         fresh.extend((!is_known && !manifest.is_trashed(roll)).then(|| roll.clone()));
+    }
+    if known.len() * ERASED_DIVISOR < indexed {
+        known.clear();
     }
     (fresh, known)
 }
