@@ -154,7 +154,8 @@ async fn pause(
         more = hints.changed() => changed.add(more),
         _ = hurry.changed() => watcher.gathered.force(Instant::now()),
     }
-    tokio::time::sleep((cost * REST_FACTOR).clamp(REST, LONGEST)).await;
+    let rest = if watcher.settling.has_queue() { REST } else { cost * REST_FACTOR };
+    tokio::time::sleep(rest.clamp(REST, LONGEST)).await;
     changed.add(hints.take());
     changed
 }

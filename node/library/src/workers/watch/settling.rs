@@ -23,6 +23,7 @@ pub struct Settling {
     files: HashMap<PathBuf, Pending>,
     /// Files that are given out at a time.
     most: usize,
+    has_queue: bool,
 }
 
 fn stem(file: &Seen) -> (Option<&Path>, Option<&std::ffi::OsStr>) {
@@ -54,6 +55,7 @@ impl Settling {
         self.most =
             if self.files.is_empty() { 0 } else { self.most }.max(changed.len() / ROUNDS).max(AT_A_TIME);
         let (mut before, mut settled) = (std::mem::take(&mut self.files), Vec::<Seen>::new());
+        self.has_queue = false;
         for file in changed {
             let mut pending = match before.remove(&file.source.path) {
                 Some(same) if same.mark == file.mark => same,
@@ -70,7 +72,9 @@ impl Settling {
             };
             let has_room =
                 settled.len() < self.most || settled.last().is_some_and(|last| stem(last) == stem(file));
-            let is_due = has_room && !pending.was_given && now - pending.last_changed >= SETTLED;
+            let is_ready = !pending.was_given && now - pending.last_changed >= SETTLED;
+            let is_due = has_room && is_ready;
+            self.has_queue |= is_ready && !is_due;
             pending.was_given |= is_due;
             self.files.insert(file.source.path.clone(), pending);
             settled.extend(is_due.then(|| file.clone()));
@@ -100,6 +104,11 @@ impl Settling {
 
     pub fn waits(&self) -> bool {
         self.files.values().any(|file| !file.was_given)
+    }
+
+    /// Whether files have settled and only wait for their turn.
+    pub fn has_queue(&self) -> bool {
+        self.has_queue
     }
 
     /// Whether nothing waits but files that never stand still. They do not hold up the rest of the folder.
