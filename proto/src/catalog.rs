@@ -219,6 +219,12 @@ impl Catalog {
 }
 
 impl Entry {
+    /// A file of which nothing more is known.
+    pub fn new(path: impl Into<String>, bytes: u64, hash: Hash) -> Self {
+        let (raw_path, head, modified_ns, rights, extents, details) = Default::default();
+        Self { path: path.into(), raw_path, bytes, hash, head, modified_ns, rights, extents, details }
+    }
+
     /// Its path as the file system had it.
     pub fn path_bytes(&self) -> &[u8] {
         self.raw_path.as_deref().unwrap_or(self.path.as_bytes())

@@ -12,7 +12,7 @@ use crate::support::web::WebServer;
 use crate::support::{Cluster, tree, warns};
 use crate::words;
 
-fn studio(photos: u64) -> (Cluster, PathBuf) {
+pub fn studio(photos: u64) -> (Cluster, PathBuf) {
     let (cluster, picture) = (Cluster::easily_safe(), jpeg("Z8", "2021:11:21 14:30:05"));
     let work = cluster.place("work");
     cluster.ask("studio", &words!["config", "working.folder", work]).done();
@@ -28,7 +28,7 @@ fn studio(photos: u64) -> (Cluster, PathBuf) {
 }
 
 /// Writes noise in place of each file, under the name that `name` gives.
-fn encrypt(folder: &Path, name: impl Fn(&Path, u64) -> PathBuf) {
+pub fn encrypt(folder: &Path, name: impl Fn(&Path, u64) -> PathBuf) {
     for (number, (path, (bytes, _))) in (0..).zip(tree(folder)) {
         let path = folder.join(path);
         fs::remove_file(&path)

@@ -7,7 +7,6 @@ use safelight_common::Advice;
 use safelight_core::manifest::Standing;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Exposure, Risks, Verdict};
-use safelight_core::seal::ReadingKey;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::browse::index;
 use safelight_library::remedy::advise;
@@ -77,7 +76,7 @@ pub fn key_of(shoot: &ShootView) -> Key {
 
 impl Board {
     /// Catches up with the core, and gives the drives that all rows now go by.
-    pub fn update(&mut self, node: &Node, names: &Names, key: Option<&ReadingKey>) -> VisibleDrives {
+    pub fn update(&mut self, node: &Node, names: &Names) -> VisibleDrives {
         let counting = node.topology().volumes().iter().map(|view| view.id).collect();
         let now =
             Basis { serial: node.serial(), renames: names.version(), sight: node.visible_drives(), counting };
@@ -91,7 +90,6 @@ impl Board {
                 self.take_outdated(
                     node,
                     names,
-                    key,
                     &changed,
                     before.sight.judged.volumes() != now.sight.judged.volumes(),
                 )
@@ -99,14 +97,14 @@ impl Board {
             None => {
                 *self = Self::default();
                 node.manifest().rolls().for_each(|(roll, _)| self.weigh(node, &now.sight, roll.roll));
-                all_shoots(node, names, key)
+                all_shoots(node, names)
             }
         };
         if !shoots.is_empty() {
             let unread = names.unread(node.manifest());
             // Sizes come from catalogs, which no record tells of.
             let is_measured = |shoot: &ShootView| {
-                key.is_none()
+                !node.can_read()
                     || shoot.rolls.iter().all(|roll| {
                         node.manifest().body(&roll.roll).is_some_and(|said| names.is_exact(said))
                             && !unread.contains_key(&roll.roll)
@@ -135,14 +133,13 @@ impl Board {
         &mut self,
         node: &Node,
         names: &Names,
-        key: Option<&ReadingKey>,
         changed: &BTreeSet<RollId>,
         has_other_room: bool,
     ) -> Vec<ShootView> {
         let manifest = node.manifest();
         let shown =
             changed.iter().filter_map(|roll| manifest.body(roll)).filter(|roll| manifest.is_shown(roll));
-        let touched = shoots_among(node, names, key, shown);
+        let touched = shoots_among(node, names, shown);
         let (keys, mut ids): (BTreeSet<Key>, BTreeSet<ShootId>) =
             (touched.iter().map(key_of).collect(), touched.into_iter().flat_map(|shoot| shoot.ids).collect());
         let is_outdated = |key: &Key, row: &mut Row| {
@@ -159,7 +156,7 @@ impl Board {
         let mut rolls: Vec<_> =
             ids.iter().flat_map(|id| manifest.rolls_of(*id)).filter(|roll| manifest.is_shown(roll)).collect();
         rolls.sort_by_key(|roll| roll.roll);
-        shoots_among(node, names, key, rolls.into_iter())
+        shoots_among(node, names, rolls.into_iter())
     }
 
     pub fn rows(&self) -> impl Iterator<Item = &Row> {
@@ -285,9 +282,9 @@ impl Row {
 /// Builds for tests hold every answer against one from scratch, which shows any change that the core did not mark.
 #[cfg(debug_assertions)]
 impl Board {
-    pub fn assert_current(&self, node: &Node, names: &Names, key: Option<&ReadingKey>) {
+    pub fn assert_current(&self, node: &Node, names: &Names) {
         let mut fresh = Self::default();
-        fresh.update(node, names, key);
+        fresh.update(node, names);
         // Sizes may be measured between the two.
         let told = |board: &Self| {
             Vec::from_iter(board.rows().map(|row| {

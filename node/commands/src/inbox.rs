@@ -91,8 +91,7 @@ async fn ask<T: Send + 'static>(
     question: impl FnOnce(&Node, Vec<ShootView>) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let reader = Arc::clone(engine);
-    let asked =
-        engine.core.ask(move |node| question(node, inbox(node, &reader.names, reader.reading_key.as_ref())));
+    let asked = engine.core.ask(move |node| question(node, inbox(node, &reader.names)));
     Ok(asked.await?)
 }
 

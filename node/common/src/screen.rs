@@ -31,6 +31,9 @@ struct Escaped;
 
 impl Formatter for Escaped {
     fn write_string_fragment<W: ?Sized + Write>(&mut self, writer: &mut W, text: &str) -> io::Result<()> {
+        if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+            return writer.write_all(text.as_bytes());
+        }
         let mut seen = 0;
         for (at, unseen) in text.match_indices(is_unseen) {
             writer.write_all(&text.as_bytes()[seen..at])?;

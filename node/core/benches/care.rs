@@ -92,7 +92,7 @@ impl Library {
             inbox: 0,
             waits: 0,
         };
-        self.say(node, Body::Volume(info))
+        self.say(node, Body::from(info))
     }
 
     fn found(nodes: u8, volumes_each: u8) -> Self {

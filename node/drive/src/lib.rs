@@ -12,7 +12,8 @@ pub mod folder;
 mod groups;
 pub mod volumes;
 
-pub use crate::bao::stream::{check_proof, verify_stream};
+pub use crate::bao::pieces::pieces;
+pub use crate::bao::stream::{check_proof, stream_len, verify_stream};
 pub use crate::error::{DriveError, Unavailable};
 pub use crate::folder::condition::Reconciled;
 pub use crate::folder::durable::{LedgerRow, ShardDraft};

@@ -1,25 +1,20 @@
-//! Names of shoots and sizes of files, which records do not tell. Names are opened once and remembered, because opening one costs a key exchange.
+//! New names of shoots and sizes of files, which records do not tell.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use safelight_core::manifest::Manifest;
-use safelight_core::seal::{ReadingKey, open_text};
-use safelight_proto::id::{Hash, LibraryId, RollId, ShootId};
+use safelight_core::node::Node;
+use safelight_proto::id::{Hash, RollId, ShootId};
 use safelight_proto::journal::{Item, is_journal};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::padded;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
-/// Purpose label under which shoot names are sealed.
-pub const SHOOT_NAME: &str = "shoot name";
-
-/// Names of shoots and sizes of files, which records do not tell, opened once.
 #[derive(Debug, Default)]
 pub struct Names {
-    names: Mutex<HashMap<RollId, Option<String>>>,
     /// What the journal says, which goes before what rolls say.
     renamed: Mutex<BTreeMap<ShootId, Renamed>>,
     renames: AtomicU64,
@@ -92,26 +87,28 @@ impl Names {
     }
 
     /// The name of the shoot that `roll` belongs to, where this node can read it.
-    pub fn of(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>) -> Option<String> {
-        let key = key.filter(|_| !is_journal(roll.shoot))?;
-        if let Some(renamed) = self.renamed.lock().get(&roll.shoot) {
-            return Some(renamed.name.clone());
-        }
-        let mut names = self.names.lock();
-        names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll)).clone()
+    pub fn of(&self, node: &Node, roll: &Roll) -> Option<String> {
+        self.with_name(node, roll, str::to_owned)
     }
 
     /// Whether `roll` belongs to the shoot of this [normal name](normal_name).
-    pub fn is_named(&self, library: LibraryId, roll: &Roll, key: Option<&ReadingKey>, name: &str) -> bool {
-        let Some(key) = key.filter(|_| !is_journal(roll.shoot)) else { return false };
-        if let Some(renamed) = self.renamed.lock().get(&roll.shoot) {
-            return renamed.name == name;
-        }
-        let mut names = self.names.lock();
-        let own = names.entry(roll.roll).or_insert_with(|| open_name(key, library, roll));
+    pub fn is_named(&self, node: &Node, roll: &Roll, name: &str) -> bool {
         // Few names need to be made normal first.
         let is_normal = |own: &str| own.is_ascii() && own.trim().len() == own.len();
-        own.as_deref().is_some_and(|own| own == name || !is_normal(own) && normal_name(own) == name)
+        self.with_name(node, roll, |own| own == name || !is_normal(own) && normal_name(own) == name)
+            == Some(true)
+    }
+
+    fn with_name<T>(&self, node: &Node, roll: &Roll, read: impl FnOnce(&str) -> T) -> Option<T> {
+        if is_journal(roll.shoot) || !node.can_read() {
+            return None;
+        }
+        let renamed = self.renamed.lock();
+        renamed
+            .get(&roll.shoot)
+            .map(|new| new.name.as_str())
+            .or_else(|| node.shoot_name(&roll.roll))
+            .map(read)
     }
 
     /// Bytes of the files that `roll` does not show, as far as its catalog was read.
@@ -133,10 +130,6 @@ impl Names {
     pub fn read(&self, roll: RollId, mark: Hash, bytes: u64) {
         self.hidden.lock().insert(roll, (mark, bytes));
     }
-}
-
-fn open_name(key: &ReadingKey, library: LibraryId, roll: &Roll) -> Option<String> {
-    open_text(key, library, SHOOT_NAME, &roll.shoot_name).ok()
 }
 
 /// Normalizes a name for comparison: NFC, trimmed.

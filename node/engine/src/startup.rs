@@ -200,7 +200,7 @@ impl Loaded {
 
     fn read(dir: PathBuf, database: &Path, catalogs: &Path) -> Result<Self, StartError> {
         let store = Arc::new(Store::open(database)?);
-        if let Err(error) = store.shrink() {
+        if let Err(error) = store.shrink_if_changed() {
             tracing::debug!(%error, "the database stays as large as it is");
         }
         let identity = store.identity()?;

@@ -8,7 +8,6 @@ use safelight_core::event::Event;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{RollView, library_verdict};
-use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, Renamed, normal_name};
 use safelight_engine::resolve::NameError;
@@ -119,32 +118,22 @@ pub struct ShootView {
 }
 
 /// All shoots with files to show, by name; on a node that cannot read, by id.
-pub fn all_shoots(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Vec<ShootView> {
-    shoots_of(node, names, key, |roll| node.manifest().is_shown(roll))
+pub fn all_shoots(node: &Node, names: &Names) -> Vec<ShootView> {
+    shoots_of(node, names, |roll| node.manifest().is_shown(roll))
 }
 
 /// All shoots of the rolls that are `wanted`.
-pub fn shoots_of(
-    node: &Node,
-    names: &Names,
-    key: Option<&ReadingKey>,
-    wanted: impl Fn(&Roll) -> bool,
-) -> Vec<ShootView> {
-    shoots_among(node, names, key, node.manifest().rolls().map(|(roll, _)| roll).filter(|roll| wanted(roll)))
+pub fn shoots_of(node: &Node, names: &Names, wanted: impl Fn(&Roll) -> bool) -> Vec<ShootView> {
+    shoots_among(node, names, node.manifest().rolls().map(|(roll, _)| roll).filter(|roll| wanted(roll)))
 }
 
 /// The shoots that these rolls make, which are sorted by id.
-pub fn shoots_among<'a>(
-    node: &Node,
-    names: &Names,
-    key: Option<&ReadingKey>,
-    rolls: impl Iterator<Item = &'a Roll>,
-) -> Vec<ShootView> {
+pub fn shoots_among<'a>(node: &Node, names: &Names, rolls: impl Iterator<Item = &'a Roll>) -> Vec<ShootView> {
     let manifest = node.manifest();
     let mut by_id: BTreeMap<ShootId, (Option<String>, Vec<Roll>)> = BTreeMap::new();
     for roll in rolls.filter(|roll| !is_journal(roll.shoot)) {
         let slot = by_id.entry(roll.shoot).or_default();
-        slot.0 = slot.0.take().or_else(|| names.of(manifest.library(), roll, key));
+        slot.0 = slot.0.take().or_else(|| names.of(node, roll));
         slot.1.push(Roll { bytes: names.bytes(roll), ..roll.clone() });
     }
     let mut by_name: BTreeMap<(Option<String>, Option<ShootId>), ShootView> = BTreeMap::new();
@@ -182,9 +171,9 @@ pub fn rolls_named<'a>(
     engine: &'a Engine,
     name: &str,
 ) -> impl Iterator<Item = &'a Roll> + use<'a> {
-    let (manifest, key, name) = (node.manifest(), engine.reading_key.as_ref(), normal_name(name));
-    let rolls = manifest.rolls().map(|(roll, _)| roll);
-    rolls.filter(move |roll| engine.names.is_named(manifest.library(), roll, key, &name))
+    let name = normal_name(name);
+    let rolls = node.manifest().rolls().map(|(roll, _)| roll);
+    rolls.filter(move |roll| engine.names.is_named(node, roll, &name))
 }
 
 /// The ids of the shoot of this name: several, where nodes met it apart.
@@ -329,7 +318,7 @@ pub async fn shoot_of(engine: &Arc<Engine>, text: String) -> Result<ShootView, F
 /// Asks the core for [`all_shoots`].
 pub async fn list_shoots(engine: &Arc<Engine>) -> Result<Vec<ShootView>, Failure> {
     let asked = Arc::clone(engine);
-    Ok(engine.core.ask(move |node| all_shoots(node, &asked.names, asked.reading_key.as_ref())).await?)
+    Ok(engine.core.ask(move |node| all_shoots(node, &asked.names)).await?)
 }
 
 /// The shoot of this very name. Costs far less than all of them.
@@ -338,7 +327,7 @@ pub async fn shoot_called(engine: &Arc<Engine>, name: &str) -> Result<Option<Sho
     let found = engine.core.ask(move |node| {
         let ids = ids_named(node, &asked, &name);
         let is_its = |roll: &Roll| ids.contains(&roll.shoot) && node.manifest().is_shown(roll);
-        shoot_named(&shoots_of(node, &asked.names, asked.reading_key.as_ref(), is_its), &name).cloned()
+        shoot_named(&shoots_of(node, &asked.names, is_its), &name).cloned()
     });
     Ok(found.await?)
 }
@@ -357,10 +346,10 @@ pub fn title(shoot: &ShootView) -> String {
 }
 
 /// The library's verdict alone.
-pub fn overall_verdict(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Verdict {
+pub fn overall_verdict(node: &Node, names: &Names) -> Verdict {
     let sight = node.visible_drives();
     let verdicts =
-        all_shoots(node, names, key).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
+        all_shoots(node, names).into_iter().map(|shoot| shoot.find(node, &sight).judgement.verdict);
     library_verdict(verdicts).into()
 }
 

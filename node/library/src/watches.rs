@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -140,6 +140,8 @@ pub struct Watches {
     pub(crate) hurry: watch::Sender<()>,
     /// The folders that have such edits.
     pub(crate) gathering: watch::Sender<BTreeSet<PathBuf>>,
+    /// What was gathered before the last stop and cannot be read.
+    pub(crate) unreadable_saves: Mutex<BTreeSet<PathBuf>>,
 }
 
 impl Watches {
@@ -180,6 +182,7 @@ impl Watches {
             warnings.extend(course.notes.iter().cloned().map(Advice::from));
             warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
         }
+        warnings.extend(self.unreadable_saves.lock().iter().map(|path| unreadable_save(path)));
         warnings
     }
 
@@ -188,6 +191,14 @@ impl Watches {
         let course = courses.entry(subject).or_default();
         *course = WatchState { taken: course.taken + news.taken, ..news };
     }
+}
+
+fn unreadable_save(path: &Path) -> Advice {
+    format!(
+        "an edit that waited on this computer cannot be read. Your files are backed up as they are now, but an earlier version of one may be missing. Check this computer's disk, then delete {} and restart Safelight",
+        path.display()
+    )
+    .into()
 }
 
 /// The question for the owner after many files have gone from the working folder.

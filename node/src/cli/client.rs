@@ -85,7 +85,7 @@ impl Client {
                 Ok(_) => {}
                 Err(error) => return Err(self.silent(&error.to_string())),
             }
-            let line = match serde_json::from_str(&text) {
+            let line = match Line::decode(&text) {
                 Ok(line) => line,
                 // The last line of a node that was killed while it wrote.
                 Err(_) if !text.ends_with('\n') => return Err(self.silent("the answer broke off")),

@@ -18,9 +18,9 @@ pub enum Body {
     /// A studio node may admit vaults.
     Delegate(Delegate),
     /// A node tells its name and addresses.
-    Node(NodeInfo),
+    Node(Box<NodeInfo>),
     /// A node tells of one of its volumes.
-    Volume(VolumeInfo),
+    Volume(Box<VolumeInfo>),
     /// A batch of files was sealed.
     Roll(Box<Roll>),
     /// A roll was erasure-coded.
@@ -157,6 +157,18 @@ pub struct VolumeInfo {
     pub inbox: u64,
     /// Bytes on it that are not asked for there any more, and stay until its owner agrees.
     pub waits: u64,
+}
+
+impl From<NodeInfo> for Body {
+    fn from(info: NodeInfo) -> Self {
+        Self::Node(Box::new(info))
+    }
+}
+
+impl From<VolumeInfo> for Body {
+    fn from(info: VolumeInfo) -> Self {
+        Self::Volume(Box::new(info))
+    }
 }
 
 impl From<Roll> for Body {

@@ -89,8 +89,8 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
             site: Site::new(&b.site).ok_or(RecordError::Bounds("site"))?,
         }),
         Wire::Delegate(b) => Body::Delegate(Delegate { node: NodeId::from_slice(&b.node)? }),
-        Wire::Node(b) => Body::Node(node::from_schema(b)?),
-        Wire::Volume(b) => Body::Volume(volume_from_schema(b)?),
+        Wire::Node(b) => Body::from(node::from_schema(b)?),
+        Wire::Volume(b) => Body::from(volume_from_schema(b)?),
         Wire::Roll(b) => roll_from_schema(b)?.into(),
         Wire::Coding(b) => Body::Coding(coding_from_schema(b)?),
         Wire::Layout(b) => {

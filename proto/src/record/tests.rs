@@ -36,12 +36,12 @@ fn bodies() -> Vec<Body> {
         Body::Founding(Founding { reading_public: [5; 32] }),
         Body::Admit(Admit { node, role: Role::Vault, site }),
         Body::Delegate(Delegate { node }),
-        Body::Node(NodeInfo {
+        Body::from(NodeInfo {
             name: "tom-nas".into(),
             addresses: vec!["/ip4/192.0.2.1/tcp/3210".into()],
             ..NodeInfo::default()
         }),
-        Body::Volume(drive.clone()),
+        Body::from(drive.clone()),
         Body::from(Roll {
             roll,
             shoot: ShootId([6; 16]),
@@ -79,7 +79,7 @@ fn bodies() -> Vec<Body> {
         Body::Retired(Retired { what: Leaver::Node(node), retired: true }),
         Body::Retired(Retired { what: Leaver::Volume(volume), retired: true }),
         Body::Seeding(Seeding { node, at: Site::new("studio") }),
-        Body::Volume(VolumeInfo {
+        Body::from(VolumeInfo {
             since: 1_700_000_000_000,
             absent: 1_800_000_000_000,
             refuses: 1 << 30,
@@ -126,7 +126,7 @@ fn bodies() -> Vec<Body> {
         }),
         Body::Packed(Packed { roll: RollId([16; 32]), stands: true }),
         Body::Grace(Grace { node: 3_600_000, site: 86_400_000 }),
-        Body::Node(NodeInfo {
+        Body::from(NodeInfo {
             name: "tom-nas".into(),
             addresses: vec!["/ip4/192.0.2.1/tcp/3210".into()],
             process: Some(Process {
@@ -137,8 +137,8 @@ fn bodies() -> Vec<Body> {
             }),
             ..NodeInfo::default()
         }),
-        Body::Volume(VolumeInfo { inbox: 1 << 40, waits: 1 << 20, ..drive }),
-        Body::Node(NodeInfo {
+        Body::from(VolumeInfo { inbox: 1 << 40, waits: 1 << 20, ..drive }),
+        Body::from(NodeInfo {
             name: "studio".into(),
             ways: vec![Way { target: 7, told: vec![Told { event: 8, at: 1_700_000_000_000, times: 3 }] }],
             phrase_checked: 1_700_000_000_001,

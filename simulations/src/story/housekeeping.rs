@@ -73,18 +73,8 @@ fn outdated(node: &Node, rolls: &[&Roll], thinning: &Thinning<'_>) -> Vec<RollId
     let said = |roll: &Roll| node.manifest().roll_timestamp(&roll.roll).unwrap_or_default();
     let catalog = |roll: &&Roll| {
         let details = Details { source: Some(1), is_edit: true, ..Details::default() };
-        let (path, hash) = ("edit.xmp".into(), Hash(roll.roll.0));
-        let entry = Entry {
-            path,
-            raw_path: None,
-            bytes: 0,
-            hash,
-            head: [0; 16],
-            modified_ns: None,
-            rights: None,
-            extents: Vec::new(),
-            details,
-        };
+
+        let entry = Entry { details, ..Entry::new("edit.xmp", 0, Hash(roll.roll.0)) };
         Catalog {
             shoot: roll.shoot,
             shoot_name: String::new(),

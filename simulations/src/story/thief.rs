@@ -253,11 +253,11 @@ fn of_members(node: &Node, trick: Trick, site: &Site, dice: &mut Dice) -> Vec<Bo
 fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
     if dice.chance(0.5) {
         let others = node.manifest().each_volume().filter(|(host, _)| *host != node.id());
-        return others.map(|(_, info)| Body::Volume(VolumeInfo { absent: 0, ..info.clone() })).collect();
+        return others.map(|(_, info)| Body::from(VolumeInfo { absent: 0, ..info.clone() })).collect();
     }
     let (media, away) = (*dice.pick(Media::ALL).unwrap_or(&Media::Hdd), dice.chance(0.5));
     let elsewhere = Site::new(&format!("{site} {}", dice.below(3))).expect("a name");
-    vec![Body::Volume(VolumeInfo {
+    vec![Body::from(VolumeInfo {
         volume: VolumeId(dice.bytes()),
         media,
         capacity: 1 << 44,

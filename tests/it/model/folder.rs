@@ -9,7 +9,7 @@ use crate::support::camera::{jpeg, shoot};
 use crate::support::folders::chmod;
 use crate::support::moments::{State, fire, state, studio_and_friend, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, Seeded};
+use crate::support::{Cluster, Seeded, column};
 use crate::words;
 
 const MOMENTS: u64 = 4;
@@ -67,6 +67,27 @@ fn days(cluster: &Cluster, work: &Path, seed: u64) -> Vec<(String, State)> {
     moments
 }
 
+/// Frees the working copies of every shoot, with a power cut at a drawn time, and asks for them again.
+fn free_and_bring_back(cluster: &mut Cluster, work: &Path, seed: u64) {
+    let (before, status) =
+        (state(work), cluster.until("studio", "all is safe", |status| status["verdict"] == "safe"));
+    let shoots = column(&status["shoots"], "name");
+    let cut = cluster.begin("studio", &words!["working", "free", shoots[0]]);
+    std::thread::sleep(Duration::from_millis(Seeded::new(seed).below(200)));
+    cluster.kill("studio");
+    cut.finish();
+    cluster.start("studio");
+    for shoot in &shoots {
+        cluster.until_safe("studio", shoot);
+        cluster.ask("studio", &words!["working", "free", shoot]).done();
+    }
+    assert!(state(work).len() < before.len(), "seed {seed}: nothing was freed");
+    for shoot in &shoots {
+        cluster.ask("studio", &words!["working", "restore", shoot]).done();
+    }
+    assert_eq!(state(work), before, "seed {seed}: after freeing");
+}
+
 #[test]
 fn a_folder_comes_back_as_it_was_at_every_moment() {
     let seeds = std::env::var_os("SAFELIGHT_MODEL_SEEDS").map_or(vec![5], |_| super::seeds());
@@ -74,6 +95,9 @@ fn a_folder_comes_back_as_it_was_at_every_moment() {
         let (mut cluster, work) = studio_and_friend();
         let moments = days(&cluster, &work, seed);
         cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smith wedding"]).done();
+        if seed % 2 == 1 {
+            free_and_bring_back(&mut cluster, &work, seed);
+        }
         fs::remove_dir_all(cluster.place("card")).expect("formatted");
         fire(&mut cluster, &[]);
         let again = cluster.place("again");

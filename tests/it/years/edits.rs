@@ -1,13 +1,20 @@
 //! Edits are gathered, and a version costs what changed.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
 
 use super::{brought, hashes, listed, save, stored, until};
 use crate::support::folders::not_backed_up;
 use crate::support::http::Http;
 use crate::support::moments::{state, studio_and_friend};
 use crate::support::photos::{noise, raw, write};
-use crate::support::{Cluster, eventually, tree};
+use crate::support::{Cluster, tree, warns};
 use crate::words;
 
 #[test]
@@ -58,34 +65,93 @@ fn a_version_is_lost_with_the_roll_that_it_shares() {
     assert_eq!(brought(&cluster, &words!["restore", "Job", "--latest"]), hashes([next]));
 }
 
+/// A photo of "Job" is being edited: its sidecar's last save is gathered, and another file is saved again and again.
+struct Editing {
+    sidecar: PathBuf,
+    /// The versions from before that save.
+    before: BTreeSet<String>,
+    busy: PathBuf,
+    saver: Option<(mpsc::Sender<()>, JoinHandle<()>)>,
+}
+
+impl Editing {
+    fn begin(cluster: &Cluster, work: &Path) -> Self {
+        raw(&cluster.place("card"), 3, 1, 50_000);
+        cluster.ingest("studio", &cluster.place("card"), "Job");
+        let sidecar =
+            state(work).into_keys().find(|path| path.extension().is_some_and(|ending| ending == "xmp"));
+        let sidecar = work.join(sidecar.expect("a working copy"));
+        let (before, busy) = (listed(cluster), sidecar.with_extension("txt"));
+        let ((stop, stopped), notes) = (mpsc::channel(), busy.clone());
+        let save = move || fs::write(&notes, format!("{:?}", Instant::now())).expect("saved");
+        save();
+        let saver = thread::spawn(move || {
+            while stopped.recv_timeout(Duration::from_millis(100)) == Err(RecvTimeoutError::Timeout) {
+                save();
+            }
+        });
+        fs::write(&sidecar, "brighter").expect("saved");
+        Self { sidecar, before, busy, saver: Some((stop, saver)) }
+    }
+
+    fn until_gathered(&self, cluster: &Cluster) {
+        let is_told = |status: &Value| status.to_string().contains("only on this computer");
+        assert_eq!(
+            not_backed_up(&cluster.until("studio", "the edit is gathered", is_told)),
+            ["IMG_0001.xmp"]
+        );
+        assert_eq!(listed(cluster), self.before);
+    }
+
+    fn end(&mut self) {
+        let (stop, saver) = self.saver.take().expect("it goes on");
+        drop(stop);
+        saver.join().expect("every save worked");
+        fs::remove_file(&self.busy).expect("ours");
+    }
+}
+
+#[test]
+fn gathered_edits_leave_for_who_waits_and_in_the_stated_time_though_editing_goes_on() {
+    let (cluster, work) = studio_and_friend();
+    let mut editing = Editing::begin(&cluster, &work);
+    editing.until_gathered(&cluster);
+    write(&cluster.place("other"), "IMG_2.CR3", b"another card");
+    cluster
+        .ask("studio", &words!["ingest", cluster.place("other"), "--shoot", "Other", "--wait", "safe"])
+        .done();
+    assert_eq!(listed(&cluster), &editing.before | &hashes(["brighter"]));
+
+    cluster.ask("studio", &words!["config", "edits.gather", "6s"]).done();
+    fs::write(&editing.sidecar, "darker").expect("saved");
+    until("the edit is in", || listed(&cluster).is_superset(&hashes(["darker"])));
+    editing.end();
+}
+
+#[test]
+fn a_gathered_edit_that_cannot_be_read_is_told_of() {
+    let (mut cluster, work) = studio_and_friend();
+    let mut editing = Editing::begin(&cluster, &work);
+    editing.until_gathered(&cluster);
+    cluster.kill("studio");
+    editing.end();
+    let gathered = cluster.home("studio").join("gathered");
+    tree(&gathered).keys().for_each(|file| fs::write(gathered.join(file), "").expect("damaged"));
+    cluster.start("studio");
+    cluster.until("studio", "it is told of", |status| warns(status, "an edit that waited"));
+    until("the file is in as it is", || listed(&cluster) == &editing.before | &hashes(["brighter"]));
+}
+
 #[test]
 fn gathered_edits_are_told_of_and_survive_a_power_cut_and_the_next_save() {
     let (mut cluster, work) = studio_and_friend();
-    raw(&cluster.place("card"), 3, 1, 50_000);
-    cluster.ingest("studio", &cluster.place("card"), "Job");
-    let sidecar =
-        state(&work).into_keys().find(|path| path.extension().is_some_and(|ending| ending == "xmp"));
-    let sidecar = work.join(sidecar.expect("a working copy"));
-    let (before, notes) = (listed(&cluster), sidecar.with_extension("txt"));
-
-    // While another file is being saved again and again, editing has not paused.
-    fs::write(&sidecar, "brighter").expect("saved");
-    let status = eventually(|| {
-        fs::write(&notes, format!("{:?}", std::time::Instant::now())).expect("saved");
-        let status = cluster.status("studio");
-        if status.to_string().contains("only on this computer") {
-            Ok(status)
-        } else {
-            Err(status.to_string())
-        }
-    });
-    assert_eq!(not_backed_up(&status), ["IMG_0001.xmp"]);
-    assert_eq!(listed(&cluster), before);
-
+    let mut editing = Editing::begin(&cluster, &work);
+    editing.until_gathered(&cluster);
     cluster.kill("studio");
-    fs::remove_file(notes).and_then(|()| fs::write(&sidecar, "darker again")).expect("saved");
+    editing.end();
+    fs::write(&editing.sidecar, "darker again").expect("saved");
     cluster.start("studio");
-    let all = &before | &hashes(["brighter", "darker again"]);
+    let all = &editing.before | &hashes(["brighter", "darker again"]);
     until("both edits are in", || listed(&cluster) == all);
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
     let latest = brought(&cluster, &words!["restore", "Job", "--latest", "--without", "studio"]);

@@ -4,8 +4,8 @@ use super::{brought, hashes, listed, save, until};
 use crate::deletion::{NODES, configure, shards, trash};
 use crate::support::moments::{state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, disk};
-use crate::words;
+use crate::support::{Cluster, disk, tree, warns};
+use crate::{ransomware, words};
 
 const ONLY_THE_LATEST: [&str; 7] = ["thin", "--all", "0s", "--daily", "0s", "--weekly", "0s"];
 
@@ -72,6 +72,43 @@ fn thinning_shows_its_gain_first_and_keeps_originals_and_what_links_need() {
     assert_eq!(cluster.ask("studio", &words!["thin", "--off"]).done()["is_on"], false);
     cluster.ask("studio", &words!["undelete", "Job"]).done();
     assert_eq!(brought(&cluster, &words!["restore", "Job"]), all);
+}
+
+#[test]
+fn once_chosen_thinning_goes_on_by_itself() {
+    let cluster = Cluster::easily_safe();
+    cluster.ask("studio", &words!["config", "brake", "0%"]).done();
+    assert_eq!(thin(&cluster, &["--apply"]).done()["is_on"], true);
+    ["as shot", "second", "latest"]
+        .iter()
+        .for_each(|edit| drop(save(&cluster, "IMG_1.xmp", edit.as_bytes())));
+    // It runs thirty times in a quarantine: daily, by default.
+    cluster.ask("studio", &words!["config", "quarantine", "60s"]).done();
+    until("the second is thinned out", || listed(&cluster) == hashes(["as shot", "latest"]));
+}
+
+#[test]
+fn a_pinned_moment_outlasts_thinning() {
+    let (cluster, work) = ransomware::studio(12);
+    let photo = work.join(tree(&work).into_keys().find(|path| path.extension().is_some()).expect("a photo"));
+    let edit = |text: &str| {
+        std::fs::write(photo.with_extension("xmp"), text).expect("saved");
+        let truth = state(&work);
+        (until_moment(&cluster, "studio", &work, &truth), truth)
+    };
+    let (time, pinned) = edit("before the attack");
+    ransomware::encrypt(&work, |path, _| path.to_owned());
+    cluster.until("studio", "the alarm", |status| warns(status, "ransomware"));
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    std::fs::remove_dir_all(work.join(".safelight-set-aside")).expect("deleted");
+    edit("after it");
+    edit("latest");
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    cluster.ask("studio", &words!["config", "brake", "0%"]).done();
+    assert_eq!(thin(&cluster, &["--apply"]).done()["versions"], 1);
+    let to = cluster.place("pinned");
+    cluster.ask("studio", &words!["restore", "--folder", work, "--as-of", time, "--to", to]).done();
+    assert_eq!(state(&to), pinned);
 }
 
 #[test]

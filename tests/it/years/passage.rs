@@ -36,6 +36,26 @@ fn a_film_and_an_archive_larger_than_the_laptop_flow_through_it() {
 }
 
 #[test]
+fn the_beginning_of_a_film_is_deleted_after_a_crash() {
+    let mut cluster = laptop_and_three("12MB");
+    let card = cluster.place("card");
+    let film = one(&card, "C0001.MP4", 1, 60_000_000);
+    // So slow that the film cannot get whole.
+    cluster.ask("studio", &words!["config", "limit.up", "20kB"]).done();
+    let known = cluster.status("friend")["shoots"].clone();
+    let ingest = cluster.begin("studio", &words!["ingest", card, "--shoot", "Film"]);
+    cluster.until("friend", "its beginning is recorded", |status| status["shoots"] != known);
+    cluster.kill("studio");
+    assert_ne!(ingest.finish().code, Some(0));
+
+    cluster.start("studio");
+    cluster.until("friend", "its beginning is deleted", |status| status["shoots"] == known);
+    cluster.ask("studio", &words!["config", "limit.up", "none"]).done();
+    cluster.ask("studio", &words!["ingest", card, "--shoot", "Film", "--wait", "safe"]).done();
+    assert_same(&film, &cluster.restore_all("studio", "back", &["--without", "studio"]).join("Film"));
+}
+
+#[test]
 fn waiting_ends_with_the_remedy_where_the_drives_cannot_meet_the_rule() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd"]);

@@ -34,10 +34,10 @@ pub fn status(
     local: &Local,
     shoots: Shoots,
 ) -> Result<StatusDoc, Failure> {
-    let (names, key) = (&engine.names, engine.reading_key.as_ref());
-    let sight = board.update(node, names, key);
+    let names = &engine.names;
+    let sight = board.update(node, names);
     #[cfg(debug_assertions)]
-    board.assert_current(node, names, key);
+    board.assert_current(node, names);
     if !matches!(shoots, Shoots::None) {
         board.find_remedies(node, &sight);
     }
@@ -45,7 +45,7 @@ pub fn status(
         Shoots::All => board.rows().collect(),
         Shoots::None => Vec::new(),
         Shoots::Named(text, reporter) => {
-            let shoot = guess_shoot(&all_shoots(node, names, key), &text)?;
+            let shoot = guess_shoot(&all_shoots(node, names), &text)?;
             report_guess(&shoot, &text, &reporter);
             board.row(&shoot).into_iter().collect()
         }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use safelight_common::units::{self, format_time};
 use safelight_common::{Advice, Step, advice};
 use safelight_core::node::{Backlog, Node};
-use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;
 use safelight_library::shoots::{ShootView, shoots_of};
 use safelight_proto::id::NodeId;
@@ -44,10 +43,10 @@ pub struct ParcelDoc {
 }
 
 /// The shoots that vaults took something into, each with the rolls of it that no studio has accepted.
-pub fn inbox(node: &Node, names: &Names, key: Option<&ReadingKey>) -> Vec<ShootView> {
+pub fn inbox(node: &Node, names: &Names) -> Vec<ShootView> {
     let manifest = node.manifest();
     let waits = |roll: &Roll| manifest.is_shown(roll) && manifest.unaccepted_from(&roll.roll).is_some();
-    shoots_of(node, names, key, waits)
+    shoots_of(node, names, waits)
 }
 
 /// Describes parcels: a line for each shoot and vault, the latest first.

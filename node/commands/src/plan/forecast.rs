@@ -8,7 +8,6 @@ use safelight_core::place::{
     self, LossRates, Risks, RollView, Topology, VolumeView, can_meet, evaluate, judge_at_rest, remedy,
 };
 use safelight_core::repair::Loss;
-use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;
 use safelight_library::remedy::advise;
 use safelight_library::risk::{self, PlanRiskDoc, RiskDoc};
@@ -20,18 +19,11 @@ use super::document::{LowestDoc, PlanDoc, PlanShootDoc, PlanVolumeDoc, Unhealabl
 use crate::overview::links::{Speeds, days, links};
 
 /// `plan`: what comes of `what`, which is called `event`.
-pub fn plan(
-    node: &Node,
-    names: &Names,
-    key: Option<&ReadingKey>,
-    speeds: &Speeds,
-    event: &str,
-    what: &WhatIf,
-) -> PlanDoc {
+pub fn plan(node: &Node, names: &Names, speeds: &Speeds, event: &str, what: &WhatIf) -> PlanDoc {
     let (now, forecast) = (node.topology(), node.forecast(what));
     let gone = |view: &&VolumeView| what.lost.contains(&view.id) || what.leaving.contains(&view.id);
     let about = now.volumes().iter().filter(gone).chain(&what.added);
-    let (shoots, risk) = shoot_documents(node, &all_shoots(node, names, key), &now, &forecast);
+    let (shoots, risk) = shoot_documents(node, &all_shoots(node, names), &now, &forecast);
     let worst = |of: fn(&PlanShootDoc) -> Verdict| shoots.iter().map(of).max().unwrap_or(Verdict::Safe);
     let links = links(node, &what.added, speeds, &forecast.loads);
     let safe = shoots.iter().all(|shoot| shoot.after == Verdict::Safe);

@@ -66,8 +66,8 @@ impl Action for Plan {
                     ("retire", WhatIf { leaving: volumes_of(node, &here, target)?, ..WhatIf::default() })
                 }
             };
-            let (names, key) = (&worker.names, worker.reading_key.as_ref());
-            Ok::<_, Failure>(forecast::plan(node, names, key, &speeds, word, &what))
+            let names = &worker.names;
+            Ok::<_, Failure>(forecast::plan(node, names, &speeds, word, &what))
         });
         Ok(Outcome::done(answer.await??))
     }

@@ -70,7 +70,7 @@ impl Action for Remove {
         let described = app.core.ask(move |node| {
             let strangers = strangers_of(node, &id, &strangers)?;
             let confirmed = Confirmed { strangers, deletions: keep_deleted };
-            let shoots = all_shoots(node, &reader.names, reader.reading_key.as_ref());
+            let shoots = all_shoots(node, &reader.names);
             describe(node, &id, role, &confirmed, &shoots, &here).map(|document| (document, confirmed))
         });
         let (mut document, confirmed) = described.await??;

@@ -143,17 +143,7 @@ mod tests {
     }
 
     fn catalog(paths: &[&str]) -> Catalog {
-        let entry = |path: &&str| Entry {
-            path: (*path).into(),
-            raw_path: None,
-            bytes: 10,
-            hash: Hash([0; 32]),
-            modified_ns: None,
-            rights: None,
-            head: [0; 16],
-            details: Default::default(),
-            extents: vec![],
-        };
+        let entry = |path: &&str| Entry::new(*path, 10, Hash([0; 32]));
         let entries = paths.iter().map(entry).collect();
         Catalog {
             shoot: ShootId([1; 16]),

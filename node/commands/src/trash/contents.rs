@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_common::Step;
 use safelight_common::units::format_time;
 use safelight_core::node::{Node, Sparse};
-use safelight_core::seal::ReadingKey;
 use safelight_engine::names::Names;
 use safelight_library::shoots::{ShootView, shoots_of};
 use safelight_proto::catalog::Catalog;
@@ -34,12 +33,7 @@ pub struct PartlyDeleted {
 }
 
 /// Lists the trash that still takes room anywhere, without the files that were only `moved`.
-pub fn contents(
-    node: &Node,
-    names: &Names,
-    key: Option<&ReadingKey>,
-    moved: &BTreeMap<RollId, BTreeSet<u32>>,
-) -> TrashContents {
+pub fn contents(node: &Node, names: &Names, moved: &BTreeMap<RollId, BTreeSet<u32>>) -> TrashContents {
     let manifest = node.manifest();
     let packed = |roll: &Roll| manifest.relative(&roll.roll).is_some_and(|r| !r.elsewhere.is_empty());
     let joined = manifest.joined_away();
@@ -53,7 +47,7 @@ pub fn contents(
         let wanted = move |roll: &Roll| {
             gone(roll) && !packed(roll) && !was_moved(roll) && node.is_dead(&roll.roll) == dead
         };
-        shoots_of(node, names, key, wanted).into_iter().map(|shoot| deleted(node, &shoot))
+        shoots_of(node, names, wanted).into_iter().map(|shoot| deleted(node, &shoot))
     };
     let hidden = manifest.partly_hidden();
     let partly = |roll: &Roll| {
@@ -62,7 +56,7 @@ pub fn contents(
         some || (packed(roll) && gone(roll))
     };
     let (sparse, referred) = (node.sparse(), manifest.referred());
-    let partly = shoots_of(node, names, key, partly).into_iter().flat_map(|shoot| {
+    let partly = shoots_of(node, names, partly).into_iter().flat_map(|shoot| {
         let of = |roll: &Roll| {
             let alone = ShootView { rolls: vec![roll.clone()], ..shoot.clone() };
             let mut like = deleted(node, &alone);

@@ -39,7 +39,7 @@ impl Action for ListTrash {
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TrashDoc>, Failure> {
         let (reader, moved) = (Arc::clone(&app.engine), moved::moved(&app.engine).await?);
         let told = app.core.ask(move |node| {
-            let contents = contents::contents(node, &reader.names, reader.reading_key.as_ref(), &moved);
+            let contents = contents::contents(node, &reader.names, &moved);
             (contents, node.settings().quarantine / 1000, node.braked().is_some())
         });
         let (TrashContents { mut whole, partly }, quarantine_seconds, braked) = told.await?;
@@ -54,9 +54,7 @@ impl Action for ListTrash {
 async fn named(engine: &Arc<Engine>, rolls: &[Roll]) -> Result<BTreeMap<RollId, Catalog>, Failure> {
     let (reader, ids) =
         (Arc::clone(engine), rolls.iter().map(|roll| roll.roll).collect::<BTreeSet<RollId>>());
-    let shoots = engine.core.ask(move |node| {
-        shoots_of(node, &reader.names, reader.reading_key.as_ref(), |roll| ids.contains(&roll.roll))
-    });
+    let shoots = engine.core.ask(move |node| shoots_of(node, &reader.names, |roll| ids.contains(&roll.roll)));
     let mut named = BTreeMap::new();
     for shoot in shoots.await? {
         let listing = Listing::of(engine, &shoot, local_catalogs(engine, &shoot.rolls).await?).await?;

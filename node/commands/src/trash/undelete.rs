@@ -44,9 +44,7 @@ impl Action for Undelete {
         let is_named = !paths.is_empty();
         let asked = engine.core.ask(move |node| {
             let joined = node.manifest().joined_away();
-            let all = shoots_of(node, &reader.names, reader.reading_key.as_ref(), |roll| {
-                !joined.contains(&roll.roll)
-            });
+            let all = shoots_of(node, &reader.names, |roll| !joined.contains(&roll.roll));
             let mut found = find_shoot(&all, &shoot)?;
             found.deleted.retain(|roll, places| {
                 places.retain(|place| is_named || !is_among(&moved, roll, *place));

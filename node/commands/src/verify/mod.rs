@@ -288,7 +288,7 @@ async fn document(
         let repaired = asked.iter().filter(|(_, shard)| stands(node, shard) == Some(true)).count();
         let missing = node.wants().filter(|want| volumes.contains(&want.volume)).count();
         let awaited = if missing > 0 { awaited(node) } else { Vec::new() };
-        let verdict = shoots::overall_verdict(node, &worker.names, worker.reading_key.as_ref());
+        let verdict = shoots::overall_verdict(node, &worker.names);
         (repaired as u64, missing as u64, awaited, verdict)
     });
     let (repaired, missing, awaited, verdict) = told.await?;

@@ -24,17 +24,7 @@ fn entry(path: &str, content: &str, source: Option<u64>) -> Entry {
     let taken = second.map(|second| Taken { clock_ms: second * 1000, ..Taken::default() });
     let details = Details { taken, source, client: content.into(), ..Details::default() };
     let (bytes, hash) = (content.len() as u64, Hash::of(content.as_bytes()));
-    Entry {
-        path: path.into(),
-        raw_path: None,
-        bytes,
-        hash,
-        head: [0; 16],
-        modified_ns: None,
-        rights: None,
-        extents: vec![],
-        details,
-    }
+    Entry { details, ..Entry::new(path, bytes, hash) }
 }
 
 struct Parent(Hash);

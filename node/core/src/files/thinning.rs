@@ -90,17 +90,7 @@ mod tests {
         let catalog = |(hour, is_edit): &(u64, bool)| {
             let details = Details { source: Some(1), is_edit: *is_edit, ..Details::default() };
             let hash = Hash::of(&hour.to_le_bytes());
-            let entry = Entry {
-                path: name.into(),
-                raw_path: None,
-                bytes: 0,
-                hash,
-                head: [0; 16],
-                modified_ns: None,
-                rights: None,
-                extents: Vec::new(),
-                details,
-            };
+            let entry = Entry { details, ..Entry::new(name, 0, hash) };
             Catalog {
                 shoot: ShootId([1; 16]),
                 shoot_name: String::new(),

@@ -15,7 +15,7 @@ impl Manifest {
     pub fn claimed_volumes(&self) -> impl Iterator<Item = (NodeId, &VolumeInfo)> {
         let said = self.range(Key::Volume(LOW_VOLUME, LOW_NODE)..=Key::Volume(HIGH_VOLUME, HIGH_NODE));
         said.filter_map(|(_, entry)| match &entry.body {
-            Body::Volume(info) => Some((entry.author, info)),
+            Body::Volume(info) => Some((entry.author, &**info)),
             _ => None,
         })
     }

@@ -104,7 +104,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         waits: 0,
     };
     let mut records = membership();
-    records.extend([say(2, 5, Body::Volume(info)), say(2, 6, holding(0)), say(1, 7, holding(1))]);
+    records.extend([say(2, 5, Body::from(info)), say(2, 6, holding(0)), say(1, 7, holding(1))]);
     let manifest = merged(records);
     assert_eq!(manifest.holdings(&roll)[&coding][&volume], BTreeSet::from([0]));
     assert!(!manifest.believed(&roll, &volume), "a vault is not believed before an audit");
@@ -343,7 +343,7 @@ fn a_studios_word_counts_again_when_a_later_one_goes_with_its_author() {
 /// Records that compete for few keys, by members and strangers, before and after each other.
 fn any_record() -> impl Strategy<Value = Record> {
     let body = prop_oneof![
-        "[a-c]".prop_map(|name| Body::Node(NodeInfo { name, addresses: vec![], ..NodeInfo::default() })),
+        "[a-c]".prop_map(|name| Body::from(NodeInfo { name, addresses: vec![], ..NodeInfo::default() })),
         (1u8..=3)
             .prop_map(|c| Body::Rule(RuleInfo { shoot: None, rule: Rule { copies: c, ..Rule::default() } })),
         (0u8..2, 0u8..3).prop_map(|(r, v)| Body::Layout(Layout {

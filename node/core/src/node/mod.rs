@@ -239,7 +239,7 @@ impl Router {
     /// Has every duty review the dirty rolls. Waits for the first tick: until then each volume that opens dirties them all.
     fn review(&mut self, state: &mut Writer) {
         if !self.started {
-            return;
+            return state.open_names();
         }
         state.forget_copies();
         while let Some(roll) = state.next_dirty_roll() {

@@ -117,6 +117,16 @@ impl State {
         self.local.id
     }
 
+    /// What `roll` calls its shoot, if this node can read that.
+    pub fn shoot_name(&self, roll: &RollId) -> Option<&str> {
+        self.derived.shoot_names.said.get(roll)?.as_deref()
+    }
+
+    /// Whether this node has the reading key.
+    pub fn can_read(&self) -> bool {
+        self.reading_key().is_some()
+    }
+
     /// The merged records.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest

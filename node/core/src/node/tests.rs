@@ -267,7 +267,7 @@ fn founding(studio: u8) -> Vec<Record> {
 /// Node `n` says that its volume `v` is away since `absent`.
 fn unplug(world: &mut World, n: u8, v: u8, media: Media, absent: u64) {
     let Body::Volume(info) = volume_info(v, media) else { unreachable!("a volume") };
-    world.tell(n, Event::Say(vec![Body::Volume(VolumeInfo { absent, ..info })]));
+    world.tell(n, Event::Say(vec![Body::from(VolumeInfo { absent, ..*info })]));
 }
 
 fn invite() -> Event {
@@ -651,7 +651,7 @@ fn forged_gossip_is_blamed_on_its_sender() {
 fn a_restart_goes_on_where_it_was() {
     let mut world = three_sites();
     ingested(&mut world, 1, 70, 1);
-    let told = Body::Node(NodeInfo { name: "one".into(), addresses: vec![], ..NodeInfo::default() });
+    let told = Body::from(NodeInfo { name: "one".into(), addresses: vec![], ..NodeInfo::default() });
     world.tell(1, Event::Say(vec![told.clone()]));
     let before = world.node(1).manifest().ids().clone();
     world.restart(1);

@@ -24,6 +24,9 @@ const TEXT_GRAIN: usize = 64;
 /// Longest text that [`seal_text`] takes, in bytes.
 pub const TEXT_MAX: usize = 4096;
 
+/// The purpose that shoot names are sealed for.
+pub const SHOOT_NAME: &str = "shoot name";
+
 const ROLL_KEY: &[u8] = b"safelight roll key v1";
 const TEXT: &[u8] = b"safelight text v1";
 

@@ -77,6 +77,8 @@ impl Ids {
         self.len += 1;
         if chunk.ids.len() > CHUNK {
             let upper = Chunk::of(chunk.ids.split_off(CHUNK / 2));
+            // New records come last, so the lower half mostly stays as it is.
+            chunk.ids.shrink_to_fit();
             chunk.sum = chunk.ids.iter().map(|(_, id)| id).sum();
             self.chunks.insert(at + 1, Arc::new(upper));
         }

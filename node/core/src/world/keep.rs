@@ -85,7 +85,7 @@ impl<O: Observer> World<O> {
         let travels = self.drives.get(&volume).is_some_and(|drive| drive.at.is_none() && !drive.dead);
         let site = info.site.clone().filter(|_| travels);
         let absent = self.machines[machine].clocks(self.now).wall.max(1);
-        let body = Body::Volume(VolumeInfo { absent, site, ..info.clone() });
+        let body = Body::from(VolumeInfo { absent, site, ..info.clone() });
         self.hear(machine, Event::Say(vec![body]));
     }
 
@@ -93,13 +93,13 @@ impl<O: Observer> World<O> {
     fn tell_volume(&mut self, machine: usize, volume: VolumeId) {
         let (Some(drive), Some(node)) = (self.drives.get(&volume), self.node(machine)) else { return };
         let info = info_of(drive, node.refuses(&volume));
-        let body = Body::Volume(info.clone());
+        let body = Body::from(info.clone());
         let said = node.manifest().get(&body.key(node.id())).map(|entry| &entry.body);
         let news = match said {
             Some(Body::Volume(said)) => {
                 let moved = said.free.abs_diff(info.free) > info.capacity / ROOM_CHANGE;
                 let emptied = (said.free == 0) != (info.free == 0);
-                moved || emptied || VolumeInfo { free: said.free, ..info } != *said
+                moved || emptied || VolumeInfo { free: said.free, ..info } != **said
             }
             _ => true,
         };

@@ -1,5 +1,6 @@
 //! Verified streaming: BLAKE3 trees of shards, and ranges sent with their proofs.
 
+pub(crate) mod pieces;
 pub(crate) mod stream;
 pub(crate) mod tree;
 

@@ -6,28 +6,22 @@
 //! process. A group that a power cut took is simply missing again.
 
 use std::fs::File;
-use std::io::Read;
+
 use std::ops::Range;
 use std::sync::Arc;
 use std::{fs, io};
 
-use bytes::{Buf, Bytes, BytesMut};
 use safelight_platform::fs::direct::{BLOCK, Block, bypass_cache, write_at};
 use safelight_proto::id::Hash;
-use tokio::io::{AsyncRead, AsyncReadExt};
-use tokio::sync::mpsc;
+use tokio::io::AsyncRead;
 
 use super::durable::{Durable, Reservation, Sealed};
 use super::volume::{FsVolume, Inner};
+use crate::bao::pieces::{Pieces, pieces};
 use crate::bao::stream::{Broken, Piece, decode, stream_len};
 use crate::bao::tree::Tree;
 use crate::error::{DriveError, Result};
 use crate::groups::{GROUP, Groups};
-
-/// Bytes read from a peer at a time.
-const PIECE: usize = 64 * 1024;
-/// Pieces that wait between the network and the disk.
-const WAITING: usize = 16;
 
 /// Outcome of receiving a stream.
 #[derive(Debug, PartialEq, Eq)]
@@ -71,16 +65,9 @@ impl FsVolume {
             return Err(DriveError::Refused("no group of the shard was asked for"));
         }
         let partial = self.partial(hash, len).await?;
-        let (pieces, waiting) = mpsc::channel(WAITING);
-        let left = stream_len(len, &groups);
-        let pieces_come = Pieces { waiting, piece: Bytes::new() };
-        let job = self.0.work(move |_| Ok(partial.take_in(&groups, pieces_come)));
-        let closing = self.0.closing.clone();
-        let pumping = async {
-            let pumped = closing.run_until_cancelled(pump(reader, left, pieces)).await;
-            pumped.unwrap_or_else(|| Err(io::Error::other("the volume is being closed")))
-        };
-        let (job, pumped) = tokio::join!(job, pumping);
+        let (pieces, pump) = pieces(reader, stream_len(len, &groups));
+        let job = self.0.work(move |_| Ok(partial.take_in(&groups, pieces)));
+        let (job, pumped) = tokio::join!(job, self.0.closing.run_until_cancelled(pump));
         let (partial, taken) = job?;
         match taken {
             Ok(()) => {}
@@ -89,7 +76,7 @@ impl FsVolume {
                 return Err(self.explain(DriveError::io(&self.0.folders.partial(hash), error)).await);
             }
             Err(Broken::Cut(error)) => {
-                let why = pumped.err().unwrap_or(error).to_string();
+                let why = pumped.map_or("the volume is being closed".into(), |()| error.to_string());
                 return Err(DriveError::Cut { hash, why });
             }
         }
@@ -275,53 +262,6 @@ impl<'a> Run<'a> {
         self.len = 0;
         Ok(written)
     }
-}
-
-/// The reading end of a stream whose pieces come from the network's side.
-struct Pieces {
-    waiting: mpsc::Receiver<Bytes>,
-    piece: Bytes,
-}
-
-impl Read for Pieces {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        while self.piece.is_empty() {
-            match self.waiting.blocking_recv() {
-                Some(piece) => self.piece = piece,
-                None => return Ok(0),
-            }
-        }
-        let n = out.len().min(self.piece.len());
-        self.piece.copy_to_slice(&mut out[..n]);
-        Ok(n)
-    }
-}
-
-/// Reads exactly `left` bytes and hands them to the disk's side, until one of the two ends.
-async fn pump(
-    reader: &mut (dyn AsyncRead + Send + Unpin),
-    mut left: u64,
-    pieces: mpsc::Sender<Bytes>,
-) -> io::Result<()> {
-    while left > 0 {
-        // The network gives 16 KiB or less at a time. Full pieces wake the disk's thread less often.
-        let mut piece = BytesMut::with_capacity(PIECE);
-        let mut rest = (&mut *reader).take(left.min(PIECE as u64));
-        let filled = loop {
-            match rest.read_buf(&mut piece).await {
-                Ok(0) if rest.limit() > 0 => break Err(io::ErrorKind::UnexpectedEof.into()),
-                Ok(_) if rest.limit() > 0 => {}
-                filled => break filled.map(drop),
-            }
-        };
-        left -= piece.len() as u64;
-        // What came before a cut is kept.
-        if !piece.is_empty() && pieces.send(piece.freeze()).await.is_err() {
-            return Ok(());
-        }
-        filled?;
-    }
-    Ok(())
 }
 
 /// The groups that verify against the hash, by reading what is there.

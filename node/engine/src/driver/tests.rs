@@ -77,7 +77,7 @@ fn bench(full: bool) -> Bench {
 }
 
 fn called(name: &str) -> Event {
-    Event::Say(vec![Body::Node(NodeInfo { name: name.into(), addresses: Vec::new(), ..NodeInfo::default() })])
+    Event::Say(vec![Body::from(NodeInfo { name: name.into(), addresses: Vec::new(), ..NodeInfo::default() })])
 }
 
 async fn name(core: &Core) -> Option<String> {

@@ -1,16 +1,16 @@
 //! The units of one shard, verified, in order, read ahead a little: from a volume here or from another node.
 
 use std::io;
-use std::io::Read;
+
 use std::ops::Range;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use safelight_drive::{DriveError, GROUP, Groups, ShardReader, verify_stream};
+use safelight_drive::{DriveError, GROUP, Groups, ShardReader, pieces, stream_len, verify_stream};
 use safelight_net::limits::PROGRESS_TIMEOUT;
 use safelight_proto::id::Hash;
 use safelight_proto::shard::{Geometry, unit_offset};
-use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::io::AsyncRead;
 use tokio::runtime::Handle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -26,9 +26,6 @@ const STALLED: Duration = PROGRESS_TIMEOUT.saturating_add(Duration::from_secs(5)
 
 /// How often a reader that waits looks whether it is to stop.
 const GLANCE: Duration = Duration::from_millis(200);
-
-/// Bytes asked of the network at a time.
-const PIECE: usize = 64 * 1024;
 
 /// Why a source gives no more.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -139,12 +136,15 @@ impl Feed {
             let mut batches = spans.batches();
             let mut wanted = batches.next();
             let mut bytes = Vec::new();
-            let reader = io::BufReader::with_capacity(PIECE, Blocking { stream, runtime, stop });
+            let (reader, pump) = pieces(stream, stream_len(len, &spans.groups()));
+            runtime.spawn(stop.run_until_cancelled_owned(pump));
             let gone = || io::Error::other("nobody reads this any more");
             let read = verify_stream(hash, len, &spans.groups(), reader, |_, group| {
                 let units = wanted.clone().ok_or_else(gone)?;
+                let length = (units.end - units.start) as usize * unit as usize;
+                bytes.reserve_exact(length - bytes.len());
                 bytes.extend_from_slice(group);
-                if bytes.len() as u64 == (units.end - units.start) * u64::from(unit) {
+                if bytes.len() == length {
                     let full = std::mem::take(&mut bytes);
                     sender.send(Ok((units.start, full))).map_err(|_| gone())?;
                     wanted = batches.next();
@@ -208,24 +208,5 @@ impl Feed {
                 Err(RecvTimeoutError::Timeout) => {}
             }
         }
-    }
-}
-
-/// A stream of the network, read from a thread that may block.
-struct Blocking<R> {
-    stream: R,
-    runtime: Handle,
-    stop: CancellationToken,
-}
-
-impl<R: AsyncRead + Unpin> Read for Blocking<R> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let Self { stream, runtime, stop } = self;
-        runtime.block_on(async {
-            tokio::select! {
-                read = stream.read(into) => read,
-                () = stop.cancelled() => Err(io::Error::other("nobody reads this any more")),
-            }
-        })
     }
 }

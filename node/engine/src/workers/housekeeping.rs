@@ -33,7 +33,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let info = NodeInfo { name: engine.name.clone(), addresses, ways, phrase_checked, process: None };
-    let body = Body::Node(info.clone());
+    let body = Body::from(info.clone());
     if !engine.core.ask(move |node| node.has_announced(&info)).await? {
         // Nobody waits for it: the network's news must not either, should the disk be full.
         engine.core.tell(Event::Say(vec![body])).await;

@@ -65,7 +65,7 @@ async fn view(engine: &Arc<Engine>, text: &str) -> Result<Option<ShootView>, Fai
     let asked = Arc::clone(engine);
     let name = engine.core.ask(move |node| {
         let mut rolls = node.manifest().rolls_of(id);
-        rolls.find_map(|roll| asked.names.of(asked.library_id, roll, asked.reading_key.as_ref()))
+        rolls.find_map(|roll| asked.names.of(node, roll))
     });
     let name = name.await?;
     shoot_called(engine, name.as_deref().unwrap_or(text)).await

@@ -129,7 +129,7 @@ async fn known_site(engine: &Arc<Engine>, asked: &Site) -> Result<Site, Failure>
 async fn scope(engine: &Arc<Engine>) -> Result<Scope, Failure> {
     let worker = Arc::clone(engine);
     let scope = engine.core.ask(move |node| Scope {
-        shoots: all_shoots(node, &worker.names, worker.reading_key.as_ref()),
+        shoots: all_shoots(node, &worker.names),
         standing: node.manifest().standing(),
     });
     Ok(scope.await?)
@@ -178,8 +178,7 @@ async fn hold(
         course.shoot(&scope.shoots[turn]).await?;
     }
     let worker = Arc::clone(engine);
-    let verdict =
-        move |node: &Node| shoots::overall_verdict(node, &worker.names, worker.reading_key.as_ref());
+    let verdict = move |node: &Node| shoots::overall_verdict(node, &worker.names);
     let mut document = course.finish().await?;
     document.files = scope.standing.files;
     document.all |= document.files_tested >= document.files;

@@ -212,7 +212,7 @@ impl Lab {
             inbox: 0,
             waits: 0,
         };
-        self.hear(&key, Body::Volume(info)).await;
+        self.hear(&key, Body::from(info)).await;
         // Who has never answered is planned with only where nobody else will do.
         self.library().core.tell(Event::Connected(node)).await;
         (key, volume)
@@ -625,7 +625,7 @@ async fn vaults_do_not_see_which_ingests_belong_together() {
     let two = ids().await;
     assert_eq!(two.len(), 2);
     let asked = Arc::clone(lab.library());
-    let seen = lab.library().core.ask(move |node| all_shoots(node, &asked.names, asked.reading_key.as_ref()));
+    let seen = lab.library().core.ask(move |node| all_shoots(node, &asked.names));
     let seen: Vec<_> = seen.await.expect("runs").into_iter().map(|shoot| shoot.ids).collect();
     assert_eq!((seen.len(), &seen[0]), (1, &two), "for people it is one shoot");
 

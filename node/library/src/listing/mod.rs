@@ -14,7 +14,6 @@ use safelight_common::{Failure, blocking};
 use safelight_core::files::{FileList, NamedFile, Shelf};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
-use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_proto::catalog::{Catalog, Entry};
@@ -104,10 +103,7 @@ impl Lists {
         mut lists: Vec<(RollId, Catalog)>,
     ) -> Result<Self, Failure> {
         let (asked, of) = (Arc::clone(engine), shoot.clone());
-        let recorded = engine
-            .core
-            .ask(move |node| recorded(node, &asked.names, asked.reading_key.as_ref(), &of))
-            .await?;
+        let recorded = engine.core.ask(move |node| recorded(node, &asked.names, &of)).await?;
         let worker = Arc::clone(engine);
         Ok(blocking(move || {
             let there: BTreeSet<RollId> = lists.iter().map(|(roll, _)| *roll).collect();
@@ -275,12 +271,11 @@ pub fn shown(shoot: &ShootView) -> impl Fn(&RollId, u32) -> bool + use<> {
 }
 
 /// All rolls that were ever taken into a shoot, under each of its ids.
-fn recorded(node: &Node, names: &Names, key: Option<&ReadingKey>, shoot: &ShootView) -> Vec<Recorded> {
+fn recorded(node: &Node, names: &Names, shoot: &ShootView) -> Vec<Recorded> {
     let manifest = node.manifest();
     let name = shoot.name.as_deref().map(normal_name);
     let belongs = |roll: &&Roll| {
-        shoot.ids.contains(&roll.shoot)
-            || name.as_ref().is_some_and(|name| names.is_named(manifest.library(), roll, key, name))
+        shoot.ids.contains(&roll.shoot) || name.as_ref().is_some_and(|name| names.is_named(node, roll, name))
     };
     let of = |roll: &Roll| {
         let deleted = manifest.deletion(&roll.roll).filter(|_| manifest.is_trashed(roll));

@@ -27,8 +27,7 @@ pub async fn shoots_with(engine: &Arc<Engine>, content: Content) -> Result<Vec<(
         let name = |file: &KnownFile| {
             let (roll, _) = manifest.roll(&file.roll)?;
             let is_shown = manifest.is_shown(roll) && !manifest.hidden(roll).contains(&file.place);
-            let name =
-                asked.names.of(asked.library_id, roll, asked.reading_key.as_ref()).filter(|_| is_shown)?;
+            let name = asked.names.of(node, roll).filter(|_| is_shown)?;
             let is_readable =
                 roll.references.iter().chain([&roll.roll]).all(|roll| node.is_readable_now(roll));
             Some((name, is_readable && manifest.unaccepted_from(&roll.roll).is_none()))

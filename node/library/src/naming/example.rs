@@ -52,17 +52,7 @@ impl Template {
             card: "EOS_DIGITAL".into(),
             ..Details::default()
         };
-        let photo = Entry {
-            path: format!("IMG_{number:04}.CR3"),
-            raw_path: None,
-            bytes: 0,
-            hash: Hash([0; 32]),
-            head: [0; 16],
-            modified_ns: None,
-            rights: None,
-            extents: Vec::new(),
-            details,
-        };
+        let photo = Entry { details, ..Entry::new(format!("IMG_{number:04}.CR3"), 0, Hash([0; 32])) };
         let stem = self.stem("Smith wedding", number, photo.path_bytes(), &photo);
         String::from_utf8_lossy(&[stem, self.ending(b".CR3")].concat()).into_owned()
     }

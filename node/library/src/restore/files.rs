@@ -189,15 +189,9 @@ mod tests {
 
     fn catalog(roll: u8, ingested_ms: u64, files: &[(&str, u8)]) -> (RollId, Catalog) {
         let entry = |(number, (path, content)): (usize, &(&str, u8))| Entry {
-            path: (*path).into(),
-            raw_path: None,
-            bytes: 10,
-            hash: Hash([*content; 32]),
             modified_ns: Some(-1),
-            rights: None,
-            head: [0; 16],
-            details: Default::default(),
             extents: vec![Extent::plain(None, number as u64 * 10, 10)],
+            ..Entry::new(*path, 10, Hash([*content; 32]))
         };
         let entries = files.iter().enumerate().map(entry).collect();
         let catalog = Catalog {

@@ -11,9 +11,9 @@ use rand_chacha::rand_core::SeedableRng;
 use safelight_common::{Exit, Failure, Reporter};
 use safelight_core::event::{Event, Shard};
 use safelight_core::ingest::{CodingPlan, NewRoll, RollEncoder};
+use safelight_core::seal::SHOOT_NAME;
 use safelight_core::seal::{FreshKey, RecoveryPhrase, seal_text};
 use safelight_engine::Engine;
-use safelight_engine::names::SHOOT_NAME;
 use safelight_engine::provision::init::found_library;
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::startup::{Loaded, Running};
@@ -71,15 +71,10 @@ pub struct NewFiles<'a> {
 
 pub fn entry(path: &str, content: &[u8], extents: Vec<Extent>) -> Entry {
     Entry {
-        path: path.into(),
-        raw_path: None,
-        bytes: content.len() as u64,
-        hash: Hash::of(content),
         modified_ns: Some(1_400_000_000_000_000_000),
         rights: Some(0o640),
-        head: [0; 16],
-        details: Default::default(),
         extents,
+        ..Entry::new(path, content.len() as u64, Hash::of(content))
     }
 }
 

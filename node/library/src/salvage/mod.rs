@@ -294,15 +294,8 @@ impl Found {
         for parts in std::iter::once(&file.parts).chain(&file.elsewhere) {
             let extents = parts.iter().map(|part| part.extent());
             let entry = Entry {
-                path: String::new(),
-                raw_path: None,
-                bytes: file.wanted.len,
-                hash: file.wanted.hash,
-                modified_ns: None,
-                rights: None,
-                head: [0; 16],
-                details: Default::default(),
                 extents: extents.collect(),
+                ..Entry::new(String::new(), file.wanted.len, file.wanted.hash)
             };
             let mut out = target.create(&file.path, file.beside, file.wanted).map_err(Lost::Target)?;
             let mut written = 0;

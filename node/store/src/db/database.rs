@@ -19,9 +19,9 @@ use safelight_platform::fs::reserve::{LAST_RESERVE, Reserve, is_full};
 use super::{Result, StoreError};
 
 /// Bytes of its pages that the database keeps in memory: all records are in the core anyhow.
-const CACHE: usize = 12 << 20;
+const CACHE: usize = 8 << 20;
 /// A file shorter than this is not worth the time.
-const WORTH_SHRINKING: u64 = 16 << 20;
+pub(super) const WORTH_SHRINKING: u64 = 16 << 20;
 /// Work that meets the failures of others is tried so often: more do not write at a time.
 const TRIES: usize = 16;
 
@@ -80,12 +80,17 @@ impl Database {
         durable::wipe(&self.path, secrets).map_err(|error| StoreError::Io { path: self.path.clone(), error })
     }
 
+    /// Bytes of the file.
+    pub(super) fn length(&self) -> Result<u64> {
+        let failed = |error| StoreError::Io { path: self.path.clone(), error };
+        Ok(std::fs::metadata(&self.path).map_err(failed)?.len())
+    }
+
     /// Gives room back that is free within the file, if it is much.
     pub(super) fn shrink(&self) -> Result<()> {
         let mut opened = self.opened.write();
         let Some(database) = &mut opened.database else { return Ok(()) };
-        let io = |error| StoreError::Io { path: self.path.clone(), error };
-        let length = std::fs::metadata(&self.path).map_err(io)?.len();
+        let length = self.length()?;
         if length < WORTH_SHRINKING {
             return Ok(());
         }

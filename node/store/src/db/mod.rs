@@ -23,7 +23,8 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::RwLock;
 use redb::{
-    Key, ReadOnlyTable, ReadTransaction, ReadableTable, TableDefinition, TableError, Value, WriteTransaction,
+    Key, ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableDefinition, TableError,
+    Value, WriteTransaction,
 };
 use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
@@ -31,7 +32,7 @@ use safelight_platform::fs::reserve::{self, Reserve};
 use safelight_proto::id::{Hash, IdError, RecordId, VolumeId};
 use safelight_proto::record::{Record, RecordError};
 
-use self::database::Database;
+use self::database::{Database, WORTH_SHRINKING};
 use self::identity::Identity;
 use self::rows::{InviteRow, ShardRow};
 use crate::keys::KeysError;
@@ -194,6 +195,19 @@ impl Store {
     /// Gives room on the disk back that was needed for what is gone. For when nobody else uses it: it may take seconds.
     pub fn shrink(&self) -> Result<()> {
         self.db.shrink()
+    }
+
+    /// The same, unless the file is as long and has about as many records as when this was last done: finding out reads all of it.
+    pub fn shrink_if_changed(&self) -> Result<()> {
+        const KEY: &str = "last-shrinking";
+        let records = self.db.read(|read| Ok(read.open_table(RECORDS)?.len()?))?;
+        let (length_then, records_then): (u64, u64) = self.document(KEY);
+        let length = self.db.length()?;
+        if length < WORTH_SHRINKING || (length == length_then && records >= records_then / 4 * 3) {
+            return Ok(());
+        }
+        self.shrink()?;
+        self.keep_document(KEY, &(self.db.length()?, records))
     }
 
     /// The room that is kept for it on its disk.

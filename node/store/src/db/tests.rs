@@ -86,7 +86,7 @@ fn what_a_step_writes_is_there_after_a_restart() {
                 now,
             ),
             node.handle(
-                Event::Say(vec![Body::Node(NodeInfo {
+                Event::Say(vec![Body::from(NodeInfo {
                     name: "a".into(),
                     addresses: vec![],
                     ..NodeInfo::default()
@@ -94,7 +94,7 @@ fn what_a_step_writes_is_there_after_a_restart() {
                 now,
             ),
             node.handle(
-                Event::Say(vec![Body::Node(NodeInfo {
+                Event::Say(vec![Body::from(NodeInfo {
                     name: "b".into(),
                     addresses: vec![],
                     ..NodeInfo::default()
@@ -249,12 +249,14 @@ fn room_that_is_no_longer_needed_is_given_back() {
     });
     let length = || std::fs::metadata(&path).expect("there").len();
     let full = length();
-    store.shrink().expect("nothing to do");
+    store.shrink_if_changed().expect("nothing to do");
     assert_eq!(length(), full, "all of it is needed");
     rows(|table, key| {
         table.remove(key)?;
         Ok(())
     });
+    store.shrink_if_changed().expect("not looked at");
+    assert!(length() > full / 2, "no record has gone");
     store.shrink().expect("shrunk");
     assert!(length() < full / 4, "{full}, then {}", length());
     assert_eq!(store.records().expect("there"), vec![admission()]);

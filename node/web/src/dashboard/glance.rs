@@ -20,11 +20,11 @@ pub struct Glance {
 
 pub struct Shoot {
     pub doc: ShootDoc,
-    /// What its index is called in the cache.
+    /// The index in the cache that the summary is from.
     index: String,
     /// When it last got files.
     pub added_ms: u64,
-    /// Nothing until its index is made.
+    /// Nothing until its first index is made. After it got more files, the one from before stands in until the next is.
     pub summary: Option<Summary>,
 }
 
@@ -58,14 +58,20 @@ async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Fai
     let glance = blocking(move || {
         let fact = |row: &Row| (row.document.id.clone(), (row.index.clone(), row.standing.newest.millis()));
         let mut facts: BTreeMap<_, _> = app.board.lock().rows().map(fact).collect();
-        let known = before.iter().flat_map(|glance| &glance.shoots);
-        let known: BTreeMap<_, _> = known.map(|shoot| (&shoot.index, &shoot.summary)).collect();
+        let known = before.iter().flat_map(|glance| &glance.shoots).filter(|shoot| shoot.summary.is_some());
+        let known: BTreeMap<_, _> = known.map(|shoot| (shoot.doc.name.as_deref(), shoot)).collect();
         let mut buffer = Vec::new();
         let shoot = |doc: ShootDoc| {
             let (index, added_ms) = facts.remove(&doc.id).unwrap_or_default();
+            let known = known.get(&doc.name.as_deref());
+            let of = |known: &&Shoot| (known.index.clone(), known.summary.clone());
             // No index is made here: after a recovery the verdict would have to wait for all of them.
-            let cached = || Some(Index::read(app.cache.get(&index, &mut buffer)?)?.summary);
-            let summary = known.get(&index).and_then(|summary| (*summary).clone()).or_else(cached);
+            let cached =
+                || Some((index.clone(), Some(Index::read(app.cache.get(&index, &mut buffer)?)?.summary)));
+            let found = known.filter(|known| known.index == index).map(of).or_else(cached);
+            let (index, summary) = found
+                .or_else(|| known.filter(|known| known.doc.files <= doc.files).map(of))
+                .unwrap_or_default();
             Shoot { doc, index, added_ms, summary }
         };
         let mut shoots: Vec<Shoot> = std::mem::take(&mut status.shoots).into_iter().map(shoot).collect();

@@ -75,6 +75,18 @@ impl ErrorBody {
 }
 
 impl Line {
+    /// Reads a line.
+    pub fn decode(text: &str) -> serde_json::Result<Self> {
+        /// Read as one of several variants, a long document would be built twice.
+        #[derive(Deserialize)]
+        struct Done {
+            done: Outcome,
+        }
+        serde_json::from_str(text)
+            .map(|Done { done }| Self::Done { done })
+            .or_else(|_| serde_json::from_str(text))
+    }
+
     /// The line as it is sent, with its line end.
     pub fn encode(&self) -> String {
         json_line(self)

@@ -13,15 +13,8 @@ fn name_files(lists: &[FileList<'_>]) -> Vec<NamedFile> {
 /// The files of one ingest: paths, each with a letter for its content.
 fn catalog(ingested_ms: u64, files: &[(&str, char)]) -> Catalog {
     let entry = |(path, content): &(&str, char)| Entry {
-        path: (*path).into(),
-        raw_path: None,
-        bytes: 1,
-        hash: Hash::of(content.to_string().as_bytes()),
         modified_ns: Some(i64::from(u32::from(*content))),
-        rights: None,
-        head: [0; 16],
-        details: Default::default(),
-        extents: vec![],
+        ..Entry::new(*path, 1, Hash::of(content.to_string().as_bytes()))
     };
     let entries = files.iter().map(entry).collect();
     Catalog {

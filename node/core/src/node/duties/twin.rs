@@ -56,7 +56,7 @@ impl Twin {
             self.told = other_number;
             cx.emit(Effect::Tell(warning(&other)));
         }
-        cx.publish(vec![Body::Node(own)]);
+        cx.publish(vec![Body::from(own)]);
         if gives_way {
             let (since, version) = (cx.now().steady, cx.manifest().version());
             self.parting = Some(Parting { since, version, why: Some(ending(&other)) });

@@ -35,6 +35,10 @@ impl Dirty {
         self.topics[topic as usize] = true;
     }
 
+    pub(crate) fn rolls(&self) -> impl Iterator<Item = &RollId> {
+        self.rolls.iter()
+    }
+
     pub(crate) fn is_marked(&self, topic: Topic) -> bool {
         self.topics[topic as usize]
     }

@@ -11,7 +11,7 @@ use crate::event::Shard;
 pub(crate) struct Ledger {
     volumes: BTreeMap<VolumeId, BTreeMap<Hash, Shard>>,
     /// Where the shards of each roll are in the map above.
-    rolls: BTreeMap<RollId, BTreeSet<(VolumeId, Hash)>>,
+    rolls: BTreeSet<(RollId, VolumeId, Hash)>,
 }
 
 impl Ledger {
@@ -33,8 +33,9 @@ impl Ledger {
 
     /// The shards of `roll`, with the volume that each lies on.
     pub(crate) fn of_roll(&self, roll: &RollId) -> impl Iterator<Item = (VolumeId, &Shard)> {
-        let places = self.rolls.get(roll).into_iter().flatten();
-        places.filter_map(|(volume, hash)| Some((*volume, self.get(volume, hash)?)))
+        let (roll, first) = (*roll, (*roll, VolumeId([0; _]), Hash([0; _])));
+        let places = self.rolls.range(first..).take_while(move |(of, ..)| *of == roll);
+        places.filter_map(|(_, volume, hash)| Some((*volume, self.get(volume, hash)?)))
     }
 
     pub(crate) fn open(&mut self, volume: VolumeId, shards: Vec<Shard>) {
@@ -45,28 +46,19 @@ impl Ledger {
 
     pub(crate) fn close(&mut self, volume: &VolumeId) {
         for (hash, shard) in self.volumes.remove(volume).unwrap_or_default() {
-            self.forget(shard.roll, *volume, hash);
+            self.rolls.remove(&(shard.roll, *volume, hash));
         }
     }
 
     pub(crate) fn put(&mut self, volume: VolumeId, shard: Shard) {
         self.volumes.entry(volume).or_default().insert(shard.hash, shard);
-        self.rolls.entry(shard.roll).or_default().insert((volume, shard.hash));
+        self.rolls.insert((shard.roll, volume, shard.hash));
     }
 
     pub(crate) fn remove(&mut self, volume: &VolumeId, hash: &Hash) -> Option<Shard> {
         let shard = self.volumes.get_mut(volume)?.remove(hash)?;
-        self.forget(shard.roll, *volume, *hash);
+        self.rolls.remove(&(shard.roll, *volume, *hash));
         Some(shard)
-    }
-
-    fn forget(&mut self, roll: RollId, volume: VolumeId, hash: Hash) {
-        if let Some(places) = self.rolls.get_mut(&roll) {
-            places.remove(&(volume, hash));
-            if places.is_empty() {
-                self.rolls.remove(&roll);
-            }
-        }
     }
 
     /// Whether a shard of `roll` lies here only until its destination has it.

@@ -5,11 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::ShootId;
+use safelight_proto::id::{RollId, ShootId};
 
 /// The names of shoots as far as this node can read them, each opened once.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
+    /// What each roll says. Opening one costs a key exchange.
+    pub(crate) said: BTreeMap<RollId, Option<Box<str>>>,
     of: BTreeMap<ShootId, Option<String>>,
     ids: BTreeMap<String, BTreeSet<ShootId>>,
 }

@@ -9,10 +9,7 @@ use crate::manifest::{Entry, Holdings};
 use crate::node::facts::inbox::{Share, UnacceptedRoll};
 use crate::node::facts::room::Flow;
 use crate::node::state::Writer;
-use crate::seal::{ReadingKey, open_text};
-
-/// The context that shoot names are sealed with.
-const SHOOT_NAME: &str = "shoot name";
+use crate::seal::{ReadingKey, SHOOT_NAME, open_text};
 
 /// So long after a studio accepted the first of an ingest it accepts the rest, milliseconds.
 const ACCEPT_REST_MS: u64 = 24 * 3_600_000;
@@ -56,15 +53,31 @@ impl Writer<'_> {
         self.state.trouble.set_failing(roll, failing, self.state.now.steady);
     }
 
-    /// Decrypts the name of the shoot of `roll`. A new id of a known shoot inherits its rule, unless it has its own.
+    /// Decrypts the shoot names of the rolls that wait for their review. People ask for them before reviews begin.
+    pub(crate) fn open_names(&mut self) {
+        Vec::from_iter(self.state.dirty.rolls().copied()).into_iter().for_each(|roll| self.open_name(roll));
+    }
+
+    fn open_name(&mut self, roll: RollId) {
+        let (Some(body), Some(key)) = (self.manifest.body(&roll), self.reading_key()) else {
+            return drop(self.state.derived.shoot_names.said.remove(&roll));
+        };
+        if !self.shoot_names().said.contains_key(&roll) {
+            let name = open_text(&ReadingKey::from_secret(key), self.library(), SHOOT_NAME, &body.shoot_name);
+            self.state.derived.shoot_names.said.insert(roll, name.ok().map(Into::into));
+        }
+    }
+
+    /// Notes the name of the shoot of `roll`. A new id of a known shoot inherits its rule, unless it has its own.
     fn meet_shoot(&mut self, roll: &RollId) {
-        let (Some((body, _)), Some(key)) = (self.manifest.roll(roll), self.reading_key()) else { return };
+        self.open_name(*roll);
+        let (Some(body), Some(_)) = (self.manifest.body(roll), self.reading_key()) else { return };
         let shoot = body.shoot;
         if self.shoot_names().knows(&shoot) {
             return;
         }
-        let name = open_text(&ReadingKey::from_secret(key), self.library(), SHOOT_NAME, &body.shoot_name);
-        self.state.derived.shoot_names.insert(shoot, name.ok().map(|name| name.trim().to_owned()));
+        let name = self.shoot_name(roll).map(|name| name.trim().to_owned());
+        self.state.derived.shoot_names.insert(shoot, name);
         let rule = self.rule_of_shoot(&self.shoot_names().aliases(shoot));
         let said = Body::Rule(RuleInfo { shoot: Some(shoot), rule });
         let has_own = self.manifest.range(said.key(self.id()).rivals()).next().is_some();

@@ -74,7 +74,7 @@ impl Writer<'_> {
         let began = known.following().max(self.last_timestamp()).max(Hlc::at(self.now.wall));
         // A twin stays known over a restart.
         let twin_seen = self.twin_seen(&self.id()).unwrap_or_default();
-        Body::Node(self.state.process.announce(info, began, twin_seen))
+        Body::from(self.state.process.announce(*info, began, twin_seen))
     }
 
     /// Goes on from what this node said before it was started, unless its clock was far ahead then.

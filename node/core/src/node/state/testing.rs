@@ -127,7 +127,7 @@ impl Fixture {
 }
 
 pub(crate) fn volume_info(member: u8, media: Media) -> Body {
-    Body::Volume(VolumeInfo {
+    Body::from(VolumeInfo {
         volume: volume(member),
         media,
         capacity: 1 << 40,

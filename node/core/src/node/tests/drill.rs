@@ -80,7 +80,7 @@ fn a_drive_on_its_travels_fails_no_drill() {
     later(&mut world, PERIOD);
     let unplugged = |n: u8, absent: u64| {
         let Body::Volume(info) = volume_info(n, Media::Usb) else { unreachable!("a volume") };
-        Event::Say(vec![Body::Volume(VolumeInfo { absent, ..info })])
+        Event::Say(vec![Body::from(VolumeInfo { absent, ..*info })])
     };
     // Two of four pieces rebuild a roll. Without the friend the studio's other drive and the cloud are enough, and
     // without the studio nothing of its own is needed; without the cloud the friend's is.

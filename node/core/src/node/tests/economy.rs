@@ -9,7 +9,7 @@ const GB: u64 = 1 << 30;
 /// A drive of 100 GB that has `free` left.
 fn with_room(n: u8, media: Media, free: u64) -> Event {
     let Body::Volume(info) = volume_info(n, media) else { unreachable!("a volume") };
-    Event::Say(vec![Body::Volume(VolumeInfo { capacity: 100 * GB, free: free * GB, ..info })])
+    Event::Say(vec![Body::from(VolumeInfo { capacity: 100 * GB, free: free * GB, ..*info })])
 }
 
 /// Three whole copies, as three drives can keep them: in the studio, at the friend's and in the cloud.

@@ -174,7 +174,7 @@ fn room_to_heal_shrinks_with_the_volumes() {
     // Everybody else has room for less than one more shard.
     for (n, v, media) in [(1, 1, Media::Ssd), (1, 2, Media::Hdd), (3, 4, Media::Cloud), (4, 5, Media::Nas)] {
         let Body::Volume(info) = volume_info(v, media) else { panic!("a volume") };
-        world.tell(n, Event::Say(vec![Body::Volume(VolumeInfo { free: 100_000, ..info })]));
+        world.tell(n, Event::Say(vec![Body::from(VolumeInfo { free: 100_000, ..*info })]));
     }
     world.pass(2_000);
     let forecast = asked(&world, 1, &WhatIf::default());

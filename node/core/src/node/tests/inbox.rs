@@ -20,7 +20,7 @@ fn limit(world: &mut World, v: u8, inbox: u64) {
     let (n, media) =
         [(1, Media::Ssd), (1, Media::Hdd), (2, Media::Nas), (3, Media::Cloud)][usize::from(v) - 1];
     let Body::Volume(info) = volume_info(v, media) else { unreachable!("a volume") };
-    world.tell(n, Event::Say(vec![Body::Volume(VolumeInfo { inbox, ..info })]));
+    world.tell(n, Event::Say(vec![Body::from(VolumeInfo { inbox, ..*info })]));
 }
 
 /// Vault 2 takes in a roll of that ingest, with a shard for each of these volumes.
@@ -120,7 +120,7 @@ fn a_wedding_below_the_limit_is_spread_unasked_and_so_is_what_a_studio_takes_in(
 fn where_no_studio_knows_of_an_inbox_nothing_waits() {
     let mut world = three_sites();
     let Body::Volume(info) = volume_info(4, Media::Cloud) else { unreachable!("a volume") };
-    world.tell(3, Event::Say(vec![Body::Volume(VolumeInfo { inbox: 1, ..info })]));
+    world.tell(3, Event::Say(vec![Body::from(VolumeInfo { inbox: 1, ..*info })]));
     flood(&mut world, &[9, 8]);
     world.pass(30_000);
     assert_eq!(rolls_on(&world, 3, 4), [8, 9]);
@@ -139,7 +139,7 @@ fn what_vaults_took_in_before_there_was_an_inbox_is_accepted() {
     let mut words = world.node(1).initial_acceptances().expect("it has heard the others");
     assert_eq!(words.len(), 2);
     let Body::Volume(info) = volume_info(1, Media::Ssd) else { unreachable!("a volume") };
-    words.push(Body::Volume(VolumeInfo { inbox: 1, ..info }));
+    words.push(Body::from(VolumeInfo { inbox: 1, ..*info }));
     world.tell(1, Event::Say(words));
     let new = flood(&mut world, &[7]);
     world.pass(5_000);
@@ -156,7 +156,7 @@ fn a_studio_makes_no_more_of_what_it_has_enough_of() {
     flood(&mut world, &[9]);
     // The vault has no room to make anything itself.
     let Body::Volume(info) = volume_info(3, Media::Nas) else { unreachable!("a volume") };
-    world.tell(2, Event::Say(vec![Body::Volume(VolumeInfo { free: 0, inbox: SHARD, ..info })]));
+    world.tell(2, Event::Say(vec![Body::from(VolumeInfo { free: 0, inbox: SHARD, ..*info })]));
     world.pass(10_000);
     // All of this one is to lie on the vault's drive, so somebody has to make more shards of it.
     taken_in(&mut world, 8, 8, &[3, 3]);
@@ -179,7 +179,7 @@ fn one_full_drive_keeps_a_studio_from_no_repair() {
     assert_eq!(room, [(volume(1), 0), (volume(2), 9 * SHARD), (volume(4), 9 * SHARD)].into());
     assert!(world.node(1).inbox_room().is_empty(), "nothing of a studio's waits");
     let Body::Volume(info) = volume_info(3, Media::Nas) else { unreachable!("a volume") };
-    world.tell(2, Event::Say(vec![Body::Volume(VolumeInfo { free: 0, inbox: SHARD, ..info })]));
+    world.tell(2, Event::Say(vec![Body::from(VolumeInfo { free: 0, inbox: SHARD, ..*info })]));
     taken_in(&mut world, 8, 8, &[3, 3]);
     world.pass(60_000);
     assert!(!world.observer.made.is_empty());

@@ -323,7 +323,7 @@ fn a_vault_that_only_a_studio_apart_knew_is_cut_off_until_it_is_let_in_again() {
     world.add(4, known);
     world.tell(
         4,
-        Event::Say(vec![Body::Node(NodeInfo {
+        Event::Say(vec![Body::from(NodeInfo {
             name: "attic".into(),
             addresses: vec![],
             ..NodeInfo::default()

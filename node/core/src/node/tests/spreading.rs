@@ -64,7 +64,7 @@ proptest! {
             // Nothing new can be made there.
             for v in [1, 2] {
                 let Body::Volume(info) = volume_info(v, Media::Ssd) else { unreachable!("a volume") };
-                world.tell(1, Event::Say(vec![Body::Volume(VolumeInfo { free: 0, ..info })]));
+                world.tell(1, Event::Say(vec![Body::from(VolumeInfo { free: 0, ..*info })]));
             }
         }
         let roll = cut(&mut world, 120, k, &volumes);

@@ -13,7 +13,7 @@ fn info() -> NodeInfo {
 }
 
 fn introduction() -> Event {
-    Event::Say(vec![Body::Node(info())])
+    Event::Say(vec![Body::from(info())])
 }
 
 /// A process with the key of node 1, and what was seen of it.

@@ -70,7 +70,7 @@ fn a_drive_that_died_is_awaited_by_nobody_though_one_that_travels_is() {
     let (_, info) = world.node(1).manifest().volume(&v).expect("known");
     let travels = VolumeInfo { media: Media::Usb, since: 1_000_000, absent: 1_000_000, ..info.clone() };
     world.tell(1, Event::VolumeGone(v));
-    world.tell(1, Event::Say(vec![Body::Volume(travels)]));
+    world.tell(1, Event::Say(vec![Body::from(travels)]));
     assert!([1, 2].iter().all(|n| world.node(*n).volume_counts(&v)));
     let word = world.node(1).dead_volume_record(&v).expect("it is its own");
     world.tell(1, Event::Say(vec![word]));
@@ -225,16 +225,16 @@ fn a_drive_of_the_bank_box_stands_for_itself_once_it_is_there() {
     let mut world = World::default();
     world.add(1, founding(1));
     let drive = |n, media, site, device: &str| match volume_info(n, media) {
-        Body::Volume(info) => Body::Volume(VolumeInfo {
+        Body::Volume(info) => Body::from(VolumeInfo {
             site,
             device: device.into(),
             host: "the studio's machine".into(),
             trust_declared: false,
-            ..info
+            ..*info
         }),
         _ => unreachable!("a volume"),
     };
-    let name = Body::Node(NodeInfo { name: "laptop".into(), addresses: vec![], ..NodeInfo::default() });
+    let name = Body::from(NodeInfo { name: "laptop".into(), addresses: vec![], ..NodeInfo::default() });
     let drives = [drive(1, Media::Ssd, None, "a"), drive(2, Media::Usb, Some(site("bank")), "b")];
     world.tell(1, Event::Say([vec![name], drives.to_vec()].concat()));
 

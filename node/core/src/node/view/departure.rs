@@ -31,7 +31,7 @@ impl State {
     pub fn dead_volume_record(&self, volume: &VolumeId) -> Option<Body> {
         let (host, info) = self.manifest().volume(volume)?;
         let dead = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
-        (host == self.id() && *info != dead).then_some(Body::Volume(dead))
+        (host == self.id() && *info != dead).then_some(Body::from(dead))
     }
 
     /// Since when `volume` is missed, milliseconds since 1970, where that is known.
@@ -51,6 +51,6 @@ impl State {
         };
         let rolls = self.manifest().rolls().map(|(roll, _)| roll.roll).filter(holds);
         let nothing = |roll| Body::Holding(Holding { roll, volume: *volume, held: Default::default() });
-        [Body::Volume(gone), Body::Retired(retired)].into_iter().chain(rolls.map(nothing)).collect()
+        [Body::from(gone), Body::Retired(retired)].into_iter().chain(rolls.map(nothing)).collect()
     }
 }

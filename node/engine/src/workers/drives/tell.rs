@@ -36,7 +36,7 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
         let site = info.site.clone().filter(|_| travels);
         let absent = VolumeInfo { absent: wall_millis().max(2), site, ..info };
         // A node that is stopping says it at its next start.
-        let _ = engine.core.settle(Event::Say(vec![Body::Volume(absent)])).await;
+        let _ = engine.core.settle(Event::Say(vec![Body::from(absent)])).await;
     }
 }
 
@@ -78,7 +78,7 @@ pub(super) async fn volume(
         waits,
     };
     let me = engine.me;
-    let body = Body::Volume(info.clone());
+    let body = Body::from(info.clone());
     let key = body.key(me);
     let said = engine.core.ask(move |node| node.manifest().get(&key).map(|entry| entry.body.clone())).await?;
     let news = match said {
@@ -87,8 +87,8 @@ pub(super) async fn volume(
                 before.abs_diff(now) > capacity / ROOM_CHANGE || (before == 0) != (now == 0)
             };
             let room_moved = moved(said.free, info.free) || moved(said.waits, info.waits);
-            let VolumeInfo { free, capacity, waits, .. } = said;
-            room_moved || VolumeInfo { free, capacity, waits, ..info } != said
+            let VolumeInfo { free, capacity, waits, .. } = *said;
+            room_moved || VolumeInfo { free, capacity, waits, ..info } != *said
         }
         _ => true,
     };

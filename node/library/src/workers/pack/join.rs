@@ -70,7 +70,7 @@ fn groups(node: &Node, engine: &Engine, unfit: &BTreeSet<RollId>) -> BTreeMap<Gr
     let is_studio = |id| manifest.members().get(&id).is_some_and(|member| member.role == Role::Studio);
     let misses_a_studio = node.silent().any(|id| is_studio(id) && node.counts(&id));
     for roll in node.joinable().into_iter().filter(|roll| !unfit.contains(&roll.roll)) {
-        let group = match engine.names.of(engine.library_id, roll, engine.reading_key.as_ref()) {
+        let group = match engine.names.of(node, roll) {
             None if is_journal(roll.shoot) => Group::Journal(roll.shoot),
             Some(name) if !misses_a_studio => Group::Shoot(normal_name(&name)),
             _ => continue,

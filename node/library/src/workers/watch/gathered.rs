@@ -65,19 +65,30 @@ pub async fn keep_only(library: &Library, folders: Vec<String>) {
 }
 
 impl Gathered {
-    /// With the saves from before the last stop, which are due at once.
+    /// With the saves from before the last stop, which are due at once. Those that cannot be read are told of.
     pub async fn open(library: &Library, folder: &Path) -> Self {
         let dir = dir_of(&library.gathered, &folder.display().to_string());
-        blocking(move || {
-            let names = fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.file_name());
-            let numbers: BTreeSet<u64> =
-                names.filter_map(|name| name.to_str()?.strip_suffix(".save")?.parse().ok()).collect();
-            let saves: Vec<Seen> =
-                numbers.iter().filter_map(|number| read(dir.join(number.to_string()))).collect();
-            let (now, next_number) = (Instant::now(), numbers.last().map_or(0, |last| last + 1));
-            Self { dir, next_number, since: now, spell: None, forced: saves.first().map(|_| now), saves }
-        })
-        .await
+        let (gathered, unreadable) = blocking(move || Self::load(dir)).await;
+        library.watches.unreadable_saves.lock().extend(unreadable);
+        gathered
+    }
+
+    /// Blocks. Also gives the paths that cannot be read.
+    fn load(dir: PathBuf) -> (Self, Vec<PathBuf>) {
+        let (mut saves, mut unreadable) = (Vec::new(), Vec::new());
+        let numbers = numbers(&dir).unwrap_or_else(|error| {
+            unreadable.extend((error.kind() != io::ErrorKind::NotFound).then(|| dir.clone()));
+            BTreeSet::new()
+        });
+        for copy in numbers.iter().map(|number| dir.join(number.to_string())) {
+            match read(copy.clone()) {
+                Some(save) => saves.push(save),
+                None => unreadable.push(copy.with_extension("save")),
+            }
+        }
+        let (now, next_number) = (Instant::now(), numbers.last().map_or(0, |last| last + 1));
+        let forced = saves.first().map(|_| now);
+        (Self { dir, saves, next_number, since: now, spell: None, forced }, unreadable)
     }
 
     pub fn saves(&self) -> &[Seen] {
@@ -194,6 +205,12 @@ fn write(dir: &Path, number: u64, seen: &Seen) -> io::Result<PathBuf> {
         &[times.as_flattened(), seen.source.name_bytes()].concat(),
     )?;
     Ok(path)
+}
+
+/// The numbers of the saves in `dir`. Blocks.
+fn numbers(dir: &Path) -> io::Result<BTreeSet<u64>> {
+    let names = fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
+    Ok(names.iter().filter_map(|name| name.to_str()?.strip_suffix(".save")?.parse().ok()).collect())
 }
 
 /// Blocks.

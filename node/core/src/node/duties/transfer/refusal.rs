@@ -115,7 +115,7 @@ impl Transfer {
             let (host, info) = cx.manifest().volume(volume)?;
             let refuses = self.refuses(volume);
             let news = host == cx.id() && info.absent == 0 && info.refuses != refuses;
-            news.then(|| Body::Volume(VolumeInfo { refuses, ..info.clone() }))
+            news.then(|| Body::from(VolumeInfo { refuses, ..info.clone() }))
         };
         let bodies: Vec<Body> = cx.ledger().keys().filter_map(told).collect();
         cx.publish(bodies);
