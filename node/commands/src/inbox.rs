@@ -6,12 +6,13 @@ use std::sync::Arc;
 use safelight_common::units::short;
 use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice};
 use safelight_core::event::Event;
+use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
 use safelight_core::shown::last_word;
 use safelight_engine::Engine;
 use safelight_engine::resolve::named_among;
 use safelight_engine::rights::studio_only;
-use safelight_library::deletions::{self, CHANGE_LOCK};
+use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::restore::Selection;
 use safelight_library::shoots::{ShootView, find_shoot};
 use safelight_proto::id::{NodeId, RollId};
@@ -131,9 +132,8 @@ async fn refuse(
     });
     let (line, found) = chosen.await??;
     // The second record marks this as a refusal, which gives way to another studio's acceptance.
-    let refusal = |roll: &Roll| {
-        [deletions::trash_whole_roll(roll.roll), Body::Packed(Packed { roll: roll.roll, stands: false })]
-    };
+    let refusal =
+        |roll: &Roll| [trash_whole_roll(roll.roll), Body::Packed(Packed { roll: roll.roll, stands: false })];
     let records = found.rolls.iter().flat_map(refusal).collect();
     let document = delete::discard(engine, found, records, (line.files, line.bytes)).await?;
     // Where its name cannot be read, its id brings it back.

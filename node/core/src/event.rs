@@ -92,6 +92,9 @@ pub enum Event {
     },
     /// How much of a roll is dead: the core does not open catalogs.
     Measured(RollId, Measure),
+    /// This node's ingest recorded these rolls with the beginning of a file that never got whole. They are deleted, and their room
+    /// here is freed at once: the next try needs it.
+    Abandoned(Vec<RollId>),
     /// The journal gives these shoots other names than their rolls do.
     Renamed(Vec<(ShootId, String)>),
     /// Shards that an added volume brought along: durable, and each read and found to be what its hash says.

@@ -39,7 +39,7 @@ fn a_film_and_an_archive_larger_than_the_laptop_flow_through_it() {
 fn the_beginning_of_a_film_is_deleted_after_a_crash() {
     let mut cluster = laptop_and_three("12MB");
     let card = cluster.place("card");
-    let film = one(&card, "C0001.MP4", 1, 60_000_000);
+    let film = one(&card, "C0001.MP4", 1, 30_000_000);
     // So slow that the film cannot get whole.
     cluster.ask("studio", &words!["config", "limit.up", "20kB"]).done();
     let known = cluster.status("friend")["shoots"].clone();

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use safelight_common::{Failure, Progress, Reporter, blocking};
 use safelight_core::event::Event;
+use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
 use safelight_core::place::Verdict;
-use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
+use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::extents::{covered_bytes, extents_of};
 use safelight_library::listing::{Lists, shown};
 use safelight_library::shoots::{ShootView, list_shoots};

@@ -1,6 +1,7 @@
 //! `delete`: photos go to the trash.
 
 use safelight_common::units::counted;
+use safelight_core::manifest::trash_whole_roll;
 use safelight_library::folders::contents::lost_to_histories;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use safelight_common::{Content, Failure, Outcome, Places, Reporter};
 use safelight_core::event::Event;
 use safelight_engine::{Engine, rights};
 use safelight_library::catalogs::{self, local_catalogs, wait_for_catalogs};
-use safelight_library::deletions::{CHANGE_LOCK, trash_whole_roll};
+use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{self, ShootView};
 use safelight_proto::id::RollId;

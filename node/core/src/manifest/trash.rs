@@ -20,6 +20,11 @@ pub struct Deletion<'a> {
     pub trash: &'a Trash,
 }
 
+/// The word that deletes a roll with all its files.
+pub fn trash_whole_roll(roll: RollId) -> Body {
+    Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })
+}
+
 impl Manifest {
     /// The latest trash record of `roll`, which may be an undelete.
     pub fn deletion(&self, roll: &RollId) -> Option<Deletion<'_>> {

@@ -11,6 +11,7 @@ use safelight_proto::message::Request;
 use safelight_proto::record::Record;
 
 use crate::event::{Event, InviteState, Memory, Newcomer, Shard, Step, Want};
+use crate::manifest::trash_whole_roll;
 use crate::settings::Settings;
 use crate::time::Now;
 
@@ -180,6 +181,10 @@ impl Router {
             Event::Stored { bodies, shards, catalog } => {
                 self.catalogs.keep(catalog);
                 state.keep_new(shards, bodies);
+            }
+            Event::Abandoned(rolls) => {
+                state.say(rolls.iter().copied().map(trash_whole_roll).collect());
+                self.trash.abandon(&mut state.context(), rolls);
             }
             Event::Measured(roll, measure) => state.set_measure(roll, measure),
             Event::Renamed(names) => state.rename(names),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::{Advice, Explain, Failure, Places, Step, advice, blocking};
 use safelight_core::event::Event;
+use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;
@@ -13,7 +14,7 @@ use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{CHANGE_LOCK, trash_whole_roll};
+use super::CHANGE_LOCK;
 
 const KEY: &str = "pending-moves";
 

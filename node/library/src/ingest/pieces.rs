@@ -8,7 +8,7 @@ use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_proto::id::RollId;
 
-use crate::deletions::{CHANGE_LOCK, trash_whole_roll};
+use crate::deletions::CHANGE_LOCK;
 use crate::store::with_store;
 
 const KEY: &str = "unfinished-pieces";
@@ -33,13 +33,13 @@ pub async fn release(engine: &Engine, rolls: &[RollId]) {
     let _one = CHANGE_LOCK.lock().await;
     let (over, left): (Vec<_>, Vec<_>) = noted(engine).into_iter().partition(|roll| rolls.contains(roll));
     let released = async {
-        let deletions = engine.core.ask(move |node| {
+        let needless = engine.core.ask(move |node| {
             let manifest = node.manifest();
             let is_needless =
                 |roll: &RollId| manifest.body(roll).is_some() && manifest.referring_to(roll).next().is_none();
-            over.into_iter().filter(is_needless).map(trash_whole_roll).collect()
+            over.into_iter().filter(is_needless).collect()
         });
-        engine.core.settle(Event::Say(deletions.await?)).await?;
+        engine.core.settle(Event::Abandoned(needless.await?)).await?;
         keep(engine, left.into_iter()).await
     };
     if let Err(failure) = released.await {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use safelight_common::{Content, Failure};
 use safelight_core::event::Event;
+use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_proto::catalog::{Catalog, Entry};
@@ -16,7 +17,7 @@ use safelight_proto::record::{Body, Replaced, Roll};
 
 use super::{shoot_for_replacement, store_list};
 use crate::catalogs::local_catalogs_by_id;
-use crate::deletions::{CHANGE_LOCK, trash_whole_roll};
+use crate::deletions::CHANGE_LOCK;
 use crate::lookup::twins::twins;
 
 /// Mends the list of `old` as far as possible. `lost` are the rolls that it needs and that are beyond repair.

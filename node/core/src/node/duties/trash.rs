@@ -5,6 +5,8 @@
 //! the whole quarantine without a break, the brake does not hold, and this node has heard of the others since it started
 //! (one of them may know that it was taken back). Only time in which the node ran counts: a machine that was off for a
 //! month comes back with its trash as full as it was.
+//!
+//! The one exception is what this node's own ingest abandoned. It knows first-hand that no file can come back from that.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +32,8 @@ pub(crate) struct Trash {
     freed: BTreeSet<RollId>,
     /// Files on open volumes that the ledger does not count.
     strays: BTreeMap<VolumeId, BTreeSet<Hash>>,
+    /// See [`Event::Abandoned`](crate::event::Event::Abandoned).
+    abandoned: BTreeSet<RollId>,
 }
 
 impl Trash {
@@ -56,6 +60,20 @@ impl Trash {
         self.strays.remove(volume);
     }
 
+    /// Frees these rolls here, and those of before as far as their volumes have opened since.
+    pub(crate) fn abandon(&mut self, cx: &mut Context<Self>, rolls: Vec<RollId>) {
+        self.abandoned.extend(rolls);
+        let manifest = cx.manifest();
+        self.abandoned.retain(|roll| {
+            manifest.body(roll).is_some_and(|body| manifest.is_trashed(body))
+                && manifest.referring_to(roll).next().is_none()
+        });
+        let ours = self.abandoned.iter().flat_map(|roll| cx.shards().of_roll(roll));
+        let dropped: Vec<_> = ours.map(|(volume, shard)| (volume, *shard)).collect();
+        cx.give_up(dropped.clone());
+        dropped.into_iter().for_each(|(volume, shard)| cx.emit(Effect::Unlink(volume, shard.hash)));
+    }
+
     /// Counts the running time and frees the rolls that are due.
     pub(crate) fn tick(&mut self, cx: &mut Context<Self>, on_freed: OnFreed) {
         cx.advance_time();
@@ -70,6 +88,7 @@ impl Trash {
             cx.save_time();
             cx.check_brake();
         }
+        self.abandon(cx, Vec::new());
         self.free(cx, on_freed);
     }
 
