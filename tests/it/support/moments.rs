@@ -67,12 +67,19 @@ pub fn studio_and_friend() -> (Cluster, PathBuf) {
 
 /// Waits until the friend has all that the studio has, burns the studio, and recovers on "new", which runs. Gives what `recover` said.
 pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
-    let count = |node, media| super::disk::shards(&cluster.volume(node, media)).len();
+    // By the holdings: a power cut can leave files on a drive that belong to no roll.
+    let used = |status: &Value, media: &str| {
+        let volumes = status["volumes"].as_array().expect("a list");
+        volumes
+            .iter()
+            .find(|volume| volume["media"] == media)
+            .and_then(|volume| volume["used_bytes"].as_u64())
+    };
     // A change of the set-up is written down within a second or two.
     std::thread::sleep(std::time::Duration::from_secs(3));
     eventually(|| {
         let status = cluster.status("studio");
-        let is_there = status["verdict"] == "safe" && count("friend", "nas") >= count("studio", "hdd");
+        let is_there = status["verdict"] == "safe" && used(&status, "nas") >= used(&status, "hdd");
         if is_there { Ok(()) } else { Err(status.to_string()) }
     });
     cluster.burn("studio");
