@@ -182,10 +182,7 @@ impl Router {
                 self.catalogs.keep(catalog);
                 state.keep_new(shards, bodies);
             }
-            Event::Abandoned(rolls) => {
-                state.say(rolls.iter().copied().map(trash_whole_roll).collect());
-                self.trash.abandon(&mut state.context(), rolls);
-            }
+            Event::Abandoned(rolls) => self.abandon(state, rolls),
             Event::Measured(roll, measure) => state.set_measure(roll, measure),
             Event::Renamed(names) => state.rename(names),
             Event::Brought(shards) => state.keep(shards),
@@ -211,12 +208,19 @@ impl Router {
                 state.bury(volume, shards);
                 self.close_volume(state, volume);
             }
-            Event::ShardBad { volume, hash } => {
-                state.drop_shard(volume, hash);
-                // What is left of it goes with its roll.
-                self.trash.unrecorded(volume, vec![hash]);
-            }
+            Event::ShardBad { volume, hash } => self.drop_bad(state, volume, hash),
         }
+    }
+
+    fn abandon(&mut self, state: &mut Writer, rolls: Vec<RollId>) {
+        state.say(rolls.iter().copied().map(trash_whole_roll).collect());
+        self.trash.abandon(&mut state.context(), rolls);
+    }
+
+    fn drop_bad(&mut self, state: &mut Writer, volume: VolumeId, hash: Hash) {
+        state.drop_shard(volume, hash);
+        // What is left of it goes with its roll.
+        self.trash.unrecorded(volume, vec![hash]);
     }
 
     fn tick(&mut self, state: &mut Writer) {
