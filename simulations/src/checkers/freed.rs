@@ -27,7 +27,11 @@ pub(super) fn is_missed(
     if !node.is_some_and(|node| node.volume_counts(&volume)) {
         return false;
     }
-    let is_here = |volume: &VolumeId| drives.get(volume).is_some_and(|drive| drive.at == Some(number));
+    // Nor on one that it has closed after errors.
+    let is_open = |volume: &VolumeId| node.is_some_and(|node| node.ledger().contains_key(volume));
+    let is_here = |volume: &VolumeId| {
+        is_open(volume) && drives.get(volume).is_some_and(|drive| drive.at == Some(number))
+    };
     let only = |without| -> Option<RollView> {
         let mut view = book.view(roll, drives.values(), without, Some(unknown))?;
         for (coding, view) in entry.codings.keys().zip(&mut view.codings) {
