@@ -24,7 +24,7 @@ pub struct Shoot {
     index: String,
     /// When it last got files.
     pub added_ms: u64,
-    /// Nothing until its first index is made. After it got more files, the one from before stands in until the next is.
+    /// `None` until the shoot is first indexed. After files are added, the previous summary is used until the new index is ready.
     pub summary: Option<Summary>,
 }
 

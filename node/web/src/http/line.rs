@@ -77,7 +77,7 @@ impl ErrorBody {
 impl Line {
     /// Reads a line.
     pub fn decode(text: &str) -> serde_json::Result<Self> {
-        /// Read as one of several variants, a long document would be built twice.
+        /// Tried first: serde buffers an untagged enum, which would build a long document twice.
         #[derive(Deserialize)]
         struct Done {
             done: Outcome,

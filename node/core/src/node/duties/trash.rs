@@ -60,7 +60,7 @@ impl Trash {
         self.strays.remove(volume);
     }
 
-    /// Frees these rolls here, and those of before as far as their volumes have opened since.
+    /// Frees this node's shards of abandoned rolls. Every tick repeats it, because a volume may open later.
     pub(crate) fn abandon(&mut self, cx: &mut Context<Self>, rolls: Vec<RollId>) {
         self.abandoned.extend(rolls);
         let manifest = cx.manifest();
