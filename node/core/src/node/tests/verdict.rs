@@ -80,6 +80,20 @@ fn a_drive_that_died_is_awaited_by_nobody_though_one_that_travels_is() {
 }
 
 #[test]
+fn nothing_is_on_its_way_to_a_drive_that_died() {
+    let mut world = three_sites();
+    world.tell(2, Event::VolumeGone(volume(3)));
+    let roll = ingested(&mut world, 1, 80, 2);
+    let is_awaited = |world: &World| world.node(1).pending([roll]).contains_key(&id(2));
+    assert!(is_awaited(&world));
+    let word = world.node(2).dead_volume_record(&volume(3)).expect("it is its own");
+    world.tell(2, Event::Say(vec![word]));
+    let layout = world.node(1).manifest().layout(&roll).expect("it is laid out");
+    assert!(layout.volumes.contains(&volume(3)), "the layout still names the drive");
+    assert!(!is_awaited(&world));
+}
+
+#[test]
 fn a_computer_that_reaches_nobody_tells_what_was_so() {
     let mut world = three_sites();
     ingested(&mut world, 1, 80, 2);

@@ -105,7 +105,8 @@ impl State {
     }
 
     /// Bytes still to be transferred, by destination node. A shard that nobody
-    /// holds any more is not on its way, nor is one that finds no room there, or waits until a studio accepts its roll.
+    /// holds any more is not on its way, nor is one whose drive no longer counts or has no room, nor one that waits until a
+    /// studio accepts its roll.
     pub fn pending(&self, rolls: impl IntoIterator<Item = RollId>) -> BTreeMap<NodeId, u64> {
         let mut pending = BTreeMap::new();
         for roll in rolls {
@@ -113,7 +114,7 @@ impl State {
             let held = self.manifest().holdings(&roll);
             let held = held.get(&layout.coding);
             for (index, volume) in (0u8..).zip(&layout.volumes) {
-                let known = self.manifest().volume(volume).filter(|(host, _)| self.counts(host));
+                let known = self.manifest().volume(volume).filter(|_| self.volume_counts(volume));
                 let Some((host, info)) = known else { continue };
                 let there = holds(held, volume, index);
                 let held_by = |(holder, indexes): (&VolumeId, &BTreeSet<u8>)| {
