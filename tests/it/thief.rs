@@ -97,6 +97,23 @@ fn what_a_vaults_owner_agrees_to_goes() {
 
 #[test]
 fn the_phrase_and_one_vault_undo_what_a_thief_did_at_the_studio() {
+    // The friend goes last, so that it can tell the new studio of both.
+    undo_a_theft(&["cloud", "friend"], &[]);
+}
+
+#[test]
+fn a_deletion_is_undone_though_the_thief_shuts_out_a_vault_after_the_recovery() {
+    undo_a_theft(&["friend"], &["cloud"]);
+}
+
+/// A thief deletes the wedding, and shuts out vaults `before` and `after` its owner recovers the library from the friend.
+fn undo_a_theft(before: &[&str], after: &[&str]) {
+    let shut_out = |cluster: &Cluster, vaults: &[&str]| {
+        for vault in vaults {
+            cluster.ask("studio", &words!["remove", vault]).done();
+            cluster.until(vault, "it was shut out", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
+        }
+    };
     let (mut cluster, compare) = three_sites_with_a_wedding("1s");
     let thief = cluster.ask("studio", &words!["nodes"]).done();
     let thief = thief["nodes"].as_array().into_iter().flatten().find(|node| node["name"] == "studio");
@@ -109,10 +126,7 @@ fn the_phrase_and_one_vault_undo_what_a_thief_did_at_the_studio() {
         cluster
             .until(vault, "it heard of it", |status| status["shoots"].as_array().is_some_and(Vec::is_empty));
     }
-    for vault in ["friend", "cloud"] {
-        cluster.ask("studio", &words!["remove", vault]).done();
-        cluster.until(vault, "it was shut out", |status| warns(status, "THIS COMPUTER WAS REMOVED"));
-    }
+    shut_out(&cluster, before);
     thread::sleep(PAST_THE_QUARANTINE);
 
     // The thief is still there, and says no. The phrase and one vault are enough.
@@ -120,7 +134,12 @@ fn the_phrase_and_one_vault_undo_what_a_thief_did_at_the_studio() {
     args.extend(cluster.volume_words("new", &["ssd", "hdd"]));
     cluster.ask("new", &args).done();
     cluster.start("new");
-    cluster.until_online("new", 3);
+    cluster.until_online("new", 4);
+    shut_out(&cluster, after);
+    cluster.until("new", "it heard who was shut out", |status| {
+        status["nodes"].as_array().into_iter().flatten().filter(|node| node["state"] == "online").count()
+            == 4 - after.len()
+    });
     let removed = cluster.ask("new", &words!["remove", thief, "--phrase-file", cluster.phrase()]).done();
     assert!(removed["undeleted"].as_u64() > Some(0), "what it deleted is taken back: {removed:#}");
     cluster.burn("studio");

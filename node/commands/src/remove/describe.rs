@@ -49,9 +49,10 @@ pub fn describe(
     let let_in: BTreeSet<NodeId> = own().filter_map(admitted).collect();
     let (out, back): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
         own().filter_map(ended).partition(|id| confirmed.strangers.contains(id));
-    let (undone, deleted): (Vec<&Record>, Vec<&Record>) = own()
-        .filter(|record| deletes(record))
-        .partition(|record| !confirmed.deletions && node.can_be_undone(&record.body, id));
+    let (undone, deleted): (Vec<&Record>, Vec<&Record>) =
+        own().filter(|record| deletes(record)).partition(|record| {
+            !confirmed.deletions && node.can_be_undone(&record.body, id, &confirmed.strangers)
+        });
     let members = manifest.members();
     let stay = |id: &&NodeId| members.get(id).is_some() && !confirmed.strangers.contains(id);
     let (shards, bytes) = on_volumes_of(node, id);

@@ -52,20 +52,37 @@ impl Manifest {
 
     /// Whether enough of `roll` is held elsewhere than at `gone` for any of its codings, whoever said that: a thief may have said
     /// the roll anew, and then the true codings do not count.
-    pub fn may_be_rebuilt(&self, roll: &RollId, gone: &NodeId) -> bool {
-        let is_there = |host: &NodeId, held: &Holding| {
-            let said = self.get(&Key::Volume(held.volume, *host)).map(|entry| &entry.body);
-            host != gone && matches!(said, Some(Body::Volume(info)) if info.absent == 0)
-        };
-        // By their own word: he may have said that their drives were his.
-        let held = self.held_by_word_of(roll, is_there);
+    pub fn may_be_rebuilt(&self, roll: &RollId, gone: &NodeId, strangers: &BTreeSet<NodeId>) -> bool {
+        let held: Vec<_> =
+            self.holdings_without(roll, gone, strangers).flat_map(|holding| &holding.held).collect();
         let enough = |coding: &Coding| {
-            let indexes: BTreeSet<&u8> =
-                held.get(&coding.coding).into_iter().flat_map(|held| held.values().flatten()).collect();
+            let of_it = held.iter().filter(|(id, _)| *id == coding.coding);
+            let indexes: BTreeSet<&u8> = of_it.flat_map(|(_, indexes)| indexes).collect();
             indexes.len() >= usize::from(coding.k)
         };
         let said = self.of_roll(roll, |key| matches!(key, Key::Coding(..)));
         said.into_iter().any(|entry| matches!(&entry.body, Body::Coding(coding) if enough(coding)))
+    }
+
+    /// What others hold of `roll` once `gone` is removed, by their own word: a thief may have said that their drives were his.
+    /// Vaults that he shut out come back with what they hold, unless they are `strangers`.
+    fn holdings_without(
+        &self,
+        roll: &RollId,
+        gone: &NodeId,
+        strangers: &BTreeSet<NodeId>,
+    ) -> impl Iterator<Item = &Holding> {
+        let said = self.entries.of_roll(roll).iter().chain(self.resting.of_roll(roll));
+        said.filter_map(move |(_, entry)| {
+            let (Body::Holding(holding), host) = (&entry.body, &entry.author) else { return None };
+            let belongs = match self.members().removed_by(host) {
+                Some(by) => by == *gone && !strangers.contains(host),
+                None => host != gone && self.members().get(host).is_some(),
+            };
+            let key = Key::Volume(holding.volume, *host);
+            let volume = self.get(&key).or_else(|| self.resting.get(&key))?;
+            (belongs && matches!(&volume.body, Body::Volume(info) if info.absent == 0)).then_some(holding)
+        })
     }
 
     /// The deletion that remains for a roll when its latest trash record goes with `gone`, and only what others had deleted, too, is to stay

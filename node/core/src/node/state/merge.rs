@@ -1,5 +1,7 @@
 //! Merges records: persists them, marks the affected rolls dirty, and publishes any reaction.
 
+use std::collections::BTreeSet;
+
 use safelight_proto::id::RollId;
 use safelight_proto::record::{Adopt, Body, Key, Record};
 
@@ -122,7 +124,8 @@ impl Writer<'_> {
         // What others say, too, is not to stand by a thief's word.
         let kept = |entry: &&Entry| match &entry.body {
             Body::Roll(roll) => {
-                self.manifest.roll(&roll.roll).is_none() && !self.can_be_undone(&entry.body, &entry.author)
+                self.manifest.roll(&roll.roll).is_none()
+                    && !self.can_be_undone(&entry.body, &entry.author, &BTreeSet::new())
             }
             Body::Coding(said) => !self.manifest.shards_needed(&said.roll).contains_key(&said.coding),
             _ => false,

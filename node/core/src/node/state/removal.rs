@@ -23,9 +23,9 @@ impl Writer<'_> {
     pub(crate) fn remove(&mut self, node: NodeId, authority: Option<&SigningKey>, confirmed: &Confirmed) {
         let (of_members, rest): (Vec<Record>, Vec<Record>) =
             self.legacy(&node).into_iter().partition(|record| record.body.is_membership());
-        let (undone, rest): (Vec<Record>, Vec<Record>) = rest
-            .into_iter()
-            .partition(|record| !confirmed.deletions && self.can_be_undone(&record.body, &node));
+        let (undone, rest): (Vec<Record>, Vec<Record>) = rest.into_iter().partition(|record| {
+            !confirmed.deletions && self.can_be_undone(&record.body, &node, &confirmed.strangers)
+        });
         let still_deleted = undone.iter().filter_map(|record| match &record.body {
             Body::Trash(trash) => self.manifest.deleted_by_both(trash, &node).map(Body::Trash),
             _ => None,

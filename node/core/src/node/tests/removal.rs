@@ -164,8 +164,8 @@ fn a_vault_keeps_nothing_that_no_studio_adopted() {
     assert!(alike(&world, 1, 3));
 }
 
-#[test]
-fn members_that_the_stolen_studio_had_let_in_go_on_undisturbed() {
+/// Lets in studio 5, which has no volume, beside the three sites. It meets studio 1 and vault 2.
+fn with_second_studio() -> World {
     let mut world = three_sites();
     let say = |body| Record::sign(library(), Hlc(2), body, &key(AUTHORITY));
     let records = [
@@ -181,8 +181,32 @@ fn members_that_the_stolen_studio_had_let_in_go_on_undisturbed() {
     world.pass(2_000);
     world.add(5, records);
     world.meet(1, 5);
-    // Vault 3 does not meet the other studio: it hears of everything from vault 2.
     world.meet(2, 5);
+    world
+}
+
+#[test]
+fn a_deletion_is_undone_by_what_the_vaults_hold_that_the_thief_shut_out() {
+    for strangers in [BTreeSet::new(), BTreeSet::from([id(2), id(3)])] {
+        let mut world = with_second_studio();
+        let roll = ingested(&mut world, 1, 50, 1);
+        world.pass(30_000);
+        world.tell(1, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
+        [2, 3].into_iter().for_each(|vault| world.tell(1, remove(vault, false)));
+        world.pass(30_000);
+        assert!(world.node(5).is_dead(&roll) && world.node(5).condition(&id(3)).is_none());
+        let stays_deleted = !strangers.is_empty();
+        let confirmed = Confirmed { strangers, ..Confirmed::default() };
+        world.tell(5, Event::Remove { node: id(1), authority: Some(Box::new(key(AUTHORITY))), confirmed });
+        world.pass(2_000);
+        assert_eq!(world.node(5).is_dead(&roll), stays_deleted);
+    }
+}
+
+#[test]
+fn members_that_the_stolen_studio_had_let_in_go_on_undisturbed() {
+    // Vault 3 does not meet the other studio: it hears of everything from vault 2.
+    let mut world = with_second_studio();
     let roll = ingested(&mut world, 1, 50, 1);
     world.pass(30_000);
     assert!(world.node(5).manifest().roll(&roll).is_some());

@@ -74,19 +74,18 @@ impl State {
 
     /// Whether `body` deletes something, or puts another roll in its place, that can still be rebuilt without `gone`. Then nothing
     /// is lost when it goes with who said it.
-    pub fn can_be_undone(&self, body: &Body, gone: &NodeId) -> bool {
+    pub fn can_be_undone(&self, body: &Body, gone: &NodeId, strangers: &BTreeSet<NodeId>) -> bool {
+        let remains = |roll: &RollId| self.manifest().may_be_rebuilt(roll, gone, strangers);
         let roll = match body {
             Body::Trash(trash) => Some(trash.roll),
-            Body::Tombstone(tombstone) => {
-                return tombstone.rolls().iter().any(|roll| self.manifest().may_be_rebuilt(roll, gone));
-            }
+            Body::Tombstone(tombstone) => return tombstone.rolls().iter().any(remains),
             Body::Packed(packed) => {
                 self.manifest().roll(&packed.roll).and_then(|(roll, _)| self.replaced(roll))
             }
             Body::Roll(roll) => self.replaced(roll),
             _ => None,
         };
-        roll.is_some_and(|roll| self.manifest().may_be_rebuilt(&roll, gone))
+        roll.as_ref().is_some_and(remains)
     }
 
     /// The roll that `roll` was packed from, unless others refer to `roll` by now.
