@@ -46,7 +46,8 @@ impl Invites {
     }
 
     pub(crate) fn join(&mut self, cx: &mut Context<Self>, from: NodeId, request: JoinRequest, token: Token) {
-        if request.library == cx.library() && !cx.belongs() {
+        let claims_to_belong = matches!(request.proof, Proof::Admit(_));
+        if request.library == cx.library() && (claims_to_belong || !cx.belongs()) {
             hear_of_members(cx, &request.records);
         }
         let reply = match &request.proof {
@@ -268,8 +269,8 @@ fn removal_proof(state: &State) -> Vec<Vec<u8>> {
     records
 }
 
-/// Takes in what a stranger knows of who belongs to the library, as far as those say it who may. This node takes itself for
-/// removed, or nobody who counts has let it in, as far as it knows: what changed that may have passed it by.
+/// Takes in what a stranger knows of who belongs to the library, as far as those say it who may. This node may have missed it:
+/// the studio that let the stranger in, or the word by which this node belongs again.
 fn hear_of_members(cx: &mut Context<Invites>, records: &[Vec<u8>]) {
     let parse = |bytes: &Vec<u8>| Record::parse(cx.library(), bytes).ok();
     let mut told: Vec<Record> = records.iter().filter_map(parse).collect();

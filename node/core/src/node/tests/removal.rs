@@ -384,6 +384,29 @@ fn a_vault_that_only_a_studio_apart_knew_is_cut_off_until_it_is_let_in_again() {
 }
 
 #[test]
+fn a_vault_gets_in_by_a_studio_that_nobody_else_heard_of_unless_that_was_removed() {
+    for was_removed in [false, true] {
+        let mut world = three_sites();
+        let say = |by, body| Record::sign(library(), Hlc(2), body, &key(by));
+        let mut records = founding(1);
+        records.extend([
+            say(AUTHORITY, Body::Admit(Admit { node: id(5), role: Role::Studio, site: site("home") })),
+            say(AUTHORITY, Body::Delegate(Delegate { node: id(5) })),
+            say(5, Body::Admit(Admit { node: id(4), role: Role::Vault, site: site("attic") })),
+        ]);
+        world.add(4, records);
+        let request = world.node(4).knock(&id(1)).expect("it takes itself for a member");
+        if was_removed {
+            world.tell(1, remove(5, true));
+        }
+        world.tell(1, Event::Join { from: id(4), request, token: Token(1) });
+        let is_welcome = matches!(world.seen(1).replies.last(), Some(JoinReply::Welcome { .. }));
+        assert_eq!(is_welcome, !was_removed);
+        assert_eq!(world.node(1).manifest().members().get(&id(4)).is_some(), !was_removed);
+    }
+}
+
+#[test]
 fn what_is_to_be_done_never_leads_to_a_removed_node() {
     let mut world = studios();
     ingested(&mut world, 1, 60, 1);
