@@ -269,8 +269,8 @@ fn removal_proof(state: &State) -> Vec<Vec<u8>> {
     records
 }
 
-/// Takes in what a stranger knows of who belongs to the library, as far as those say it who may. This node may have missed it:
-/// the studio that let the stranger in, or the word by which this node belongs again.
+/// Merges the membership records of a join request whose authors are entitled to them. This node may have missed the admission
+/// of the studio that admitted the peer, or its own readmission.
 fn hear_of_members(cx: &mut Context<Invites>, records: &[Vec<u8>]) {
     let parse = |bytes: &Vec<u8>| Record::parse(cx.library(), bytes).ok();
     let mut told: Vec<Record> = records.iter().filter_map(parse).collect();
