@@ -11,7 +11,7 @@ mod setup;
 
 use safelight_common::screen;
 use safelight_library::ingest::describe;
-use safelight_platform::{memory, secrets};
+use safelight_platform::{desktop, memory, process, secrets};
 
 fn main() -> std::process::ExitCode {
     // Before anything else: there is no secret in this process yet.
@@ -24,5 +24,9 @@ fn main() -> std::process::ExitCode {
         return u8::from(safelight_media::serve().is_err()).into();
     }
     memory::limit_arenas();
-    cli::run(std::env::args_os().collect())
+    let mut args: Vec<_> = std::env::args_os().collect();
+    if args.len() == 1 && desktop::is_opened_as_app() {
+        args.extend(["tray".into(), "--open".into()]);
+    }
+    process::run_main(|| cli::run(args))
 }

@@ -101,6 +101,9 @@ pub struct WorkingDoc {
     /// Caches and litter that the folder had, and that were never kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// Files whose names the folder's drive cannot hold, each with its new path.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub renamed: Vec<String>,
     /// What freeing space has removed, or would.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub freed: Option<FreedDoc>,
@@ -154,10 +157,22 @@ impl Action for Working {
             && done.copied.iter().all(|copy| copy.problem.is_none());
         let is_well = (missing == 0 || !wants_all) && problem.is_none() && is_whole;
         let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
-        let (folder, Refilled { copied, left_out }) = (folder.display().to_string(), done);
+        let (folder, Refilled { copied, left_out, renamed }) = (folder.display().to_string(), done);
         Ok(Outcome::judged(
             is_well,
-            WorkingDoc { folder, files, bytes, missing, problem, tally, copied, changes, left_out, freed },
+            WorkingDoc {
+                folder,
+                files,
+                bytes,
+                missing,
+                problem,
+                tally,
+                copied,
+                changes,
+                left_out,
+                renamed,
+                freed,
+            },
         ))
     }
 }

@@ -5,6 +5,7 @@ use std::io;
 use std::io::Read;
 use std::path::Path;
 
+use safelight_platform::fs::file::{open_without_waiting, why_not_to_read};
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::FileItem;
@@ -30,10 +31,12 @@ impl Content {
 
     /// A regular file, and its first MiB.
     fn open(path: &Path) -> io::Result<(File, Vec<u8>)> {
-        if !path.symlink_metadata()?.is_file() {
-            return Err(io::Error::other("not a regular file"));
+        let meta = path.symlink_metadata()?;
+        if let Some(why) = why_not_to_read(path, &meta).or((!meta.is_file()).then_some("not a regular file"))
+        {
+            return Err(io::Error::other(why));
         }
-        let (file, mut first) = (File::open(path)?, Vec::new());
+        let (file, mut first) = (open_without_waiting(path)?, Vec::new());
         (&file).take(SEGMENT as u64).read_to_end(&mut first)?;
         Ok((file, first))
     }

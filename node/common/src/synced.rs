@@ -112,14 +112,17 @@ mod tests {
             fs::create_dir_all(marker.parent().expect("a folder")).expect("made");
             fs::write(marker, b"x").expect("written");
             assert_eq!(service(&home), Some(by));
-            let link = temp.path().join(format!("link {number}"));
-            std::os::unix::fs::symlink(&home, &link).expect("a link");
-            assert_eq!(service(&link), Some(by), "a link does not hide it");
-            assert_eq!(
-                service(&link.join("new/keys")),
-                Some(by),
-                "nor does it hide what is to be made there"
-            );
+            #[cfg(unix)]
+            {
+                let link = temp.path().join(format!("link {number}"));
+                std::os::unix::fs::symlink(&home, &link).expect("a link");
+                assert_eq!(service(&link), Some(by), "a link does not hide it");
+                assert_eq!(
+                    service(&link.join("new/keys")),
+                    Some(by),
+                    "nor does it hide what is to be made there"
+                );
+            }
         }
         // The settings of Dropbox in a person's own folder.
         let home = home("anna");

@@ -6,6 +6,9 @@
 /// What stands in for a character that is not shown; it is as wide as a letter.
 const INSTEAD: &str = "\u{fffd}";
 
+/// An apostrophe within single quotes, as PowerShell or a POSIX shell reads it.
+const APOSTROPHE: &str = if cfg!(windows) { "''" } else { r"'\''" };
+
 /// Whether `c` moves, hides or reorders text instead of being a part of it, or cannot be seen at all.
 ///
 /// Some scripts and emoji are written with joiners (U+034F, U+200C, U+200D), variation selectors, old Korean fillers or
@@ -48,7 +51,7 @@ pub fn quoted(text: impl AsRef<[u8]>) -> String {
         // Some of these count as letters.
         Ok(text) if text.contains(is_unseen) => numbered(text.as_bytes()),
         Ok(text) if !text.is_empty() && text.chars().all(is_simple) => text.to_owned(),
-        Ok(text) => format!("'{}'", text.replace('\'', r"'\''")),
+        Ok(text) => format!("'{}'", text.replace('\'', APOSTROPHE)),
         Err(_) => numbered(text.as_ref()),
     }
 }
@@ -108,6 +111,7 @@ mod tests {
         }
     }
 
+    #[cfg(unix)]
     #[test]
     fn a_shell_reads_the_word_that_was_meant() {
         let words: [&[u8]; 13] = [

@@ -31,7 +31,7 @@ use crate::home_disk::HomeDisk;
 use crate::names::Names;
 use crate::scrubs::Scrubs;
 use crate::tasks::{Crashes, Tasks};
-use crate::workers::{drives, errands, home, housekeeping, scrub};
+use crate::workers::{awake, drives, errands, home, housekeeping, scrub};
 use crate::{settings, transfer};
 
 /// How long each part of a node is waited for that is to end.
@@ -134,6 +134,7 @@ impl Running {
         tasks.spawn("talking to other computers", listen_to(Arc::clone(&engine), tokens, events));
         tasks.spawn("caring for the library", housekeeping::tick(Arc::clone(&engine)));
         tasks.spawn("watching the room for its data folder", home::run(Arc::clone(&engine)));
+        tasks.spawn("keeping this computer awake", awake::run(Arc::clone(&engine)));
         tasks.spawn("checking stored pieces", scrub::run(Arc::clone(&engine)));
         let _ = settings::tell_grace(&engine).await;
         tasks.spawn("watching its drives", drives::run(Arc::clone(&engine), trust_declared));

@@ -9,8 +9,9 @@ use chrono::{Local, TimeZone};
 use safelight_common::{Content, Progress, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_media::Want;
-use safelight_platform::device::removable;
-use safelight_platform::fs::times::{Times, nanoseconds};
+use safelight_platform::device::{label, removable};
+use safelight_platform::fs::access::is_closed_for_privacy;
+use safelight_platform::fs::times::{modified_ns, nanoseconds};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +67,7 @@ pub fn plugged_in() -> BTreeSet<(PathBuf, String)> {
 
 /// Whether the drive mounted at `folder` shows any sign of being a camera's card. Blocks.
 pub fn may_be_card(folder: &Path) -> bool {
-    let upper = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().to_uppercase();
+    let upper = |path: &Path| label(path).to_uppercase();
     let top = folder.read_dir().into_iter().flatten().take(MAX_TOP_NAMES).flatten();
     let is_sign = |name: String| name == PHOTOS || CLIP_ENDINGS.iter().any(|ending| name.ends_with(ending));
     !of_cameras(folder).is_empty()
@@ -75,8 +76,12 @@ pub fn may_be_card(folder: &Path) -> bool {
         || top.map(|entry| upper(&entry.path())).any(is_sign)
 }
 
+/// A drive that may not be looked into counts as a card, so that taking it in says what to do.
 fn of_cameras(folder: &Path) -> Vec<PathBuf> {
-    FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(|path| path.is_dir()).collect()
+    let may_be_there = |path: &PathBuf| {
+        path.metadata().map_or_else(|error| is_closed_for_privacy(&error), |meta| meta.is_dir())
+    };
+    FILMS.iter().chain([&PHOTOS]).map(|name| folder.join(name)).filter(may_be_there).collect()
 }
 
 /// Describes the card at `folder`, if a camera has written there.
@@ -111,7 +116,7 @@ async fn has_all_frames(engine: &Arc<Engine>, shoot: &str, card: PathBuf) -> boo
     let listed = Listed::of(engine, shoot).await.unwrap_or_default();
     let is_listed = move |(_, found)| match found {
         Found::File(file) if FileKind::of(file.name_bytes()).is_frame() => {
-            file.path.metadata().is_ok_and(|meta| listed.like(&file, Times::of(&meta)).is_some())
+            file.path.metadata().is_ok_and(|meta| listed.like(&file, modified_ns(&meta)).is_some())
         }
         _ => true,
     };

@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, ErrorCode};
+use safelight_platform::fs::file::open_to_change_metadata;
 use safelight_platform::fs::times::Times;
 
 const MAGIC: &[u8; 16] = b"SQLite format 3\0";
@@ -42,11 +43,14 @@ pub fn logs(database: &Path) -> Vec<(&'static str, Metadata)> {
 }
 
 /// When a database or its log was last written.
-pub fn times(database: &Metadata, logs: &[(&str, Metadata)]) -> Times {
-    logs.iter().map(|(_, log)| Times::of(log)).fold(Times::of(database), |a, b| Times {
-        modified_ns: a.modified_ns.max(b.modified_ns),
-        changed_ns: a.changed_ns.max(b.changed_ns),
-    })
+pub fn times(database: &Path, meta: &Metadata, logs: &[(&str, Metadata)]) -> Times {
+    logs.iter().map(|(ending, log)| Times::at(&beside(database, ending), log)).fold(
+        Times::at(database, meta),
+        |a, b| Times {
+            modified_ns: a.modified_ns.max(b.modified_ns),
+            changed_ns: a.changed_ns.max(b.changed_ns),
+        },
+    )
 }
 
 /// Makes at `copy` a database that needs no log and has all that was committed when the original had these times. Blocks.
@@ -59,7 +63,7 @@ pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), Snapsho
         .chain(logs(database).into_iter().map(|(ending, _)| ending))
         .try_for_each(|ending| duplicate(ending).map(drop));
     let (original, logs) = (database.metadata()?, logs(database));
-    if times(&original, &logs) != seen {
+    if times(database, &original, &logs) != seen {
         return Err(SnapshotError::Changed);
     }
     copied?;
@@ -71,7 +75,7 @@ pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), Snapsho
     }
     let modified =
         logs.iter().filter_map(|(_, log)| log.modified().ok()).fold(original.modified()?, Ord::max);
-    File::open(copy)?.set_modified(modified)?;
+    open_to_change_metadata(copy)?.set_modified(modified)?;
     Ok(fs::set_permissions(copy, original.permissions())?)
 }
 
@@ -103,7 +107,7 @@ mod tests {
 
     fn take(path: &Path, name: &str) -> Result<i64, SnapshotError> {
         let copy = path.with_file_name(name);
-        snapshot(path, times(&path.metadata().unwrap(), &logs(path)), &copy)?;
+        snapshot(path, times(path, &path.metadata().unwrap(), &logs(path)), &copy)?;
         assert!(is_database(&copy) && logs(&copy).is_empty());
         Ok(Connection::open(copy)
             .unwrap()

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use safelight_common::clutter::litter;
 use safelight_platform::fs::access::explain_unreadable;
+use safelight_platform::fs::file::why_not_to_read;
 use safelight_store::home::Home;
 use safelight_store::keys::place;
 use walkdir::{DirEntry, WalkDir};
@@ -205,7 +206,10 @@ fn classify(entry: &DirEntry) -> Kind {
     };
     match metadata {
         Err(error) => Kind::Failed(error),
-        Ok(meta) if meta.is_file() => Kind::File { len: meta.len() },
+        Ok(meta) if meta.is_file() => match why_not_to_read(entry.path(), &meta) {
+            Some(why) => Kind::Failed(why.to_owned()),
+            None => Kind::File { len: meta.len() },
+        },
         Ok(meta) if meta.is_symlink() => Kind::Skipped(Skip::Link),
         Ok(_) => Kind::Skipped(Skip::Special),
     }
@@ -258,7 +262,9 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
 mod tests {
     use std::ffi::OsStr;
     use std::fs;
+    #[cfg(target_os = "linux")]
     use std::os::unix::ffi::OsStrExt;
+    #[cfg(target_os = "linux")]
     use std::os::unix::fs::symlink;
 
     use super::*;
@@ -267,6 +273,7 @@ mod tests {
         entries.iter().map(|e| e.name.to_string_lossy().into_owned()).collect()
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn sorted_with_links_pipes_and_volumes_left_out() {
         let dir = tempfile::tempdir().unwrap();
@@ -339,6 +346,7 @@ mod tests {
         assert!(matches!(found[3].kind, Kind::File { .. }));
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn safelights_own_data_is_known_by_whatever_path_it_is_named() {
         let dir = disk();
@@ -362,6 +370,7 @@ mod tests {
         }
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn a_single_file_keeps_its_name_and_a_typed_link_is_followed() {
         let dir = tempfile::tempdir().unwrap();
@@ -376,6 +385,7 @@ mod tests {
         assert!(matches!(found[2].kind, Kind::Failed(_)));
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn an_unreadable_folder_is_listed_and_the_rest_goes_on() {
         use std::os::unix::fs::PermissionsExt;

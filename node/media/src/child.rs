@@ -11,14 +11,14 @@ use crate::span::Span;
 use crate::{Want, formats, thumbnail, wire};
 
 /// Room for the program itself and for pictures that are decoded in one piece, at up to 6 bytes a pixel.
-const ADDRESS_SPACE_BYTES_MAX: u64 = 768 << 20;
+const MEMORY_BYTES_MAX: u64 = 768 << 20;
 
 /// The child's main: answers requests on standard input until that ends.
 ///
 /// Call it before any thread is started, since their stacks and heaps count against the limit on memory.
 pub fn serve() -> io::Result<()> {
     // If the parent has died already, the closed pipes end this process.
-    process::confine(ADDRESS_SPACE_BYTES_MAX)?;
+    process::confine(MEMORY_BYTES_MAX)?;
     let (mut requests, mut answers) = (io::stdin().lock(), io::stdout().lock());
     loop {
         let request = match wire::read_frame(&mut requests) {

@@ -88,8 +88,10 @@ struct Worker {
 impl Worker {
     fn start(program: &Path, args: &[OsString]) -> Option<Self> {
         let mut command = Command::new(program);
-        // The environment may hold passwords, and the child needs none of it.
-        command.args(args).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        process::isolate(command.args(args))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null());
         let (send_child, child) = mpsc::channel();
         let (send_frame, frames) = mpsc::sync_channel(2);
         // Linux kills the child when the thread that started it ends. The caller's may end early; this one stays.
@@ -103,14 +105,17 @@ impl Worker {
             }
         };
         thread::Builder::new().name("examiner".into()).spawn(listen).ok()?;
-        Some(Self { child: child.recv().ok()?, frames })
+        let worker = Self { child: child.recv().ok()?, frames };
+        // A child that does not read must not hold up its parent.
+        if process::supervise(&worker.child).is_err() {
+            worker.kill();
+            return None;
+        }
+        Some(worker)
     }
 
     fn send(&mut self, request: &[u8]) -> Option<()> {
-        let requests = self.child.stdin.as_mut()?;
-        // A child that does not read must not hold up its parent.
-        process::set_nonblocking(requests).ok()?;
-        wire::write_frame(requests, request).ok()
+        wire::write_frame(self.child.stdin.as_mut()?, request).ok()
     }
 
     fn receive(&self, deadline: Instant) -> Option<Vec<u8>> {

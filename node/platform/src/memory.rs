@@ -1,6 +1,6 @@
 //! What large jobs have freed is used again, and then goes back to the system. glibc does neither unless it is told.
 
-#[cfg(target_env = "gnu")]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod glibc {
     use std::ffi::c_int;
 
@@ -15,12 +15,12 @@ mod glibc {
 
 /// Each step of a job runs on another thread. With a heap for each, an ingest of many files takes twice the memory.
 pub fn limit_arenas() {
-    #[cfg(target_env = "gnu")]
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
     glibc::mallopt(glibc::M_ARENA_MAX, 2);
 }
 
 /// Blocks for a few milliseconds.
 pub fn release_free_memory() {
-    #[cfg(target_env = "gnu")]
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
     glibc::malloc_trim(0);
 }

@@ -4,7 +4,6 @@ use std::io;
 use std::io::Write;
 use std::ops::Deref;
 
-use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use zeroize::Zeroizing;
 
 /// Windows programs put it at the start of a text file.
@@ -13,14 +12,29 @@ pub const BYTE_ORDER_MARK: char = '\u{feff}';
 /// Keeps the memory of this process to itself. After a crash a core dump would carry the keys to a disk, or to whoever the
 /// system reports crashes to; and other programs of the same user could simply read them.
 ///
-/// From then on most of `/proc/self` belongs to root. What this program needs there it still reads as any user: `mountinfo`,
-/// `exe` and `fd`.
+/// On Linux most of `/proc/self` belongs to root from then on. What this program needs there it still reads as any user:
+/// `mountinfo`, `exe` and `fd`. macOS keeps other programs out by itself.
+#[cfg(unix)]
 pub fn protect_memory() -> io::Result<()> {
+    use rustix::process::{Resource, Rlimit, setrlimit};
     // This holds for the programs that are started from here, too.
     let limited = setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) });
     // A system that hands its dumps to a program asks for no limit, but for this.
-    let closed = set_dumpable_behavior(DumpableBehavior::NotDumpable);
-    limited.and(closed).map_err(io::Error::from)
+    #[cfg(target_os = "linux")]
+    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?;
+    Ok(limited?)
+}
+
+/// Keeps the heap out of crash reports. Windows cannot keep other programs of the same user from reading it.
+#[cfg(windows)]
+#[expect(unsafe_code, reason = "calls the Windows API")]
+pub fn protect_memory() -> io::Result<()> {
+    use windows_sys::Win32::System::ErrorReporting::{WER_FAULT_REPORTING_FLAG_NOHEAP, WerSetFlags};
+    // SAFETY: it takes no pointer.
+    match unsafe { WerSetFlags(WER_FAULT_REPORTING_FLAG_NOHEAP) } {
+        0.. => Ok(()),
+        code => Err(io::Error::from_raw_os_error(code)),
+    }
 }
 
 /// The text of a file as editors on any system save it: UTF-8 or UTF-16, with or without a byte order mark. Anything else in
@@ -79,12 +93,12 @@ impl Deref for SecretBytes {
 
 #[cfg(test)]
 mod tests {
-    use rustix::process::{dumpable_behavior, getrlimit};
-
     use super::*;
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn no_core_dump_and_no_other_program_gets_at_the_memory() {
+        use rustix::process::{DumpableBehavior, Resource, dumpable_behavior, getrlimit};
         protect_memory().expect("any process may");
         let limit = getrlimit(Resource::Core);
         assert_eq!((limit.current, limit.maximum), (Some(0), Some(0)));

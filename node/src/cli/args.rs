@@ -14,7 +14,7 @@ use super::{
     config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite, invite_answer,
     join, kit, landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan,
     previews, recover, rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots,
-    status, support_bundle, takeover, thin, trash, values, verify, volume, volumes, watch, working,
+    status, support_bundle, takeover, thin, trash, tray, values, verify, volume, volumes, watch, working,
 };
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
@@ -77,6 +77,9 @@ pub enum Verb {
     /// Have Safelight start by itself on this computer
     #[command(subcommand)]
     Service(service::ServiceVerb),
+    /// Keep Safelight running, with an icon that shows whether all is safe; Windows and macOS start this at login
+    #[command(hide = true)]
+    Tray(tray::TrayArgs),
     /// Make a code that lets one more computer into the library
     Invite(invite::InviteArgs),
     /// Let in a new studio that waits for your answer, or refuse it
@@ -124,7 +127,7 @@ pub enum Verb {
     /// List the computers of the library, and how they are connected
     Nodes(nodes::NodesArgs),
     /// Find out what keeps computers apart, and what to do about it
-    Doctor,
+    Doctor(doctor::DoctorArgs),
     /// List the drives of the library
     #[command(visible_alias = "drives")]
     Volumes,
@@ -200,6 +203,7 @@ impl Verb {
             Self::Init(args) => init::init(args, global),
             Self::Run(args) => run::run(&args, global),
             Self::Service(verb) => service::service(verb, global),
+            Self::Tray(args) => tray::tray(&args, global),
             Self::Invite(args) => invite::invite(args, global),
             Self::InviteAnswer(args) => invite_answer::answer(args, global),
             Self::Join(args) => join::join(args, global),
@@ -223,7 +227,7 @@ impl Verb {
             Self::Naming(args) => naming::naming(args, global),
             Self::Eject(args) => eject::eject(args),
             Self::Nodes(args) => nodes::nodes(args, global),
-            Self::Doctor => doctor::doctor(global),
+            Self::Doctor(args) => doctor::doctor(args, global),
             Self::Volumes => volumes::volumes(global),
             Self::Restore(args) => restore::restore(args, global),
             Self::Recover(args) => recover::recover(args, global),

@@ -1,5 +1,8 @@
 //! `doctor`: what keeps computers apart.
 
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
 use safelight_commands::doctor::Doctor;
 use safelight_commands::doctor::document::{DoctorDoc, Reached, Severity};
 use safelight_common::Failure;
@@ -8,9 +11,21 @@ use safelight_common::units::plain;
 use super::args::GlobalArgs;
 use super::nodes::nodes_table;
 use super::output::Shown;
+use super::self_test::self_test;
 
-pub fn doctor(global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Doctor {}, page)
+/// `doctor`
+#[derive(Debug, Args)]
+pub struct DoctorArgs {
+    /// Instead, check that this computer and its drives do what Safelight relies on; or the drives of these folders
+    #[arg(long, value_name = "FOLDER", num_args = 0.., value_hint = ValueHint::DirPath)]
+    self_test: Option<Vec<PathBuf>>,
+}
+
+pub fn doctor(args: DoctorArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    match args.self_test {
+        Some(folders) => self_test(folders, global),
+        None => global.ask(Doctor {}, page),
+    }
 }
 
 pub(super) fn page(document: &DoctorDoc) -> String {

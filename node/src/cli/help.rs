@@ -45,7 +45,11 @@ mod tests {
     fn every_command_is_under_one_heading() {
         let mut program = Cli::command();
         program.build();
-        let mut all: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
+        let mut all: Vec<&str> = program
+            .get_subcommands()
+            .filter(|command| !command.is_hide_set())
+            .map(Command::get_name)
+            .collect();
         let mut listed: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
         all.sort_unstable();
         listed.sort_unstable();

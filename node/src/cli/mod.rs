@@ -52,6 +52,7 @@ mod rule;
 mod run;
 mod salvage;
 mod secret;
+mod self_test;
 mod service;
 mod setup;
 mod shoot;
@@ -64,6 +65,7 @@ mod takeover;
 mod tests;
 mod thin;
 mod trash;
+mod tray;
 mod values;
 mod verify;
 mod volume;
@@ -79,7 +81,6 @@ use safelight_common::container::is_container;
 use safelight_common::screen::tell;
 use safelight_common::telemetry::{self, Detail};
 use safelight_common::{Exit, Failure};
-use safelight_core::code::check_cpu;
 
 use self::args::{Cli, Verb};
 use crate::run::owner::become_owner;
@@ -98,11 +99,9 @@ pub fn run(args: Vec<OsString>) -> ExitCode {
 }
 
 fn perform(Cli { global, verb }: Cli) -> Exit {
-    let detail = if matches!(verb, Verb::Run(_)) { Detail::Daemon } else { Detail::Command };
+    let detail = if matches!(verb, Verb::Run(_) | Verb::Tray(_)) { Detail::Daemon } else { Detail::Command };
     telemetry::start(detail, global.verbose);
-    // An old processor gets a sentence, not an illegal instruction in the middle of a wedding.
-    let fit = check_cpu().map_err(|old| Failure::new(old.to_string()));
-    let owned = fit.and_then(|()| if is_container() { become_owner(&global.home()?) } else { Ok(()) });
+    let owned = if is_container() { global.home().and_then(|home| become_owner(&home)) } else { Ok(()) };
     let done = owned.and_then(|()| verb.perform(&global)).and_then(|shown| output::show(shown, global.json));
     done.unwrap_or_else(|failure| output::fail(&failure, global.json))
 }

@@ -1,5 +1,8 @@
 //! `open`: the dashboard in a browser.
 
+use std::net::SocketAddr;
+use std::sync::Arc;
+
 use clap::Args;
 use safelight_commands::open::{Open, OpenDoc};
 use safelight_common::Failure;
@@ -38,19 +41,19 @@ pub fn open(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         Err(HomeError::HomeMissing { .. }) if !global.json => set_up(args, global),
         Ok(home) if !global.json && !args.print && global.client().is_err() => std::thread::scope(|scope| {
             // Its client waits for the node that starts here.
-            scope.spawn(|| show(args, global, "").and_then(|shown| output::show(shown, false)).is_ok());
+            scope.spawn(|| show(args.print, global, "").and_then(|shown| output::show(shown, false)).is_ok());
             tell(RUNS_HERE);
             args.run.serve(&home, args.run.dashboard()?)
         }),
-        _ => show(args, global, ""),
+        _ => show(args.print, global, ""),
     }
 }
 
 /// A browser that is at the dashboard's address `already` needs no other window.
-fn show(args: &OpenArgs, global: &GlobalArgs, already: &str) -> Result<Shown, Failure> {
+pub(super) fn show(is_printed_only: bool, global: &GlobalArgs, already: &str) -> Result<Shown, Failure> {
     let opened = global.perform(Open {}.into())?;
     let OpenDoc { url, web } = read(opened.clone())?;
-    if !args.print && !global.json && web.local != already {
+    if !is_printed_only && !global.json && web.local != already {
         start_browser(&url);
     }
     Ok(Shown::new(opened, page))
@@ -62,24 +65,33 @@ fn set_up(args: &OpenArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     Home::check_vacant(&dir)?;
     let service = Service::new(Scope::Session, &dir)?;
     let setup = Setup::new(&dir, args.run.is_usual() && service.check().is_ok())?;
-    let (address, starts_by_itself) = block_on(async {
-        let Server { listener, address, .. } = bind(args.run.dashboard()?).await?;
-        let url = format!("http://{address}/enter?code={}", setup.code);
+    let (address, starts_by_itself) = block_on(serve_set_up(setup, args.run.dashboard()?, |url| {
         tell(&format!("Set Safelight up in your browser, and leave this running meanwhile:\n  {url}"));
         if !args.print {
-            start_browser(&url);
+            start_browser(url);
         }
-        Ok((address, setup.here(listener).await?))
-    })?;
+    }))?;
     if starts_by_itself && service.install().inspect_err(|failure| tell(&failure.told())).is_ok() {
-        return show(args, global, &format!("http://{address}"));
+        return show(args.print, global, &format!("http://{address}"));
     }
     tell(RUNS_HERE);
     args.run.serve(&Home::open(&dir)?, Loopback::new(address))
 }
 
+/// Serves the first pages until there is a library; `announce` gets their link. Gives their address, and whether Safelight is to
+/// start by itself.
+pub(super) async fn serve_set_up(
+    setup: Arc<Setup>,
+    dashboard: Option<Loopback>,
+    announce: impl FnOnce(&str),
+) -> Result<(SocketAddr, bool), Failure> {
+    let Server { listener, address, .. } = bind(dashboard).await?;
+    announce(&format!("http://{address}/enter?code={}", setup.code));
+    Ok((address, setup.here(listener).await?))
+}
+
 /// The link is printed too, for computers without a browser.
-fn start_browser(url: &str) {
+pub(super) fn start_browser(url: &str) {
     if let Err(error) = open_browser(url) {
         tracing::debug!(%error, "no browser was started");
     }

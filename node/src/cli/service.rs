@@ -6,6 +6,7 @@ use clap::{Args, Subcommand};
 use safelight_common::units::plain;
 use safelight_common::{Failure, Outcome};
 use safelight_platform::process::is_root;
+use safelight_platform::service::STARTS_AT_LOGIN;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -84,7 +85,7 @@ pub(super) fn page(document: &ServiceDoc) -> String {
     if let Some(says) = &document.says {
         text.push_str(&format!("It says: {}.\n", plain(says)));
     }
-    if *running && !document.runs_without_login {
+    if *running && !document.runs_without_login && !STARTS_AT_LOGIN {
         text.push_str("It stops when you log out. To keep it running then, too: loginctl enable-linger\n");
     }
     match (running, has_library, scope) {

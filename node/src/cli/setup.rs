@@ -139,7 +139,7 @@ fn home(start: Start, global: &GlobalArgs) -> Result<PathBuf, Failure> {
     }
 }
 
-/// The service that is to start Safelight, which this user may install, from a systemd that answers.
+/// The service that is to start Safelight, if this user may install it here.
 fn service_for(start: Start, global: &GlobalArgs) -> Result<Option<Service>, Failure> {
     let scope = match start {
         Start::No => return Ok(None),

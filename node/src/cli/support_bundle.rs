@@ -9,7 +9,7 @@ use safelight_commands::support_bundle::{BundleDoc, SupportBundle};
 use safelight_common::Failure;
 use safelight_common::screen::json_line;
 use safelight_common::units::plain;
-use safelight_platform::fs::file;
+use safelight_platform::fs::{durable, file};
 use serde::{Deserialize, Serialize};
 
 use super::args::GlobalArgs;
@@ -56,8 +56,8 @@ pub fn bundle(args: BundleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 fn write(path: &Path, text: &str) -> io::Result<()> {
-    let mut file = file::private().create_new(true).open(path)?;
-    file.write_all(text.as_bytes()).and_then(|()| file.sync_all())
+    let mut file = file::create_private(path)?;
+    file.write_all(text.as_bytes()).and_then(|()| durable::sync(&file))
 }
 
 fn page(document: &WrittenDoc) -> String {

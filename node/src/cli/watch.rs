@@ -1,6 +1,8 @@
 //! `watch`: folders whose new files are taken in by themselves.
 
 use super::history::paths;
+use safelight_platform::device::label;
+use safelight_platform::path::canonical;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -83,7 +85,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
         }
         WatchVerb::Add { folder, shoot, name_template } => {
             let path = absolute(&folder)?;
-            let name = path.as_path().file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let name = label(path.as_path());
             let shoot = shoot.map_or_else(|| values::shoot(&name), Ok);
             let shoot = shoot.map_err(|_| {
                 Failure::usage("say which shoot the files go to")
@@ -98,7 +100,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
             // As typed, for uploads, and as the node sees it.
             let forms = paths
                 .into_iter()
-                .flat_map(|path| [std::path::absolute(&path).ok(), path.canonicalize().ok(), Some(path)]);
+                .flat_map(|path| [std::path::absolute(&path).ok(), canonical(&path).ok(), Some(path)]);
             let paths: BTreeSet<String> = forms.flatten().map(|path| path.display().to_string()).collect();
             global.ask(WatchLeaveOut { paths: paths.into_iter().collect() }, left_out)
         }

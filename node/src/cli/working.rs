@@ -114,6 +114,8 @@ fn page(working: &WorkingDoc) -> String {
         working.changes.iter().map(went_back).chain(working.copied.iter().map(copied)).collect();
     text.extend(working.freed.iter().map(freed));
     text += &never_kept(&working.left_out);
+    text +=
+        &paths("This drive cannot hold these names, so the files came back under others", &working.renamed);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
     text += &format!("The working folder {folder} has {files} of the library ({size}).\n");

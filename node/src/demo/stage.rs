@@ -14,7 +14,7 @@ use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;
-use safelight_platform::process::{StopSignals, detach, terminate};
+use safelight_platform::process::{StopSignals, ask_to_stop, detach};
 use serde_json::Value;
 
 /// Pause between two looks at a process.
@@ -100,7 +100,7 @@ impl Stage {
 
     /// A stage in the new folder `dir`, where `program` plays.
     pub fn of(dir: PathBuf, program: PathBuf, interrupt: Interrupt, quiet: bool) -> io::Result<Self> {
-        dir::private().create(&dir)?;
+        dir::create_private(&dir)?;
         let stage = Self { dir, program, nodes: Vec::new(), interrupt, quiet, asked: 0 };
         fs::create_dir(stage.logs())?;
         Ok(stage)
@@ -220,7 +220,7 @@ impl Stage {
     pub fn clear(&mut self) -> Result<(), Failure> {
         for node in &self.nodes {
             // A node that has ended already cannot be asked to, and need not be.
-            if let Err(error) = terminate(&node.child) {
+            if let Err(error) = ask_to_stop(node.child.id()) {
                 tracing::debug!(%error, "a node had ended already");
             }
         }
@@ -308,6 +308,7 @@ fn tail(log: &Path) -> io::Result<String> {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 

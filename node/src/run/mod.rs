@@ -10,7 +10,7 @@ use std::sync::Arc;
 use axum::Extension;
 use safelight_commands::RunningApp;
 use safelight_common::screen::tell;
-use safelight_common::{Advice, Exit, Explain, Failure, NodeError, Outcome, Step, advice};
+use safelight_common::{Advice, Exit, Explain, Failure, NodeError, Outcome, Step, Verdict, advice};
 use safelight_engine::startup::{End, StartError};
 use safelight_net::{Endpoint, NetError, behind_name, everywhere};
 use safelight_platform::process::StopSignals;
@@ -84,6 +84,16 @@ pub async fn serve(
         signals.next().await;
     }
     ended.map(|()| Outcome::done(serde_json::json!({})))
+}
+
+/// A verdict as a service manager or an icon shows it.
+pub fn in_words(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Safe => "All photos are safe",
+        Verdict::CatchingUp => "Not all photos are safe yet: copying goes on",
+        Verdict::AtRisk => "Some photos are at risk: see safelight status",
+        Verdict::Lost => "Some photos are lost: see safelight status",
+    }
 }
 
 /// Takes the port of the dashboard.

@@ -9,8 +9,8 @@ use std::{env, process};
 
 use safelight_commands::App;
 use safelight_commands::status::{Shoots, snapshot};
-use safelight_common::{Verdict, blocking};
-use safelight_platform::service::notify;
+use safelight_common::blocking;
+use safelight_platform::service::systemd::notify;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
 /// How often it is told how the node stands, where it does not want to hear more often that it is alive.
@@ -42,7 +42,7 @@ pub async fn keep_told(app: Arc<App>, api: PathBuf) {
         }
         // A drive that hangs keeps nobody waiting for the sign of life.
         if let Ok(Ok(document)) = timeout(PATIENCE, snapshot(&app, Shoots::None)).await {
-            tell(&socket, format!("STATUS={}", words(document.verdict))).await;
+            tell(&socket, format!("STATUS={}", super::in_words(document.verdict))).await;
         }
     }
 }
@@ -57,15 +57,6 @@ pub async fn stopping() {
 
 fn socket() -> Option<OsString> {
     env::var_os("NOTIFY_SOCKET").filter(|socket| !socket.is_empty())
-}
-
-fn words(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Safe => "All photos are safe",
-        Verdict::CatchingUp => "Not all photos are safe yet: copying goes on",
-        Verdict::AtRisk => "Some photos are at risk: see safelight status",
-        Verdict::Lost => "Some photos are lost: see safelight status",
-    }
 }
 
 /// Within which time systemd wants to hear that this process is alive.

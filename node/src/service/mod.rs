@@ -1,5 +1,7 @@
-//! `service`: Safelight starts by itself, by means of systemd: for a person's session, or for the machine.
+//! `service`: Safelight starts by itself. On Linux systemd does that, for a person's session or for the machine; on Windows and
+//! macOS an item at [`login`] does.
 
+pub mod login;
 mod systemctl;
 mod unit;
 
@@ -10,8 +12,11 @@ use safelight_common::{Advice, Exit, Explain, Failure, Step, advice};
 use safelight_platform::fs::access::{Account, account_named, give};
 use safelight_platform::fs::durable;
 use safelight_platform::fs::rights::set_mode;
-use safelight_platform::process::{OWN_PROGRAM, is_root};
-use safelight_platform::service::{LOCAL_UNITS, PACKAGED_UNITS, add_system_user, runs_without_login};
+use safelight_platform::process::{is_root, own_program};
+use safelight_platform::service::STARTS_AT_LOGIN;
+use safelight_platform::service::systemd::{
+    LOCAL_UNITS, PACKAGED_UNITS, add_system_user, runs_without_login,
+};
 use safelight_store::Store;
 use safelight_store::home::Home;
 use schemars::JsonSchema;
@@ -44,7 +49,7 @@ pub enum Scope {
 pub struct ServiceDoc {
     /// For whom it starts.
     pub scope: Scope,
-    /// Whether systemd knows the service.
+    /// Whether the system knows the service.
     pub installed: bool,
     /// Whether it starts by itself.
     pub enabled: bool,
@@ -75,6 +80,9 @@ impl Service {
         let home = std::path::absolute(home).map_err(|error| {
             Failure::caused(error, |reason| ServiceError::File { path: home.display().to_string(), reason })
         })?;
+        if scope == Scope::Machine && STARTS_AT_LOGIN {
+            return Err(ServiceError::OnlyAtLogin.into());
+        }
         if scope == Scope::Machine && home != Path::new(MACHINE_HOME) {
             return Err(ServiceError::HomeElsewhere { home: home.display().to_string() }.into());
         }
@@ -83,6 +91,9 @@ impl Service {
 
     /// How it stands.
     pub fn status(&self) -> Result<ServiceDoc, Failure> {
+        if STARTS_AT_LOGIN {
+            return Ok(login::status(&self.home));
+        }
         let standing = Manager(self.scope).look()?;
         let said = |property: &str| Some(standing.get(property).to_owned()).filter(|text| !text.is_empty());
         Ok(ServiceDoc {
@@ -101,12 +112,14 @@ impl Service {
     /// Whether it could be installed; changes nothing.
     pub fn check(&self) -> Result<(), Failure> {
         self.check_rights()?;
-        Manager(self.scope).look()?;
-        Ok(())
+        if STARTS_AT_LOGIN { Ok(()) } else { Ok(Manager(self.scope).look().map(drop)?) }
     }
 
     /// Installs it, or puts the service of this program in the place of an older one, and starts it if there is a library.
     pub fn install(&self) -> Result<ServiceDoc, Failure> {
+        if STARTS_AT_LOGIN {
+            return login::install(&self.home);
+        }
         self.check_rights()?;
         let manager = Manager(self.scope);
         let before = manager.look()?;
@@ -135,6 +148,9 @@ impl Service {
 
     /// Removes the service and nothing else.
     pub fn uninstall(&self) -> Result<ServiceDoc, Failure> {
+        if STARTS_AT_LOGIN {
+            return login::uninstall(&self.home);
+        }
         self.check_rights()?;
         let manager = Manager(self.scope);
         if manager.look()?.get("LoadState") != "not-found" {
@@ -206,7 +222,7 @@ impl Service {
 
 /// This program's own path, as a unit can name it.
 fn program() -> Result<String, ServiceError> {
-    let path = env::current_exe().map_err(|error| file_error(Path::new(OWN_PROGRAM), &error))?;
+    let path = env::current_exe().map_err(|error| file_error(&own_program(), &error))?;
     let text = path.to_str().filter(|path| unit::is_fit(path)).map(str::to_owned);
     text.ok_or_else(|| ServiceError::NotForUnits { path: path.display().to_string() })
 }
@@ -266,6 +282,14 @@ pub enum ServiceError {
     File { path: String, reason: String },
     #[error("systemd refused `{command}`: {reason}. Your photos are untouched")]
     Refused { command: String, reason: String, scope: Scope },
+    #[error(
+        "on this system Safelight starts when you log in, not with the whole computer; nothing was changed"
+    )]
+    OnlyAtLogin,
+    #[error("Safelight's start at login cannot be changed: {reason}. Your photos are untouched")]
+    LoginItem { reason: String },
+    #[error("Safelight was asked to stop, and still runs. Your photos are untouched")]
+    StillRuns,
 }
 
 impl Explain for ServiceError {
@@ -295,6 +319,9 @@ impl Explain for ServiceError {
                 "see why: journalctl --user --unit safelight".into()
             }
             Self::Refused { scope: Scope::Machine, .. } => "see why: sudo journalctl --unit safelight".into(),
+            Self::OnlyAtLogin => "as the person who uses it: safelight service install --session".into(),
+            Self::LoginItem { .. } => advice!("meanwhile start it with `{}`", Step::Run),
+            Self::StillRuns => "wait a minute, then try again".into(),
         })
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use safelight_platform::service::systemctl;
+use safelight_platform::service::systemd::systemctl;
 
 use super::{Scope, ServiceError, UNIT};
 

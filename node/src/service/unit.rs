@@ -66,6 +66,7 @@ fn escaped(word: &str) -> String {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 

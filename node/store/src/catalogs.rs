@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use safelight_core::restore::{CatalogBlobError, open_catalog};
 use safelight_core::seal::{ReadingKey, WrappedKey};
 use safelight_platform::fs::durable;
+use safelight_platform::fs::file;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, LibraryId};
 use safelight_proto::record::Roll;
@@ -76,7 +77,7 @@ impl Catalogs {
 
     /// Removes a blob, durably. One that is not here is no error.
     pub fn remove(&self, hash: &Hash) -> io::Result<()> {
-        match std::fs::remove_file(self.path(hash)) {
+        match file::remove(self.path(hash)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => durable::sync_dir(&self.folder),
         }

@@ -14,7 +14,7 @@ use safelight_common::failure::as_text;
 use safelight_common::units::quoted;
 use safelight_common::{Advice, Explain, Step, advice, as_display_path};
 use safelight_platform::fs::reserve::Reserve;
-use safelight_platform::fs::{access, dir, file, rights};
+use safelight_platform::fs::{access, dir, file};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -132,14 +132,13 @@ pub struct Home {
 }
 
 impl Home {
-    /// Makes a new home: the folder with mode 0700, ready for `init`, `join` or `recover` to fill.
+    /// Makes a new home: a private folder, ready for `init`, `join` or `recover` to fill.
     ///
     /// Fails when a node lives there already, or when the folder holds anything that is not ours.
     pub fn create(dir: &Path) -> Result<Self, HomeError> {
         Self::check_vacant(dir)?;
         let home = Self { dir: dir.to_owned() };
-        let made = dir::private().recursive(true).create(dir);
-        made.and_then(|()| rights::set_mode(dir, 0o700)).map_err(|e| home.io(e))?;
+        dir::create_all_private(dir).and_then(|()| dir::close_to_others(dir)).map_err(|e| home.io(e))?;
         Ok(home)
     }
 
@@ -164,13 +163,15 @@ impl Home {
     ///
     /// An `api.json` found at this moment is the leftover of a node that was killed, and is removed.
     pub fn lock(&self) -> Result<HomeLock, HomeError> {
-        let mut file = self.lock_file(true).map_err(|e| self.io(e))?;
+        let path = self.dir.join(LOCK);
+        let mut file = file::open_private(&path).map_err(|e| self.io(e))?;
+        access::hand_over(&path, &self.dir);
         for attempt in 1.. {
-            match file.try_lock() {
+            match file::try_lock(&file) {
                 Ok(()) => break,
                 Err(TryLockError::WouldBlock) if attempt < LOCK_ATTEMPTS => std::thread::sleep(LOCK_PAUSE),
                 Err(TryLockError::WouldBlock) => {
-                    return Err(HomeError::HomeInUse { dir: self.dir.clone(), pid: read_pid(&mut file) });
+                    return Err(HomeError::HomeInUse { dir: self.dir.clone(), pid: self.holder() });
                 }
                 Err(TryLockError::Error(error)) => return Err(self.io(error)),
             }
@@ -182,16 +183,17 @@ impl Home {
 
     /// Whether a process holds the lock now: a node that runs, or is just starting or stopping.
     pub fn is_locked(&self) -> Result<bool, HomeError> {
-        let file = match self.lock_file(false) {
-            Ok(file) => file,
-            Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(false),
-            Err(e) => return Err(self.io(e)),
-        };
-        match file.try_lock_shared() {
-            Ok(()) => Ok(false),
-            Err(TryLockError::WouldBlock) => Ok(true),
-            Err(TryLockError::Error(error)) => Err(self.io(error)),
+        match File::open(self.dir.join(LOCK)).and_then(|lock| file::is_locked(&lock)) {
+            Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(false),
+            locked => locked.map_err(|e| self.io(e)),
         }
+    }
+
+    /// The id of the process that holds the lock, if one does and has written it.
+    pub fn holder(&self) -> Option<u32> {
+        let mut text = String::new();
+        File::open(self.dir.join(LOCK)).ok()?.take(MAX_PID).read_to_string(&mut text).ok()?;
+        text.trim().parse().ok().filter(|_| self.is_locked().unwrap_or(false))
     }
 
     /// The folder itself.
@@ -270,17 +272,8 @@ impl Home {
         Ok(true)
     }
 
-    fn lock_file(&self, create: bool) -> io::Result<File> {
-        let path = self.dir.join(LOCK);
-        let file = file::private().read(true).create(create).open(&path)?;
-        if create {
-            access::hand_over(&path, &self.dir);
-        }
-        Ok(file)
-    }
-
     fn sign(&self, file: &mut File) -> io::Result<()> {
-        match fs::remove_file(self.api()) {
+        match file::remove(self.api()) {
             Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(e),
             _ => {}
         }
@@ -309,16 +302,9 @@ impl Drop for HomeLock {
     }
 }
 
-fn read_pid(file: &mut File) -> Option<u32> {
-    let mut text = String::new();
-    file.rewind().ok()?;
-    file.take(MAX_PID).read_to_string(&mut text).ok()?;
-    text.trim().parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
+    use safelight_platform::fs::rights::mode;
 
     use super::*;
 
@@ -334,7 +320,7 @@ mod tests {
         let dir = temp.path().join("a/b");
         assert!(matches!(Home::open(&dir), Err(HomeError::HomeMissing { .. })));
         let home = finished(&dir);
-        assert_eq!(fs::metadata(&dir).expect("made").permissions().mode() & 0o777, 0o700);
+        assert_eq!(mode(&dir.metadata().expect("made")) & 0o777, 0o700);
         assert!(matches!(Home::create(&dir), Err(HomeError::HomeTaken { .. })));
         assert_eq!(Home::open(&dir).expect("complete"), home);
     }

@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::body::Body;
 use axum::http::header::{
@@ -13,6 +14,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use headers::{HeaderMapExt, LastModified};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use safelight_commands::App;
 use safelight_commands::previews::MAX_EMBEDDED_BYTES;
@@ -38,13 +40,20 @@ pub struct Offer<'a> {
     pub bytes: u64,
     /// Changes with any of its bytes.
     pub tag: Hash,
+    pub modified_ms: Option<u64>,
 }
 
 impl<'a> Offer<'a> {
     /// Whatever a file is, no browser shows or runs it.
     pub fn of(file: &'a AlbumFile) -> Self {
         let media_type = if is_jpeg(file) { "image/jpeg" } else { "application/octet-stream" };
-        Self { name: file.short_name(), media_type, bytes: file.entry.bytes, tag: file.entry.hash }
+        Self {
+            name: file.short_name(),
+            media_type,
+            bytes: file.entry.bytes,
+            tag: file.entry.hash,
+            modified_ms: Some(modified_ms(file)),
+        }
     }
 
     /// The answer to a request, as yet without a body, and which bytes belong into that; none where it is a refusal.
@@ -71,8 +80,22 @@ impl<'a> Offer<'a> {
             ],
             Body::empty(),
         );
-        (answer.into_response(), Some(range))
+        let mut answer = answer.into_response();
+        if let Some(modified_ms) = self.modified_ms {
+            answer.headers_mut().typed_insert(LastModified::from(http_time(modified_ms)));
+        }
+        (answer, Some(range))
     }
+}
+
+/// The date of a file: its own, else that of its ingest.
+pub fn modified_ms(file: &AlbumFile) -> u64 {
+    file.entry.modified_ns.and_then(|ns| u64::try_from(ns / 1_000_000).ok()).unwrap_or(file.ingested_ms)
+}
+
+/// A time that HTTP can write: none is later than the year 9999.
+pub fn http_time(ms: u64) -> SystemTime {
+    UNIX_EPOCH + Duration::from_millis(ms.min(253_402_300_799_000))
 }
 
 /// What a `Range` header asks of `len` bytes; nothing where it is not one range, so that all is sent.

@@ -45,5 +45,8 @@ pub fn routes(app: &Arc<App>, token: Token, stop: &CancellationToken, jobs: &Tas
     let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
     let private = dashboard::routes(app, stop, jobs).merge(for_phones);
     let public = assets::routes().merge(setup::afterwards()).merge(delivery::routes(Arc::clone(app)));
-    access::behind_sign_in(private, app, token).merge(public).layer(from_fn(shield::shield))
+    access::behind_sign_in(private, app, token)
+        .merge(public)
+        .layer(from_fn(dav::announce))
+        .layer(from_fn(shield::shield))
 }

@@ -1,10 +1,12 @@
 //! What the tests of archives, watched folders and the working folder share.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use safelight_platform::fs::file::open_to_change_metadata;
+use safelight_platform::fs::rights::set_mode;
+use safelight_platform::process::is_root;
 use serde_json::Value;
 
 use super::cluster::shoot_of;
@@ -21,7 +23,7 @@ pub fn run_unprivileged(cluster: &mut Cluster) -> Job {
         Some(&cluster.home("studio")),
         &["run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"],
     );
-    if rustix::process::geteuid().is_root() {
+    if is_root() {
         let mut bound = Command::new("setpriv");
         bound.args(["--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-all"]);
         bound.arg(run.get_program()).args(run.get_args());
@@ -36,7 +38,7 @@ pub fn run_unprivileged(cluster: &mut Cluster) -> Job {
 }
 
 pub fn chmod(path: &Path, mode: u32) {
-    fs::set_permissions(path, Permissions::from_mode(mode)).expect("ours");
+    set_mode(path, mode).expect("ours");
 }
 
 /// Changes a file as `exiftool -P` does: size and date stay.
@@ -44,7 +46,7 @@ pub fn edit_keeping_date(path: &Path, text: &str) {
     let before = path.metadata().expect("there");
     assert_eq!(before.len(), text.len() as u64);
     fs::write(path, text)
-        .and_then(|()| fs::File::open(path)?.set_modified(before.modified()?))
+        .and_then(|()| open_to_change_metadata(path)?.set_modified(before.modified()?))
         .expect("edited");
 }
 
@@ -68,8 +70,10 @@ pub fn until_files(cluster: &Cluster, shoot: &str, files: u64) {
 /// The last names of what `status` calls not backed up, sorted.
 pub fn not_backed_up(status: &Value) -> Vec<String> {
     let paths = column(&status["not_backed_up"]["named"], "path");
-    let mut names: Vec<_> =
-        paths.iter().filter_map(|path| Some(path.rsplit('/').next()?.to_owned())).collect();
+    let mut names: Vec<_> = paths
+        .iter()
+        .filter_map(|path| Some(path.rsplit(std::path::is_separator).next()?.to_owned()))
+        .collect();
     names.sort();
     assert!(names.is_empty() || status["verdict"] != "safe", "{status}");
     names

@@ -6,6 +6,7 @@ pub mod cluster;
 
 pub mod disk;
 
+#[cfg(target_os = "linux")]
 pub mod drive;
 
 pub mod folders;
@@ -14,11 +15,13 @@ pub mod http;
 
 pub mod mail;
 
+#[cfg(target_os = "linux")]
 pub mod moments;
 pub mod photos;
 
 pub mod process;
 
+#[cfg(target_os = "linux")]
 pub mod terminal;
 
 pub mod web;

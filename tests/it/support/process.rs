@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
+use safelight_platform::process::ask_to_stop;
 use serde_json::Value;
 
 /// The program under test, unless `SAFELIGHT_TEST_PROGRAM` has the full path of another one, such as a release.
@@ -92,7 +92,7 @@ pub fn command<S: AsRef<OsStr>>(home: Option<&Path>, args: &[S]) -> Command {
     // Hours of the day are the same wherever the tests run.
     command.env("TZ", "UTC");
     // A command that forgets its --home must not find the home of whoever runs the tests.
-    command.env("HOME", "/nonexistent");
+    command.envs(["HOME", "USERPROFILE"].map(|name| (name, "/nonexistent")));
     if let Some(home) = home {
         command.arg("--home").arg(home);
     }
@@ -140,7 +140,7 @@ impl Job {
 
     /// Asks it to stop.
     pub fn terminate(&self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).expect("it runs");
+        ask_to_stop(self.child.id()).expect("it runs");
     }
 
     /// Kills it, as a power cut would.
@@ -217,7 +217,7 @@ impl NodeProcess {
     /// Asks it to stop and waits until it has.
     #[track_caller]
     pub fn stop(mut self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).expect("it runs");
+        ask_to_stop(self.child.id()).expect("it runs");
         let status = wait(&mut self.child, STOP_GRACE).expect("a node stops when it is asked to");
         assert!(status.success(), "a node that is asked to stop ends well, not with {status}");
     }

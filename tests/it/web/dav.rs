@@ -38,7 +38,10 @@ fn rename(http: &Http, from: &str, to: &str) -> u16 {
 fn whatever_finder_and_sync_apps_do_no_photo_is_lost_and_no_clutter_kept() {
     let (mut cluster, http) = studio();
     let send = |method: &str, name: &str, body: &[u8]| http.send(method, &at(name), body).status;
-    assert_eq!(http.send("OPTIONS", "/dav", b"").header("dav"), "1, 2");
+    // Explorer asks the root first.
+    for path in ["/", "/dav"] {
+        assert_eq!(http.send("OPTIONS", path, b"").header("dav"), "1, 2");
+    }
     assert_eq!(
         [send("MKCOL", "", b""), send("MKCOL", "May", b""), send("MKCOL", "no/way", b"")],
         [405, 201, 409]
@@ -71,6 +74,10 @@ fn whatever_finder_and_sync_apps_do_no_photo_is_lost_and_no_clutter_kept() {
     assert_eq!(listed(&http, &at("")), ["May/", "b.jpg", "c.NEF"].map(at));
     assert_eq!(rename(&http, &at("May"), &at("June")), 201);
     assert_eq!(http.get(&at("June/a.jpg")).body, b"photo a");
+    let in_library = listed(&http, "/dav/library").remove(0) + "May/a.jpg";
+    for path in [at("June/a.jpg"), in_library] {
+        assert_eq!(http.get(&path).header("last-modified"), "Sun, 21 Nov 2021 14:30:05 GMT", "{path}");
+    }
     assert_eq!(http.send("DELETE", &at("June"), b"").status, 204);
     assert_eq!((listed(&http, &at("")).len(), staged(&cluster)), (2, vec![]));
     assert_eq!(taken_in(&cluster), all);

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use safelight_common::clutter::{is_system_folder, litter};
 use safelight_engine::names::normal_name;
+use safelight_platform::device::label;
 
 /// The shoot of a folder without a name of its own, such as `/`.
 const UNNAMED: &str = "Archive";
@@ -85,8 +86,7 @@ fn shoot_name(path: &Path) -> String {
 }
 
 fn name_of(path: &Path) -> String {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if name.trim().is_empty() { UNNAMED.to_owned() } else { name.into_owned() }
+    Some(label(path)).filter(|name| !name.trim().is_empty()).unwrap_or_else(|| UNNAMED.to_owned())
 }
 
 /// Whether a folder's name is only a year, a month or a day: `2019`, `05`, `2019-05`.

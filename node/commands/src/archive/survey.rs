@@ -13,7 +13,7 @@ use safelight_library::lookup::custody::Custody;
 use safelight_library::restore::document::FailedFileDoc;
 use safelight_library::tally::{Fate, FileTally};
 use safelight_library::walk::SYSTEM;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::modified_ns;
 
 use super::FolderDoc;
 use super::folders::{Folder, Role, digits, folders};
@@ -71,8 +71,7 @@ impl Surveyed {
                     known => {
                         tally.count(if known.is_some() { Fate::Known } else { Fate::Waiting }, 1);
                         bytes += file.len;
-                        newest_ns = newest_ns
-                            .max(file.path.metadata().map_or(0, |meta| Times::of(&meta).modified_ns));
+                        newest_ns = newest_ns.max(file.path.metadata().map_or(0, |meta| modified_ns(&meta)));
                     }
                 },
             }

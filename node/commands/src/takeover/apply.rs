@@ -9,11 +9,13 @@ use safelight_engine::settings::list::{KEEP_LOCAL, Kind, NONE, SETTINGS, WORKING
 use safelight_engine::settings::{check, web, working_folder};
 use safelight_library::landing::folders::{self, Folder};
 use safelight_library::store::with_store;
-use safelight_library::watches::{self, WatchSettings};
+use safelight_library::watches::{self, CardWatch, WatchSettings, WatchedFolder};
 use safelight_library::working::staging::is_marked;
 use safelight_library::{Library, naming};
 use safelight_store::db::links::{Link, SentFile};
 use safelight_store::sealed::{AUTHORITY, AUTHORITY_FOUNDER, Sealed};
+use serde::Deserialize;
+use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::copy::{CERTIFICATE_AUTHORITY, LINK, LINK_FILES, PEOPLE, Parts, WAYS};
@@ -134,15 +136,22 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
 }
 
 async fn watched(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Result<(), Failure> {
-    let Some(WatchSettings { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
+    /// A path of another system is none here, and must not cost the rest.
+    #[derive(Deserialize)]
+    struct Theirs {
+        folders: Vec<Value>,
+        cards: Option<CardWatch>,
+    }
+    let Some(Theirs { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
     let mut found = Vec::new();
     for folder in folders {
-        let path = plain(&folder.path.as_path().display().to_string());
-        if exists(folder.path.as_path(), Path::is_dir).await {
-            done.taken.push(format!("the watched folder {path}"));
-            found.push(folder);
-        } else {
-            done.to_do.push(advice!("the watched folder {} is not on this computer. `{}` lists it among the folders that can come back; then watch it again with `{}`", path, Step::History, Step::WatchFolder { shoot: folder.shoot }));
+        let text = |key: &str| folder[key].as_str().unwrap_or_default().to_owned();
+        match WatchedFolder::deserialize(&folder) {
+            Ok(folder) if exists(folder.path.as_path(), Path::is_dir).await => {
+                done.taken.push(format!("the watched folder {}", plain(&folder.path.as_path().display().to_string())));
+                found.push(folder);
+            }
+            _ => done.to_do.push(advice!("the watched folder {} is not on this computer. `{}` lists it among the folders that can come back; then watch it again with `{}`", plain(&text("path")), Step::History, Step::WatchFolder { shoot: text("shoot") })),
         }
     }
     done.taken.extend(cards.as_ref().map(|_| "taking in cards when they are plugged in".to_owned()));

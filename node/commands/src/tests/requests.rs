@@ -1,4 +1,5 @@
 use std::ffi::OsString;
+#[cfg(target_os = "linux")]
 use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 
@@ -81,6 +82,7 @@ fn commands_there_and_back() {
     }));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn the_bytes_of_a_path_survive() {
     let odd = PathBuf::from(OsString::from_vec(b"/card/\xff\xfe.JPG".to_vec()));

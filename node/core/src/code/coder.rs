@@ -1,9 +1,9 @@
 //! Reed-Solomon over units.
 
-use reed_solomon_erasure::galois_8::{mul_slice, mul_slice_xor};
 use safelight_proto::limit::{K_MAX, N_MAX, UNIT_DEFAULT, UNIT_MIN};
 use safelight_proto::shard::BadShape;
 
+use super::kernel::multiply;
 use super::matrix::{Rows, inverse, times, vandermonde};
 
 /// Bytes worked on at a time, so that a tile of every unit stays in the processor's cache.
@@ -154,8 +154,7 @@ fn combine(factors: &Rows, inputs: &[&[u8]], outputs: &mut [&mut [u8]]) {
                 match (factor, empty) {
                     (0, _) => continue,
                     (1, true) => output.copy_from_slice(input),
-                    (_, true) => mul_slice(factor, input, output),
-                    (_, false) => mul_slice_xor(factor, input, output),
+                    _ => multiply(factor, input, output, !empty),
                 }
                 empty = false;
             }
@@ -254,6 +253,5 @@ mod tests {
         assert_eq!(unit_for(5_000, 1), UNIT_MIN);
         assert_eq!(unit_for(4 << 30, 4), UNIT_DEFAULT);
         assert_eq!(unit_for(4 << 20, 4), 64 * 1024);
-        assert!(super::super::check_cpu().is_ok());
     }
 }

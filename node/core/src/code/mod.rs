@@ -5,7 +5,7 @@
 //! depends on `(k, i)` alone: shards can be added later without touching those that exist. The coder trusts its
 //! inputs: check units before decoding.
 
-mod cpu;
+mod kernel;
 mod matrix;
 
 mod coder;
@@ -15,6 +15,6 @@ mod tree;
 mod shard;
 
 pub use coder::{CodeError, Coder, unit_for};
-pub use cpu::{OldCpu, check_cpu};
+
 pub use shard::{FinishedShard, RollEnd, ShardBuilder, check_unit};
 pub use tree::{HashedTree, TreeHasher};

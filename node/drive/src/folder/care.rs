@@ -1,9 +1,11 @@
 //! Scrub, quarantine and removal.
 
+use std::io;
 use std::sync::Arc;
-use std::{fs, io};
 
-use safelight_platform::fs::durable::{drop_cache, sync_dir};
+use safelight_platform::fs::direct::drop_cache;
+use safelight_platform::fs::durable::sync_dir;
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::durable::Durable;
@@ -93,7 +95,7 @@ impl FsVolume {
         let unlink = move |inner: &Arc<Inner>| {
             let path = inner.folders.shard(hash);
             let parts = inner.forget_partial(hash)? | inner.forget_aside(hash)?;
-            match fs::remove_file(&path) {
+            match file::remove(&path) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {
                     inner.check()?;
                     return if parts { Ok(()) } else { Err(DriveError::NotHere(hash)) };
@@ -101,7 +103,7 @@ impl FsVolume {
                 other => other.map_err(|e| inner.judge(DriveError::io(&path, e)))?,
             }
             // An outboard without its shard is only room; it is made anew, never trusted, should the hash come again.
-            let _ = fs::remove_file(inner.folders.outboard(hash));
+            let _ = file::remove(inner.folders.outboard(hash));
             sync_dir(&inner.folders.shards()).map_err(|e| inner.judge(DriveError::io(&path, e)))
         };
         let unlinked = self.0.work(unlink).await;

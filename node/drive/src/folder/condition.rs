@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use safelight_platform::device::Space;
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::durable::LedgerRow;
@@ -61,11 +62,11 @@ pub(super) fn reconcile(folders: &Folders, rows: &[LedgerRow]) -> io::Result<(St
     for entry in fs::read_dir(folders.drafts())? {
         let path = entry?.path();
         match hash_of(&path, ".part") {
-            Some(hash) if state.held.contains_key(&hash) => drop(fs::remove_file(path)),
+            Some(hash) if state.held.contains_key(&hash) => drop(file::remove(path)),
             Some(hash) => found.partial.push(hash),
             None if hash_of(&path, ".tree").is_some_and(|hash| folders.partial(hash).exists()) => {}
             // One that cannot be removed is in nobody's way.
-            None => drop(fs::remove_file(path)),
+            None => drop(file::remove(path)),
         }
     }
     found.partial.sort();
@@ -73,7 +74,7 @@ pub(super) fn reconcile(folders: &Folders, rows: &[LedgerRow]) -> io::Result<(St
     for (path, hash) in aside(folders)? {
         if state.held.contains_key(&hash) && !found.damaged.contains(&hash) {
             // One that cannot be removed only takes room, and is tried again at the next opening.
-            let _ = fs::remove_file(path);
+            let _ = file::remove(path);
         } else {
             found.aside.push(hash);
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use safelight_platform::fs::direct::{StillInUse, Writer};
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::volume::Inner;
@@ -105,7 +106,7 @@ impl Drop for ShardDraft {
     fn drop(&mut self) {
         if !self.kept && self.volume.goes_on().is_ok() {
             // What stays is swept away with all other drafts when the volume is opened next.
-            let _ = std::fs::remove_file(&self.path);
+            let _ = file::remove(&self.path);
         }
     }
 }
@@ -124,7 +125,7 @@ impl Drop for Sealed {
     fn drop(&mut self) {
         // Once it has its own name, nothing is left at this one.
         if self.fleeting {
-            let _ = std::fs::remove_file(&self.path);
+            let _ = file::remove(&self.path);
         }
     }
 }

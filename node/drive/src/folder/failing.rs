@@ -33,7 +33,7 @@ impl DriveAnswer {
         let mut failure = None;
         for path in tried {
             match read_start(&path) {
-                Ok(()) => return Self::Reads,
+                Ok(_) => return Self::Reads,
                 // Given up a moment ago.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) if is_fault_of_medium(&error) => failure = Some(error.to_string()),

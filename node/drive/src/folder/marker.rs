@@ -5,6 +5,7 @@ use std::{fs, io};
 
 use safelight_platform::device::DriveName;
 use safelight_platform::fs::durable;
+use safelight_platform::fs::file;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 use serde::{Deserialize, Serialize};
@@ -113,7 +114,7 @@ impl Marker {
     /// Removes the marker durably; the directory holds no volume then.
     pub(super) fn remove(dir: &Path) -> Result<(), DriveError> {
         let path = file(dir);
-        let removed = fs::remove_file(&path).and_then(|()| durable::sync_dir(&base(dir)));
+        let removed = file::remove(&path).and_then(|()| durable::sync_dir(&base(dir)));
         removed.map_err(|e| DriveError::io(&path, e))
     }
 

@@ -7,6 +7,7 @@ use std::{fs, io};
 
 use safelight_core::code::HashedTree;
 use safelight_platform::fs::durable::{sync_dir, sync_file};
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::marker::Folders;
@@ -23,9 +24,9 @@ impl Inner {
         }
         let (draft, path) =
             (self.folders.drafts().join(format!("{hash}.outboard")), self.folders.outboard(hash));
-        fs::write(&draft, outboard).and_then(|()| fs::rename(&draft, &path)).map_err(|error| {
+        fs::write(&draft, outboard).and_then(|()| file::rename(&draft, &path)).map_err(|error| {
             // A draft that stays is removed when the volume is next opened.
-            let _ = fs::remove_file(&draft);
+            let _ = file::remove(&draft);
             self.judge(DriveError::io(&path, error))
         })
     }
@@ -47,7 +48,7 @@ impl Inner {
 /// Best effort: leftovers only take space.
 pub(super) fn remove_legacy_database(folders: &Folders) {
     for name in ["blobs.db", "blobs.new", "blobs.aside"] {
-        let _ = fs::remove_file(folders.store().join(name));
+        let _ = file::remove(folders.store().join(name));
     }
     let _ = fs::remove_dir_all(folders.store().join("temp"));
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use safelight_platform::fs::durable::{sync_dir, sync_file};
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::condition::{aside, size_of};
@@ -94,11 +95,11 @@ impl FsVolume {
         let name = move |inner: &Arc<Inner>| match stands {
             // A second copy of it among the drafts goes with `sealed`, or when the volume is opened next.
             true => {
-                let _ = fs::remove_file(&sealed.path);
+                let _ = file::remove(&sealed.path);
                 Ok(())
             }
             false => {
-                let named = fs::rename(&sealed.path, inner.folders.shard(hash));
+                let named = file::rename(&sealed.path, inner.folders.shard(hash));
                 named.map_err(|error| inner.fail(hash, error))
             }
         };
@@ -159,13 +160,13 @@ impl Inner {
             }
             number += 1;
         };
-        match fs::rename(&from, &to) {
+        match file::rename(&from, &to) {
             // Nothing there to move: it is not held either, if the volume is there at all.
             Err(error) if error.kind() == io::ErrorKind::NotFound => self.check()?,
             other => other.map_err(fail)?,
         }
         // An outboard alone is never trusted: whoever brings the shard again makes it anew.
-        let _ = fs::remove_file(self.folders.outboard(hash));
+        let _ = file::remove(self.folders.outboard(hash));
         // The drive may take its time, and others need the state.
         let left = size_of(&bad, ".shard");
         {
@@ -186,7 +187,7 @@ impl Inner {
         let mut copies = aside(&self.folders).map_err(fail)?;
         copies.retain(|(_, of)| *of == hash);
         for (path, _) in &copies {
-            fs::remove_file(path).map_err(fail)?;
+            file::remove(path).map_err(fail)?;
         }
         if !copies.is_empty() {
             let left = size_of(&bad, ".shard");

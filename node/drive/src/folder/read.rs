@@ -6,7 +6,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use safelight_platform::fs::durable::forget;
+use safelight_platform::fs::direct::forget;
 use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
 use safelight_proto::shard::{BLOCK, ShardId};

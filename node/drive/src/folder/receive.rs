@@ -12,6 +12,8 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use safelight_platform::fs::direct::{BLOCK, Block, bypass_cache, write_at};
+use safelight_platform::fs::durable::sync;
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 use tokio::io::AsyncRead;
 
@@ -216,7 +218,7 @@ impl Partial {
 
     fn seal(self) -> (Result<Sealed>, Lease) {
         let path = self.lease.inner.folders.partial(self.hash);
-        let synced = self.data.sync_all().map_err(|e| DriveError::io(&path, e));
+        let synced = sync(&self.data).map_err(|e| DriveError::io(&path, e));
         (
             synced.map(|()| Sealed {
                 path,
@@ -297,7 +299,7 @@ impl Inner {
 
     fn remove_partial(&self, hash: Hash) -> Result<()> {
         for path in [self.folders.partial(hash), self.folders.partial_outboard(hash)] {
-            match fs::remove_file(&path) {
+            match file::remove(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     return Err(self.judge(DriveError::io(&path, error)));
                 }

@@ -1,6 +1,6 @@
 //! Volumes against damage: what a kill, a power cut, a bad disk and a wrong mount leave behind.
 
-use std::os::unix::fs::FileExt;
+use safelight_platform::fs::file::PositionedIo;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -584,6 +584,7 @@ async fn capacity_is_never_overrun() {
     assert!(volume.draft(40_000).is_ok() && volume.draft(0).is_err());
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_full_disk_is_said_and_nothing_half_stored_counts() {
     // A file-size limit of the kernel would do as well, but would hit every test of the process.

@@ -12,6 +12,7 @@ use safelight_common::{blocking, wall_millis};
 use safelight_platform::device::{Device, Space};
 use safelight_platform::fs::direct::{StillInUse, wait_for};
 use safelight_platform::fs::durable::sync_dir;
+use safelight_platform::fs::file::try_lock;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 use tokio_util::sync::CancellationToken;
@@ -322,7 +323,7 @@ fn lock(folders: &Folders, dir: &Path) -> std::result::Result<File, Unavailable>
     let path = folders.lock();
     let file =
         File::options().create(true).truncate(false).write(true).open(&path).map_err(|e| why(dir, &e))?;
-    match file.try_lock() {
+    match try_lock(&file) {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(Unavailable::InUse(dir.to_owned())),
         Err(TryLockError::Error(error)) => {

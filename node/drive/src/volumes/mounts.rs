@@ -1,9 +1,9 @@
 //! Search for a volume in the system's usual mount points.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
-use safelight_platform::device::MOUNT_FOLDERS;
+use safelight_platform::device::mount_folders;
 use safelight_proto::id::VolumeId;
 
 use crate::folder::marker::Marker;
@@ -13,28 +13,31 @@ const MAX_FOLDERS: usize = 256;
 
 /// Searches the usual mount points for `volume`, which was in `home` before. Reads only markers. Blocks.
 pub fn find(volume: VolumeId, home: &Path) -> Option<PathBuf> {
-    MOUNT_FOLDERS.iter().find_map(|(place, depth)| find_in(Path::new(place), *depth, volume, home))
+    let search = |(place, depth): (PathBuf, usize)| match depth {
+        0 => find_on(&place, volume, home),
+        _ => find_in(&place, depth, volume, home),
+    };
+    mount_folders().into_iter().find_map(search)
 }
 
 fn find_in(place: &Path, depth: usize, volume: VolumeId, home: &Path) -> Option<PathBuf> {
     let folders = fs::read_dir(place).into_iter().flatten().flatten().take(MAX_FOLDERS);
-    for folder in folders.map(|entry| entry.path()).filter(|path| path.is_dir()) {
-        // The drive may have another name now, and the volume is in the same folder on it.
-        let inside = tails(home).map(|tail| folder.join(tail));
-        let found = std::iter::once(folder.clone())
-            .chain(inside)
-            .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume));
+    folders.map(|entry| entry.path()).filter(|path| path.is_dir()).find_map(|folder| {
         let deeper = || (depth > 1).then(|| find_in(&folder, depth - 1, volume, home)).flatten();
-        if let Some(found) = found.or_else(deeper) {
-            return Some(found);
-        }
-    }
-    None
+        find_on(&folder, volume, home).or_else(deeper)
+    })
+}
+
+/// The drive may have another name or letter now, and the volume is in the same folder on it.
+fn find_on(drive: &Path, volume: VolumeId, home: &Path) -> Option<PathBuf> {
+    std::iter::once(drive.to_owned())
+        .chain(tails(home).map(|tail| drive.join(tail)))
+        .find(|folder| matches!(Marker::read(folder), Ok(Some(marker)) if marker.volume == volume))
 }
 
 /// The ends of a path, from its last name on.
 fn tails(path: &Path) -> impl Iterator<Item = PathBuf> {
-    let names: Vec<_> = path.iter().skip(1).collect();
+    let names: Vec<_> = path.components().filter(|part| matches!(part, Component::Normal(_))).collect();
     (0..names.len()).rev().map(move |from| names[from..].iter().collect())
 }
 

@@ -1,6 +1,6 @@
 //! Whether folders can become a home and volumes: asked before a phrase is shown or an invite used. Nothing stays behind.
 
-use std::fs::{File, Metadata, TryLockError};
+use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -13,7 +13,7 @@ use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
 use safelight_platform::device::Space;
 use safelight_platform::fs::access::user;
-use safelight_platform::fs::file::FileId;
+use safelight_platform::fs::file::{FileId, is_locked};
 use safelight_platform::path::{existing, real};
 use safelight_proto::id::LibraryId;
 use safelight_store::home::Home;
@@ -103,7 +103,7 @@ struct Place {
     /// Its path without links.
     real: PathBuf,
     /// The folder, where there is one.
-    folder: Option<Metadata>,
+    folder: Option<FileId>,
 }
 
 impl Place {
@@ -114,7 +114,7 @@ impl Place {
                 return Err(refused(format!("{} is a file, not a folder", path.display()))
                     .next("name a folder with --volume"));
             }
-            Ok(meta) => Some(meta),
+            Ok(_) => FileId::at(path).ok(),
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 let parent = std::path::absolute(path).ok().and_then(|path| Some(path.parent()?.to_owned()));
                 // A link is there, and what it leads to is not.
@@ -135,9 +135,7 @@ impl Place {
 
     /// Whether both are one folder, by whatever names or mounts.
     fn is(&self, other: &Self) -> bool {
-        let id = FileId::of;
-        let (mine, others) = (self.folder.as_ref().map(id), other.folder.as_ref().map(id));
-        self.real == other.real || (mine.is_some() && mine == others)
+        self.real == other.real || (self.folder.is_some() && self.folder == other.folder)
     }
 }
 
@@ -154,10 +152,7 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
     let inside = path.join("safelight");
     let is_shard = |entry: io::Result<fs::DirEntry>| !entry.is_ok_and(|entry| is_clutter(&entry.file_name()));
     let has_shards = || fs::read_dir(inside.join("shards")).is_ok_and(|mut shards| shards.any(is_shard));
-    let is_used = || {
-        let lock = File::open(inside.join("lock")).map(|lock| lock.try_lock());
-        matches!(lock, Ok(Err(TryLockError::WouldBlock)))
-    };
+    let is_used = || File::open(inside.join("lock")).and_then(|lock| is_locked(&lock)).unwrap_or(false);
     let shown = path.display();
     let is_own = match own {
         Reusable::Begun(libraries) => libraries.contains(&marker.library) && !has_shards(),
@@ -219,6 +214,7 @@ fn refused(what: String) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    #[cfg(target_os = "linux")]
     use std::os::unix::fs::symlink;
 
     use safelight_proto::vocabulary::Site;
@@ -271,6 +267,7 @@ mod tests {
         );
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn what_can_be_no_volume_is_told() {
         let lab = Lab::new();

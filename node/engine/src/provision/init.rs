@@ -6,6 +6,7 @@ use safelight_common::{Failure, random, wall_millis};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_drive::FsVolume;
 use safelight_platform::fs::durable;
+use safelight_platform::fs::file;
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::record::{Admit, Body, Delegate, Founding, Hlc, Record};
 use safelight_proto::vocabulary::{Role, Site};
@@ -41,7 +42,7 @@ pub async fn found_library(
     make(home, plan, keys, &records, Vec::new()).await?;
     phrase_quiz::prepare(Home::open(home)?.database(), phrase).await;
     // The home is complete; what is left of the attempt has no use, and does no harm either.
-    let _ = std::fs::remove_file(home.join(NOTE));
+    let _ = file::remove(home.join(NOTE));
     Ok(MemberDoc { library: phrase.library().to_string(), node: node.to_string() })
 }
 

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use safelight_common::{Failure, random};
+use safelight_platform::fs::file;
 use safelight_platform::path::real;
 use safelight_proto::id::{Hash, NodeId};
 use safelight_store::home::Home;
@@ -53,7 +54,7 @@ fn kept_for(home: &Path, invite: &[u8; 16]) -> Option<[u8; 32]> {
 /// Forgets the key. One that cannot be removed is that of a node that does not exist, or has it among its keys.
 pub fn forget(home: &Path) {
     for file in files(home) {
-        let _ = std::fs::remove_file(file);
+        let _ = file::remove(file);
     }
 }
 
@@ -96,6 +97,7 @@ mod tests {
         secret
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn beside_a_synced_home_each_joining_waits_outside() {
         let temp = tempfile::tempdir().expect("temp");

@@ -1,5 +1,6 @@
 //! The settings there are.
 
+use safelight_platform::keyring;
 use safelight_store::KEYRING;
 
 use super::{inbox, web};
@@ -145,7 +146,7 @@ pub const SETTINGS: &[Setting] = &[
     Setting {
         key: KEYRING,
         kind: Kind::Switch,
-        default: OFF,
+        default: if keyring::IS_USUAL { ON } else { OFF },
         about: "on: your desktop's keyring seals this computer's key, so Safelight starts only while you are logged in",
     },
     Setting {

@@ -126,7 +126,7 @@ pub fn check(kind: Kind, value: &str) -> Result<(), String> {
         }
         Kind::Acme => web::directory(value).map(drop),
         Kind::Member => Ok(()),
-        Kind::Folder | Kind::File if value == NONE || value.starts_with('/') => Ok(()),
+        Kind::Folder | Kind::File if value == NONE || std::path::Path::new(value).is_absolute() => Ok(()),
         Kind::File => {
             Err(format!("'{value}' is no whole path; write one such as /etc/ssl/photos.pem, or none"))
         }

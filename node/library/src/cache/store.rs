@@ -24,6 +24,7 @@ use iroh_blobs::protocol::ChunkRanges;
 use iroh_blobs::store::fs::FsStore;
 use iroh_blobs::store::fs::options::{InlineOptions, Options};
 use parking_lot::Mutex;
+use safelight_platform::fs::file;
 use tokio::runtime::Handle;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
@@ -153,7 +154,7 @@ impl BlobStore {
         let folders = [&self.folder, &self.options.path.data_path, &self.options.path.temp_path];
         let entries = folders.into_iter().flat_map(fs::read_dir).flatten().flatten();
         for path in entries.map(|entry| entry.path()).filter(|path| !kept.contains(path)) {
-            let _ = fs::remove_file(path);
+            let _ = file::remove(path);
         }
     }
 

@@ -24,13 +24,14 @@ pub struct Contents(Mutex<HashMap<Identity, Hash>>);
 impl Contents {
     /// The hash of a file, which is read at most once.
     pub fn hash(&self, file: &mut File) -> io::Result<Hash> {
-        let before = identity(file)?;
-        let known = self.0.lock().get(&before).copied();
+        // Some shares do not tell their files apart.
+        let before = identity(file).ok();
+        let known = before.and_then(|before| self.0.lock().get(&before).copied());
         if let Some(hash) = known {
             return Ok(hash);
         }
         let hash = blake3::Hasher::new().update_reader(&mut *file)?.finalize().into();
-        if identity(file)? == before {
+        if let Some(before) = before.filter(|before| identity(file).is_ok_and(|now| now == *before)) {
             self.0.lock().insert(before, hash);
         }
         Ok(hash)
@@ -46,7 +47,7 @@ impl Contents {
 
 fn identity(file: &File) -> io::Result<Identity> {
     let meta = file.metadata()?;
-    Ok(Identity { file: FileId::of(&meta), len: meta.len(), times: Times::of(&meta) })
+    Ok(Identity { file: FileId::of(file)?, len: meta.len(), times: Times::of(file, &meta) })
 }
 
 #[cfg(test)]

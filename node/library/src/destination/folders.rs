@@ -10,6 +10,8 @@ use std::{fs, io};
 
 use parking_lot::Mutex;
 use safelight_platform::fs::dir::{self, Dir, is_bad_name};
+use safelight_platform::fs::durable::sync_many;
+use safelight_platform::fs::file::try_lock;
 
 use super::names::{beside, tame_name};
 use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError};
@@ -32,6 +34,7 @@ pub struct Folder {
 
 #[derive(Debug)]
 pub struct Folders {
+    path: PathBuf,
     target: Folder,
     known: Mutex<Known>,
 }
@@ -42,6 +45,8 @@ struct Known {
     open: HashMap<PathBuf, Folder>,
     /// Paths of those that were made here. All others keep the rights that they have.
     made: BTreeSet<PathBuf>,
+    /// Paths of those that were to get files or folders.
+    written: BTreeSet<PathBuf>,
 }
 
 impl Folders {
@@ -50,21 +55,24 @@ impl Folders {
         if let Some(parent) = target.parent() {
             fs::create_dir_all(parent)?;
         }
-        let is_made = match dir::private().create(target) {
+        let is_made = match dir::create_for_photos(target) {
             Err(_) if target.is_dir() => false,
             made => made.map(|()| true)?,
         };
         let handle = Dir::open(target)?;
         let made = is_made.then(PathBuf::new).into_iter().collect();
         Ok(Self {
+            path: std::path::absolute(target)?,
             target: Folder { handle: Arc::new(handle), path: PathBuf::new(), ready: None },
-            known: Mutex::new(Known { open: HashMap::new(), made }),
+            known: Mutex::new(Known { open: HashMap::new(), made, written: BTreeSet::new() }),
         })
     }
 
-    /// The target itself.
-    pub fn target(&self) -> &Dir {
-        &self.target.handle
+    /// Makes the names in all folders durable.
+    pub fn sync(&self) -> io::Result<()> {
+        let known = self.known.lock();
+        let above = self.path.parent().filter(|_| known.made.contains(Path::new(""))).map(Path::to_owned);
+        sync_many(&self.path, known.written.iter().map(|folder| self.path.join(folder)).chain(above))
     }
 
     /// The folder below the target, if it is there.
@@ -105,6 +113,7 @@ impl Folders {
         for name in names {
             here = step(&here, name, others.is_some().then_some(&mut known.made))?;
             known.let_in(&here, others);
+            known.written.extend(others.map(|_| here.path.clone()));
         }
         if let Some(others) = others {
             if ready.is_none() {
@@ -173,7 +182,7 @@ fn sweep(folder: &Dir) {
         if between.and_then(|rest| rest.strip_suffix(PART_END.as_bytes())).is_none_or(|id| id.len() != 16) {
             continue;
         }
-        if folder.open_to_write(&name).is_ok_and(|file| file.try_lock().is_ok()) {
+        if folder.open_to_write(&name).is_ok_and(|file| try_lock(&file).is_ok()) {
             let _ = folder.remove_file(&name);
         }
     }

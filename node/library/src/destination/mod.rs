@@ -19,10 +19,10 @@ use std::sync::Arc;
 
 use safelight_common::{Check, Wanted};
 use safelight_core::files::{is_photo, split};
-use safelight_platform::device::Device;
+use safelight_platform::device::has_windows_names;
 use safelight_platform::fs::dir::{Dir, is_bad_name};
-use safelight_platform::fs::direct;
-use safelight_platform::fs::rights;
+use safelight_platform::fs::file::try_lock;
+use safelight_platform::fs::{direct, durable, rights};
 
 use self::contents::Contents;
 use self::folders::{Folder, Folders};
@@ -113,7 +113,7 @@ impl RestoreTarget {
     pub fn new(dir: &Path) -> Result<Self, RestoreError> {
         let fail = |error: io::Error| RestoreError::io(dir, error);
         let folders = Folders::new(dir).map_err(fail)?;
-        let windows = Device::of(dir).map_err(fail)?.windows_names;
+        let windows = has_windows_names(dir).map_err(fail)?;
         Ok(Self { folders, windows, contents: Arc::default() })
     }
 
@@ -168,7 +168,7 @@ impl RestoreTarget {
         let temporary = OsString::from(format!("{PART_START}{}{PART_END}", random_name()));
         let file = folder.handle.create_file(&temporary).map_err(|e| RestoreError::io(&safe.to_path(), e))?;
         // For others to see that it is being written; where there are no locks, it is never swept away either.
-        let _ = file.try_lock();
+        let _ = try_lock(&file);
         let direct = || direct::Writer::new(file.try_clone()?, Arc::new(|| true)).map(Box::new);
         let direct = (wanted.len >= DIRECT_BYTES)
             .then(direct)
@@ -194,7 +194,7 @@ impl RestoreTarget {
 
     /// Makes all names durable; call it once, when the last file is finished.
     pub fn finish(&self) -> io::Result<()> {
-        self.folders.target().sync_file_system()
+        self.folders.sync()
     }
 }
 
@@ -238,7 +238,7 @@ impl RestoreFile {
                 tracing::debug!(%error, "the time of a restored file was not set");
             }
         }
-        self.file.sync_all().map_err(|e| RestoreError::io(&self.path(), e))?;
+        durable::sync(&self.file).map_err(|e| RestoreError::io(&self.path(), e))?;
         self.name_it()
     }
 
@@ -321,7 +321,9 @@ pub(crate) fn random_name() -> String {
 #[cfg(test)]
 mod tests {
     use std::fs;
+    #[cfg(target_os = "linux")]
     use std::os::unix::ffi::OsStrExt;
+    #[cfg(target_os = "linux")]
     use std::os::unix::fs::{PermissionsExt, symlink};
     use std::time::{Duration, SystemTime};
 
@@ -352,6 +354,7 @@ mod tests {
             .collect()
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn content_time_and_names_come_back() {
         let dir = tempfile::tempdir().unwrap();
@@ -368,6 +371,7 @@ mod tests {
         target.finish().unwrap();
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn what_comes_back_is_for_those_who_could_read_it() {
         let dir = tempfile::tempdir().unwrap();
@@ -471,6 +475,7 @@ mod tests {
         assert_eq!(files(dir.path()), Vec::<PathBuf>::new());
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn links_in_the_target_lead_nowhere() {
         let dir = tempfile::tempdir().unwrap();

@@ -82,7 +82,7 @@ fn plain(part: &[u8]) -> Vec<u8> {
 }
 
 /// Windows' rules: no `<>:"|?*\` or control characters, no trailing dot or space, no device names, text only.
-fn tame(part: &[u8]) -> Vec<u8> {
+pub fn tame(part: &[u8]) -> Vec<u8> {
     let mut text: String = String::from_utf8_lossy(part)
         .chars()
         .map(|c| if c.is_control() || r#"<>:"|?*\"#.contains(c) { '_' } else { c })
@@ -93,14 +93,18 @@ fn tame(part: &[u8]) -> Vec<u8> {
     }
     let stem = text.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
     let numbered = |device: &str| {
-        stem.strip_prefix(device).is_some_and(|n| n.len() == 1 && n.bytes().all(|b| b.is_ascii_digit()))
+        stem.strip_prefix(device)
+            .and_then(|n| n.parse().ok())
+            .is_some_and(|n| "0123456789¹²³".contains::<char>(n))
     };
-    let device = ["CON", "PRN", "AUX", "NUL"].contains(&stem.as_str()) || numbered("COM") || numbered("LPT");
+    let device = ["CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$"].contains(&stem.as_str())
+        || numbered("COM")
+        || numbered("LPT");
     if device { format!("_{text}").into_bytes() } else { text.into_bytes() }
 }
 
 /// Cuts an over-long name, keeping its ending, with a mark from its hash so that two long names stay two.
-fn fit(part: Vec<u8>) -> Vec<u8> {
+pub fn fit(part: Vec<u8>) -> Vec<u8> {
     if part.len() <= MAX_NAME {
         return part;
     }
@@ -185,6 +189,8 @@ mod tests {
             ("nul .txt", "_nul .txt"),
             ("COM1/LPT9.x", "_COM1/_LPT9.x"),
             ("a:b?.jpg", "a_b_.jpg"),
+            ("CONIN$/COM¹.jpg", "_CONIN$/_COM¹.jpg"),
+            (r"..\up", ".._up"),
             ("end.", "end_"),
             ("end ", "end_"),
             ("tab\tnew\nline", "tab_new_line"),

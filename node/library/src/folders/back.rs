@@ -12,9 +12,10 @@ use safelight_common::clutter::SET_ASIDE;
 use safelight_common::{Content, Failure, Reporter, blocking, wall_millis};
 use safelight_core::files::history::Tree;
 use safelight_engine::settings::working_folder;
-use safelight_platform::fs::dir::Dir;
+use safelight_platform::fs::durable::sync_many;
+use safelight_platform::fs::file;
 use safelight_platform::fs::times::Times;
-use safelight_platform::path::real;
+use safelight_platform::path::{portable, real};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{Item, Subject};
 use safelight_store::db::working::{Presence, WorkingFile};
@@ -23,6 +24,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alarm::Alarm;
 use super::contents::locate;
+use super::fit::fitted;
 use super::look::{Look, Scope, Seen, look, record_of};
 use super::record::{log_of, record, record_from};
 use super::refill::{Goal, Refilled, Turn, Wish, refill_with};
@@ -125,8 +127,10 @@ async fn as_edits(library: &Library, mut before: Vec<WorkingFile>) -> Result<(),
 impl Comparison {
     async fn of(library: &Arc<Library>, at: &FolderAt) -> Result<Self, Failure> {
         let folder = working_folder(&library.store).ok_or(WorkingError::NoWorkingFolder)?;
-        let (tree, known) =
-            (at.tree(library).await?, with_store(library, |store| store.working_files(|_| true)).await?);
+        let ((tree, _), known) = (
+            fitted(library, at.tree(library).await?).await,
+            with_store(library, |store| store.working_files(|_| true)).await?,
+        );
         let (scope, path) = (Scope::with_folders_of(&known), folder.display().to_string());
         let look = blocking(move || is_marked(&folder).then(|| look(&real(&folder), &scope, None)))
             .await
@@ -203,11 +207,11 @@ impl Comparison {
         let aside = self.look.folder.join(SET_ASIDE).join(AsOf(wall_millis()).to_string().replace(':', "."));
         for (file, content) in &self.leaving {
             let Ok(now) = file.source.path.symlink_metadata() else { continue };
-            match content.filter(|_| Times::of(&now) == file.times) {
+            match content.filter(|_| Times::at(&file.source.path, &now) == file.times) {
                 Some(content) if needed.contains(&content.hash) => {
-                    fs::rename(&file.source.path, staging.path(content.hash))?
+                    file::rename(&file.source.path, staging.path(content.hash))?
                 }
-                Some(_) => fs::remove_file(&file.source.path)?,
+                Some(_) => file::remove(&file.source.path)?,
                 None => set_aside(
                     &file.source.path,
                     &aside.join(as_path(file.source.name_bytes())),
@@ -216,14 +220,18 @@ impl Comparison {
             }
         }
         let is_later = |path: &&PathBuf| {
-            path.parent().is_some()
-                && !matches!(self.tree.get(path.as_os_str().as_encoded_bytes()), Some(Item::Folder(_)))
+            path.parent().is_some() && !matches!(self.tree.get(&*portable(path)), Some(Item::Folder(_)))
         };
         for folder in self.look.folders.keys().rev().filter(is_later) {
             // One with caches or litter in it stays.
             let _ = fs::remove_dir(self.look.folder.join(folder));
         }
-        Dir::open(&self.look.folder)?.sync_file_system()
+        let left =
+            self.leaving.iter().flat_map(|(file, _)| as_path(file.source.name_bytes()).ancestors().skip(1));
+        let changed = BTreeSet::from_iter(left)
+            .into_iter()
+            .flat_map(|folder| [self.look.folder.join(folder), aside.join(folder)]);
+        sync_many(&self.look.folder, changed.chain([self.look.folder.join(SET_ASIDE), staging.dir.clone()]))
     }
 
     /// The records to note, and the paths to forget. What is not to come back counts as removed by people.
@@ -250,8 +258,8 @@ impl Comparison {
 /// Moves a file, and a catalog's logs with it.
 fn set_aside(path: &Path, to: &Path, has_log: bool) -> io::Result<()> {
     fs::create_dir_all(to.parent().unwrap_or(to))?;
-    fs::rename(path, to)?;
+    file::rename(path, to)?;
     let logs = if has_log { sqlite::logs(path) } else { Vec::new() };
     logs.into_iter()
-        .try_for_each(|(ending, _)| fs::rename(sqlite::beside(path, ending), sqlite::beside(to, ending)))
+        .try_for_each(|(ending, _)| file::rename(sqlite::beside(path, ending), sqlite::beside(to, ending)))
 }

@@ -1,6 +1,7 @@
 //! Brings folders back as they were, into another folder.
 
 use std::collections::HashMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -21,7 +22,6 @@ use crate::restore::files::{Folders, WantedFile, sort_for_reading, system_time};
 use crate::restore::filter::Filter;
 use crate::restore::target::Target;
 use crate::restore::work::Work;
-use crate::working::as_path;
 
 /// Brings back working, watched or imported folders: one right below the target, or all, each in a folder of its own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -89,7 +89,7 @@ pub async fn restore_folders(
 pub(crate) fn with_names(moments: Vec<FolderAt>, choice: &FolderChoice) -> Vec<(FolderAt, String)> {
     let mut names = Folders::default();
     let name = |at: FolderAt| {
-        let name = names.name(&as_path(&at.history.folder).file_name().unwrap_or_default().to_string_lossy());
+        let name = names.name(&Path::new(&at.path()).file_name().unwrap_or_default().to_string_lossy());
         (at, if choice.folder.is_some() { String::new() } else { name + "/" })
     };
     moments.into_iter().map(name).collect()

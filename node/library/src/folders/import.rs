@@ -37,7 +37,7 @@ pub async fn record_import(
             .map_while(|file| Some((file, file.source.path.strip_prefix(folder).ok()?)))
         {
             let like = listed
-                .like(&file.source.clone().called(name), file.times)
+                .like(&file.source.clone().called(name), file.times.modified_ns)
                 .filter(|like| like.custody > Custody::Deleted);
             records.extend(like.map(|like| file.record(like.content, shoot)));
         }

@@ -10,8 +10,10 @@ use safelight_common::Content;
 use safelight_common::clutter::{INCOMING, is_clutter, is_system_folder, is_unfinished};
 use safelight_core::files::database_of;
 use safelight_platform::fs::access::explain_unreadable;
+use safelight_platform::fs::file::is_icloud_stub;
 use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
+use safelight_platform::path::portable;
 use safelight_store::db::working::{Presence, WorkingFile};
 
 use crate::ingest::survey::{Found, Source, found};
@@ -93,12 +95,12 @@ impl Scope {
         let name = path.strip_prefix(folder).ok().filter(|_| !self.takes_all)?;
         let own = name.ancestors().find(|above| self.own.contains(*above));
         let name = own.and_then(|own| name.strip_prefix(own).ok()).unwrap_or(name);
-        let text = name.to_string_lossy().to_ascii_lowercase();
+        let text = String::from_utf8_lossy(&portable(name)).to_ascii_lowercase();
         if text.split('/').any(|name| name.ends_with(".lrdata")) {
             Some(Fate::LeftOut("among Lightroom's previews"))
         } else if is_unfinished(&text) {
             Some(Fate::LeftOut("temporary, such as .part, .tmp or .lock"))
-        } else if is_hidden(name) {
+        } else if is_hidden(name) && !is_icloud_stub(name) {
             let is_photo = Kind::of(text.as_bytes()).is_frame() && !is_hidden(Path::new(name.file_name()?));
             Some(if is_photo && !name.iter().any(is_system_folder) {
                 Fate::Failed
@@ -167,7 +169,7 @@ impl Look {
     fn add_file(&mut self, source: Source) {
         match source.path.metadata() {
             Ok(meta) => {
-                let (times, lock) = (Times::of(&meta), lock_on(&self.folder, &source.name));
+                let (times, lock) = (Times::at(&source.path, &meta), lock_on(&self.folder, &source.name));
                 let mark = mark((&source.path, meta.len(), times, lock));
                 self.note(as_path(source.name_bytes()), mark);
                 self.files.push(Seen {
@@ -193,10 +195,7 @@ impl Look {
     }
 
     fn note(&mut self, name: &Path, mark: u64) {
-        let sum = self
-            .marks
-            .entry(name.parent().unwrap_or(name).as_os_str().as_encoded_bytes().to_vec())
-            .or_default();
+        let sum = self.marks.entry(portable(name.parent().unwrap_or(name)).into_owned()).or_default();
         *sum = sum.wrapping_add(mark);
     }
 
@@ -216,7 +215,7 @@ impl Look {
                 continue;
             };
             let logs = sqlite::logs(&file.source.path);
-            (file.times, file.has_log) = (sqlite::times(&meta, &logs), !logs.is_empty());
+            (file.times, file.has_log) = (sqlite::times(&file.source.path, &meta, &logs), !logs.is_empty());
             file.mark = mark((file.mark, file.times));
             catalogs.insert(file.source.name_bytes().to_vec());
         }

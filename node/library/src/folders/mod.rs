@@ -11,13 +11,14 @@ pub mod alarm;
 pub mod back;
 pub mod contents;
 pub mod export;
+mod fit;
 pub mod import;
 pub mod look;
 pub mod record;
 pub mod refill;
 
 use std::collections::BTreeMap;
-use std::path::{Component, Path};
+use std::path::Path;
 use std::sync::Arc;
 
 use safelight_common::clutter::{INCOMING, SET_ASIDE};
@@ -34,7 +35,6 @@ use crate::journal::{histories, lineage};
 use crate::listing::as_of::AsOf;
 use crate::store::with_store;
 use crate::thinning::Chosen;
-use crate::working::as_path;
 
 /// The key of a folder's own mode in its history.
 const TOP: &[u8] = b".";
@@ -101,7 +101,7 @@ pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failur
 impl FolderChoice {
     /// Whether a history is among those meant, at any time.
     pub fn means(&self, history: &History, studios: &Studios) -> bool {
-        let path = as_path(&history.folder).to_string_lossy();
+        let path = String::from_utf8_lossy(&history.folder);
         self.folder.as_ref().is_none_or(|typed| Path::new(&*path).ends_with(typed))
             && self.from.as_ref().is_none_or(|typed| studios.is_called(history.studio, typed))
     }
@@ -185,8 +185,8 @@ pub fn left_out(tree: &Tree) -> impl Iterator<Item = String> {
 /// Drops the paths that no look can have found: they would lead out of a folder, or into what Safelight keeps there.
 pub(crate) fn confined(mut tree: Tree) -> Tree {
     let is_name = |name: &[u8]| {
-        let is_plain = as_path(name).components().eq([Component::Normal(as_path(name).as_os_str())]);
-        is_plain && !name.contains(&0) && name != INCOMING.as_bytes() && name != SET_ASIDE.as_bytes()
+        !name.contains(&0)
+            && ["", ".", "..", INCOMING, SET_ASIDE].iter().all(|other| name != other.as_bytes())
     };
     tree.retain(|path, item| match item {
         Item::LeftOut => true,

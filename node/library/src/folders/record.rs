@@ -7,6 +7,7 @@ use safelight_common::{Content, Failure};
 use safelight_core::files::history::{Tree, changes};
 use safelight_engine::Engine;
 use safelight_platform::fs::times::Times;
+use safelight_platform::path::portable;
 use safelight_proto::catalog::RIGHTS;
 use safelight_proto::journal::{Change, FileItem, Item, Subject};
 use safelight_store::db::working::WorkingFile;
@@ -58,7 +59,7 @@ fn worth_a_moment(before: Tree, mut now: Tree) -> Vec<Change> {
 }
 
 fn key(path: &Path) -> Vec<u8> {
-    Some(path.as_os_str().as_encoded_bytes()).filter(|path| !path.is_empty()).unwrap_or(TOP).to_vec()
+    if path.as_os_str().is_empty() { TOP.to_vec() } else { portable(path).into_owned() }
 }
 
 fn item_of(record: WorkingFile) -> FileItem {

@@ -17,6 +17,7 @@ use safelight_store::db::working::{Presence, WorkingFile};
 use serde::{Deserialize, Serialize};
 
 use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::fit::fitted;
 use super::record::log_of;
 use super::record::record_from;
 use super::{TOP, confined, files, left_out};
@@ -51,8 +52,10 @@ impl Goal {
         with_store(library, move |store| store.keep_document(KEY, &goal)).await
     }
 
-    async fn tree(self, library: &Library) -> Result<Tree, Failure> {
-        with_store(library, move |store| store.tree(HistoryId(self.history), self.moment)).await.map(confined)
+    /// With the files that get other paths here.
+    async fn tree(self, library: &Library) -> Result<(Tree, Vec<String>), Failure> {
+        let tree = with_store(library, move |store| store.tree(HistoryId(self.history), self.moment)).await?;
+        Ok(fitted(library, confined(tree)).await)
     }
 }
 
@@ -63,7 +66,7 @@ pub async fn inherit(library: &Library) -> Result<(), Failure> {
     }
     let mut fillings = library.working.lock().await;
     let Some(goal) = Goal::of(&library.store).filter(|goal| goal.is_bequest) else { return Ok(()) };
-    let tree = goal.tree(library).await?;
+    let (tree, _) = goal.tree(library).await?;
     *fillings += 1;
     with_store(library, move |store| {
         let own = store.working_files(|_| true)?;
@@ -85,6 +88,8 @@ pub struct Refilled {
     pub copied: Vec<CopiedDoc>,
     /// Caches and litter that the folder had.
     pub left_out: Vec<String>,
+    /// Files whose names this drive cannot hold, each with its new path.
+    pub renamed: Vec<String>,
 }
 
 /// A file to put there, and the content that it may replace.
@@ -124,10 +129,11 @@ pub(super) async fn refill_with(
     }
     let goal = Goal::of(&library.store);
     let paths = by_shoot.values().flatten().map(|(file, _)| file.path.clone());
-    let tree = Arc::new(match goal {
+    let (tree, renamed) = match goal {
         Some(goal) => goal.tree(library).await?,
-        None => as_last_seen(library, paths.collect()).await?,
-    });
+        None => (as_last_seen(library, paths.collect()).await?, Vec::new()),
+    };
+    let tree = Arc::new(tree);
     let located = Arc::new(
         locate(&library.engine, by_shoot.values().flatten().map(|(file, _)| file.content).collect()).await?,
     );
@@ -148,7 +154,7 @@ pub(super) async fn refill_with(
         copied.push(CopiedDoc { problem: done.problem.or(problem), ..done });
     }
     if goal.is_none() || !is_all || reporter.is_cancelled() {
-        return Ok(Refilled { copied, ..Refilled::default() });
+        return Ok(Refilled { copied, renamed, ..Refilled::default() });
     }
     let (left_out, shown) = (left_out(&tree).collect::<Vec<_>>(), folder.clone());
     let (made, left_out) = blocking(move || {
@@ -162,7 +168,7 @@ pub(super) async fn refill_with(
     if copied.iter().all(|copy| copy.problem.is_none()) {
         Goal::keep(library, None).await?;
     }
-    Ok(Refilled { copied, left_out })
+    Ok(Refilled { copied, left_out, renamed })
 }
 
 /// What the history of the working folder says of some paths.

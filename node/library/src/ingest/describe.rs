@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use safelight_media::{Examined, Examiner, Want};
-use safelight_platform::process::OWN_PROGRAM;
+use safelight_platform::device::label;
+use safelight_platform::process::own_program;
 use safelight_proto::catalog::{Details, Position, Taken};
 
 use super::options::Options;
@@ -16,9 +17,8 @@ use crate::spelling;
 /// The word that makes this program that child.
 pub const CHILD: &str = "--examine-photos";
 
-pub(crate) fn examiner() -> Examiner {
-    // Still this very program after an update has replaced its file.
-    Examiner::new(OWN_PROGRAM.into(), vec![CHILD.into()])
+pub fn examiner() -> Examiner {
+    Examiner::new(own_program(), vec![CHILD.into()])
 }
 
 /// Blocks.
@@ -36,12 +36,10 @@ pub struct Describer {
 
 impl Describer {
     pub fn new(options: &Options, paths: &[PathBuf]) -> Self {
-        let cards =
-            paths.iter().map(|path| path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         Self {
             examiner: examiner(),
             options: options.clone(),
-            cards: cards.collect(),
+            cards: paths.iter().map(|path| label(path)).collect(),
             marks: Vec::new(),
             cameras: BTreeSet::new(),
             is_examining: false,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use safelight_common::blocking;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::modified_ns;
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
 
@@ -100,7 +100,7 @@ fn frames(folder: &PathBuf) -> impl Iterator<Item = (String, (u64, i64))> {
     let walk = folder.is_dir().then(|| sources(std::slice::from_ref(folder))).into_iter().flatten();
     walk.filter_map(|(_, found)| match found {
         Found::File(file) if Kind::of(file.name_bytes()).is_frame() => {
-            let modified_ns = Times::of(&file.path.metadata().ok()?).modified_ns;
+            let modified_ns = modified_ns(&file.path.metadata().ok()?);
             Some((file.name, (file.len, modified_ns)))
         }
         _ => None,

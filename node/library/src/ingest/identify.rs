@@ -21,6 +21,9 @@ use super::worker::Worker;
 use crate::listing::kind::Kind;
 use crate::listing::{Lists, clock_of};
 
+/// The top folder of a card has no date. Systems then tell 1970, or the first day of 1980.
+const NO_DATE_SECONDS: u64 = (10 * 365 + 4) * 86_400;
+
 #[derive(Default)]
 pub struct Identifier {
     /// The shoot's files, once they were needed.
@@ -39,7 +42,7 @@ pub fn source_mark(path: &Path, ingested_ms: u64) -> u64 {
         .and_then(|meta| meta.created())
         .ok()
         .and_then(|made| made.duration_since(UNIX_EPOCH).ok());
-    let time = match made.filter(|made| !made.is_zero()) {
+    let time = match made.filter(|made| made.as_secs() > NO_DATE_SECONDS) {
         Some(made) => made.as_nanos(),
         None if File::open(folder).is_ok_and(|folder| rights::of(&folder).is_some()) => 0,
         None => ingested_ms.into(),

@@ -72,15 +72,15 @@ impl Listed {
     }
 
     /// The file that looked like this one when it was taken in.
-    pub fn like(&self, source: &Source, times: Times) -> Option<ListedFile> {
-        self.0.get(&(source.name_bytes().to_vec(), source.len, Some(times.modified_ns))).copied()
+    pub fn like(&self, source: &Source, modified_ns: i64) -> Option<ListedFile> {
+        self.0.get(&(source.name_bytes().to_vec(), source.len, Some(modified_ns))).copied()
     }
 
     /// The same, if there is nothing to take in: the library can read it, or it is in the trash. Blocks.
     pub fn passes_over(&self, source: &Source) -> Option<ListedFile> {
-        let times = Times::of(&source.path.metadata().ok()?);
+        let times = Times::at(&source.path, &source.path.metadata().ok()?);
         let file = self
-            .like(source, times)
+            .like(source, times.modified_ns)
             .filter(|file| matches!(file.custody, Custody::Kept | Custody::Deleted))?;
         let is_equal = || Content::read(&source.path).is_ok_and(|content| content == file.content);
         (file.is_newer_than(times) || is_equal()).then_some(file)

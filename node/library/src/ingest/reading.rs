@@ -7,13 +7,13 @@
 use std::fs::{File, Metadata};
 use std::hash::Hasher;
 use std::io;
-use std::io::{Read, Seek, SeekFrom};
+
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::{PositionedIo, open_without_waiting};
-use safelight_platform::fs::{durable, rights};
+use safelight_platform::fs::{direct, rights};
 use safelight_proto::catalog::{Details, Entry, Sums};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
@@ -199,7 +199,6 @@ impl Reading {
     /// Reads up to the first MiB into `first`, and hashes it.
     pub fn first(&mut self, first: &mut Vec<u8>) -> Result<Head, ReadError> {
         first.resize(self.len.min(SEGMENT as u64) as usize, 0);
-        self.file.seek(SeekFrom::Start(0))?;
         self.at = 0;
         let mut filled = 0;
         while filled < first.len() {
@@ -228,21 +227,27 @@ impl Reading {
     pub fn look_ahead(&mut self, take: impl FnMut(&[u8]), ended: impl Fn() -> bool) -> Result<(), ReadError> {
         let first = self.at;
         self.read_rest(take, ended)?;
-        if self.at > first {
-            self.at = first;
-            self.file.seek(SeekFrom::Start(self.at))?;
-        }
+        self.at = first;
         Ok(())
     }
 
     /// Reads all of the file once more, from its card and not from memory, and compares it with what was read before.
     pub fn check_again(&mut self, before: Hash, ended: impl Fn() -> bool) -> Result<(), ReadError> {
         // Where the system keeps its copy all the same, as that of a file in use, this is a weaker proof.
-        let _ = durable::drop_cache(&self.file);
-        self.at = 0;
-        self.file.seek(SeekFrom::Start(0))?;
-        let mut hasher = blake3::Hasher::new();
-        self.read_rest(|bytes| _ = hasher.update(bytes), ended)?;
+        let _ = direct::drop_cache(&self.file);
+        let (mut reader, mut hasher) = (direct::Reader::new(&self.file, self.len), blake3::Hasher::new());
+        for at in (0..self.len).step_by(direct::BLOCK) {
+            if ended() {
+                return Err(cancelled());
+            }
+            #[cfg(test)]
+            self.between.iter().for_each(|between| between(&self.path, at));
+            match reader.read(at..self.len.min(at + direct::BLOCK as u64), at) {
+                Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break,
+                bytes => hasher.update(bytes?),
+            };
+        }
+        self.unchanged()?;
         match before == hasher.finalize().into() {
             true => Ok(()),
             false => Err(ReadError::Differs),
@@ -273,7 +278,7 @@ impl Reading {
 
     fn read_on(&mut self, buffer: &mut [u8]) -> Result<usize, ReadError> {
         let most = usize::try_from(self.len - self.at).unwrap_or(usize::MAX).min(buffer.len());
-        let read = retried(|| self.file.read(&mut buffer[..most]))?;
+        let read = retried(|| self.file.read_at(&mut buffer[..most], self.at))?;
         if read == 0 && most > 0 {
             return Err(match self.len == self.told && self.is_as_opened()? {
                 true => ReadError::Short { came: self.at, told: self.told },
@@ -289,7 +294,7 @@ impl Reading {
     pub fn let_go(&mut self) {
         if self.at >= self.let_go + CACHED || self.at == self.len {
             // It is only a wish. What the system read ahead stays.
-            durable::forget(&self.file, 0..self.at);
+            direct::forget(&self.file, 0..self.at);
             self.let_go = self.at;
         }
     }

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::path::portable;
 use safelight_proto::limit::{PATH_MAX, THUMBNAIL_BYTES};
 
 use crate::walk::{Entry, Kind, Skip, walk, walk_except};
@@ -98,9 +99,9 @@ pub(crate) fn found(entry: Entry) -> Found {
 
 /// The name as text, with its own bytes where those are no UTF-8; `None` when it is too long for a catalog.
 fn named(name: &Path) -> Option<(String, Option<Vec<u8>>)> {
-    let bytes = name.as_os_str().as_encoded_bytes();
-    let text = name.to_string_lossy();
-    let raw = (text.as_bytes() != bytes).then(|| bytes.to_vec());
+    let bytes = portable(name);
+    let text = String::from_utf8_lossy(&bytes);
+    let raw = (*text.as_bytes() != *bytes).then(|| bytes.to_vec());
     (bytes.len() <= PATH_MAX && text.len() <= PATH_MAX).then(|| (text.into_owned(), raw))
 }
 

@@ -1,10 +1,11 @@
 //! Whole ingests on a real node with real volumes; what was stored is decoded again from its shards.
 
+use safelight_platform::fs::file::PositionedIo;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::fs;
+#[cfg(target_os = "linux")]
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -255,6 +256,7 @@ fn small_rolls() -> Settings {
     Settings { roll_bytes: 2 * MIB as u64, least_bytes: 256 * 1024, ..Settings::default() }
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
 async fn files_are_stored_and_come_back() {
     let lab = Lab::with(&["ssd", "hdd", "usb"]).await;
@@ -386,6 +388,7 @@ async fn a_file_that_changes_is_read_again() {
     assert!(lab.stored("two").await[b"b.NEF".as_slice()] == photo(5, 2 * MIB)[..7]);
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
 async fn what_cannot_be_read_is_listed_and_the_rest_goes_on() {
     let lab = Lab::with(&["ssd"]).await;

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
 use safelight_common::{Failure, blocking, random, wall_millis};
 use safelight_platform::fs::dir;
-use safelight_platform::fs::durable::sync_dir;
+use safelight_platform::fs::durable::{sync, sync_dir};
 use safelight_platform::fs::file::PositionedIo;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use tokio::runtime::Handle;
@@ -26,7 +26,7 @@ const SILENCE: Duration = Duration::from_secs(60);
 /// Longest wait for one of the other files to be written.
 const QUEUEING: Duration = Duration::from_secs(20);
 /// A later date, in the year 2200, is nonsense.
-const LATEST_MS: u64 = 7_258_118_400_000;
+pub(super) const LATEST_MS: u64 = 7_258_118_400_000;
 
 /// The next bytes of a body; nothing at its proper end.
 pub async fn next_piece<E>(
@@ -60,7 +60,7 @@ impl Draft {
         let id = u128::from_le_bytes(random()?);
         Self::open(landing, id, length, move |landing| {
             let claim = landing.room.admit(length.unwrap_or(0))?;
-            let made = dir::private().recursive(true).create(&landing.dir);
+            let made = dir::create_all_private(&landing.dir);
             Ok((made.and_then(|()| File::create_new(landing.path(id))).map_err(unwritten)?, Some(claim)))
         })
         .await
@@ -160,8 +160,7 @@ impl Draft {
     }
 
     fn make_durable(&self, modified_ms: u64) -> io::Result<()> {
-        self.file.set_modified(UNIX_EPOCH + Duration::from_millis(modified_ms))?;
-        self.file.sync_all()?;
+        sync_with_date(&self.file, modified_ms)?;
         // A new file's name, and that of its folder.
         self.landing.dir.ancestors().take(2).filter(|_| self.claim.is_some()).try_for_each(sync_dir)
     }
@@ -173,6 +172,11 @@ impl Draft {
         self.claim = None;
         Ok(())
     }
+}
+
+pub(super) fn sync_with_date(file: &File, modified_ms: u64) -> io::Result<()> {
+    file.set_modified(UNIX_EPOCH + Duration::from_millis(modified_ms))?;
+    sync(file)
 }
 
 impl Drop for Draft {

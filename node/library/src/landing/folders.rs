@@ -4,6 +4,7 @@
 //! list alone: what was received is taken in all the same.
 
 use std::ffi::OsStr;
+use std::fs::File;
 use std::sync::Arc;
 
 use safelight_common::clutter::{is_unfinished, litter};
@@ -12,8 +13,8 @@ use safelight_store::db::landing::{Arrival, Change, Dropped, DroppedFile, Origin
 use serde::{Deserialize, Serialize};
 
 use super::Landing;
-use super::draft::Draft;
-use super::error::ReceiveError;
+use super::draft::{Draft, LATEST_MS, sync_with_date};
+use super::error::{ReceiveError, unwritten};
 use crate::listing::kind::Kind;
 use crate::naming::template::Template;
 
@@ -176,6 +177,26 @@ impl Landing {
                 _ => draft.keep(Arrival { stage, ..arrival }, changes)?,
             }
             Ok(before.is_none())
+        })
+        .await
+    }
+
+    /// Gives what is listed a date. A file that is in the library already keeps its own there.
+    pub async fn set_date(self: &Arc<Self>, spot: Spot, modified_ms: u64) -> Result<(), Failure> {
+        if spot.is_top() || modified_ms >= LATEST_MS {
+            return Ok(());
+        }
+        self.alone(move |landing| {
+            let listed = landing.listed(&spot)?.ok_or(ReceiveError::NotListed)?;
+            let mut changes = vec![Change::List(spot.path(), Dropped { modified_ms, ..listed })];
+            if let Some((id, arrival)) =
+                listed.file.and_then(|file| Some((file.id, landing.arrival(file.id)?)))
+            {
+                let file = File::options().write(true).open(landing.path(id));
+                file.and_then(|file| sync_with_date(&file, modified_ms)).map_err(unwritten)?;
+                changes.push(Change::Keep(id, Box::new(Arrival { modified_ms, ..arrival })));
+            }
+            landing.apply(changes)
         })
         .await
     }

@@ -21,6 +21,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use safelight_common::units::counted;
 use safelight_common::{Advice, Failure, blocking};
+use safelight_platform::fs::file;
 use safelight_proto::id::RollId;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use safelight_store::{Store, StoreError};
@@ -177,7 +178,7 @@ impl Landing {
     }
 
     fn unlink(&self, id: u128) {
-        if let Err(error) = std::fs::remove_file(self.path(id)) {
+        if let Err(error) = file::remove(self.path(id)) {
             tracing::debug!(%error, "a received file was not removed; the next start tries again");
         }
     }

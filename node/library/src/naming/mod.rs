@@ -9,10 +9,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use safelight_core::files::structure::InStructure;
 use safelight_core::files::{is_litter, split, with_mark};
+use safelight_platform::path::portable;
 use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization;
 
 use self::template::Template;
 use crate::destination::names::SafePath;
@@ -90,7 +92,10 @@ impl Rules {
             named.push(NamedGroup { stem, files: group.into_iter().map(ending).collect() });
         }
         for ((.., root), mut card) in cards {
-            card.retain(|(_, below)| !SafePath::new(&below[1..], false).changed);
+            // Like the names that templates make, these are fit for every system.
+            card.iter_mut().for_each(|(_, below)| {
+                *below = [b"/", &*portable(&SafePath::new(&below[1..], true).to_path())].concat()
+            });
             card.sort_by_key(|(at, _)| Kind::of(files[*at].path) != Kind::Video);
             named.extend(
                 card.first()
@@ -141,7 +146,10 @@ impl Stems {
     }
 }
 
-/// The same for names that differ in case alone.
+/// The same for names that differ in case or Unicode form alone.
 pub(crate) fn caseless(name: &[u8]) -> String {
-    String::from_utf8_lossy(name).to_lowercase()
+    match String::from_utf8_lossy(name).to_lowercase() {
+        lower if lower.is_ascii() => lower,
+        lower => lower.nfc().collect(),
+    }
 }

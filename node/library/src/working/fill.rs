@@ -12,8 +12,10 @@ use safelight_common::{Content, Failure, Reporter, Wanted, blocking};
 use safelight_engine::Engine;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::Space;
-use safelight_platform::fs::dir::{Dir, check_writable};
+use safelight_platform::fs::dir::{check_writable, rename_new};
 use safelight_platform::fs::direct::read_through;
+use safelight_platform::fs::durable::sync_many;
+use safelight_platform::fs::file;
 use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::real;
@@ -228,7 +230,7 @@ impl Job {
         if placings.is_empty() {
             return Ok(copied);
         }
-        let folder = Dir::open(&self.staging.folder).map_err(unwritable)?;
+        let top = &self.staging.folder;
         // Whoever may work in the folder may work with what comes into it.
         let mode = rights::mode(&self.staging.folder.metadata().map_err(unwritable)?);
         let mut hashes = HashSet::new();
@@ -242,23 +244,25 @@ impl Job {
         let tally = Tally::new(self.reporter.clone(), "checking the working copy");
         tally
             .expect(placings.len() as u64, placings.iter().map(|placing| placing.record.content.bytes).sum());
-        folder.sync_file_system().map_err(unwritable)?;
+        sync_many(top, staged.iter().flatten().flatten().cloned()).map_err(unwritable)?;
         self.read_back(&placings, &mut staged, &tally);
         for (placing, staged) in placings.iter().zip(staged) {
-            let path = self.staging.folder.join(as_path(&placing.record.path));
+            let path: PathBuf = top.join(as_path(&placing.record.path)).components().collect();
             let named = staged.map_or(Ok(()), |staged| {
-                self.make_folders(placing).and_then(|()| self.name(placing, &staged?, &folder))
+                self.make_folders(placing).and_then(|()| self.name(placing, &staged?))
             });
             match named.and_then(|()| path.metadata()) {
                 Ok(written) => {
                     copied.files += u64::from(placing.needs_copy());
                     copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
-                    noted.push(WorkingFile { times: Times::of(&written), ..placing.record.clone() });
+                    noted.push(WorkingFile { times: Times::at(&path, &written), ..placing.record.clone() });
                 }
                 Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
             }
         }
-        folder.sync_file_system().map_err(unwritable)?;
+        let filled =
+            BTreeSet::from_iter(noted.iter().flat_map(|file| as_path(&file.path).ancestors().skip(1)));
+        sync_many(top, filled.into_iter().map(|folder| top.join(folder))).map_err(unwritable)?;
         self.engine.store.note_working_files(&noted, &[])?;
         Ok(copied)
     }
@@ -270,7 +274,7 @@ impl Job {
         if twin.is_some() {
             fs::copy(first, &path)?;
         }
-        let copy = File::open(&path)?;
+        let copy = file::open_to_change_metadata(&path)?;
         rights::give(&copy, placing.rights.or(Some(mode & 0o666)));
         if let Some(Err(error)) = system_time(placing.record.times.modified_ns)
             .filter(|_| placing.has_date)
@@ -315,7 +319,7 @@ impl Job {
         }
     }
 
-    fn name(&self, placing: &Placing, staged: &Path, folder: &Dir) -> io::Result<()> {
+    fn name(&self, placing: &Placing, staged: &Path) -> io::Result<()> {
         let path = self.staging.folder.join(as_path(&placing.record.path));
         if sqlite::is_database(staged) && !sqlite::logs(&path).is_empty() {
             return Err(io::Error::other(
@@ -323,8 +327,8 @@ impl Job {
             ));
         }
         match placing.found {
-            Some(earlier) if Content::read(&path)?.hash == earlier => fs::rename(staged, &path)?,
-            _ => folder.rename_new(staged.as_os_str(), path.as_os_str())?,
+            Some(earlier) if Content::read(&path)?.hash == earlier => file::rename(staged, &path)?,
+            _ => rename_new(staged, &path)?,
         }
         Ok(())
     }

@@ -1,12 +1,13 @@
 //! Removes working copies that the library has, to free their room. Their records stay, so they come back to the same paths.
 
 use std::collections::HashMap;
-use std::fs;
+
 use std::path::Path;
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure, Reporter, blocking};
 use safelight_engine::settings::working_folder;
+use safelight_platform::fs::file;
 use safelight_platform::fs::times::Times;
 use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};
@@ -86,7 +87,7 @@ const CHANGED: &str = "it has changed since it was backed up";
 /// Blocks.
 fn compare(folder: &Path, file: &WorkingFile, kept: &HashMap<Hash, Custody>) -> Result<Times, String> {
     let path = folder.join(as_path(&file.path));
-    let times = Times::of(&path.symlink_metadata().map_err(|error| error.to_string())?);
+    let times = Times::at(&path, &path.symlink_metadata().map_err(|error| error.to_string())?);
     if kept[&file.content.hash] != Custody::Kept {
         Err("the library cannot read it now".into())
     } else if is_database(&path) {
@@ -111,7 +112,7 @@ async fn remove(
         let path_of = |file: &WorkingFile| folder.join(as_path(&file.path));
         let check = |file: &WorkingFile, times: Times| match path_of(file)
             .symlink_metadata()
-            .is_ok_and(|now| Times::of(&now) == times)
+            .is_ok_and(|now| Times::at(&path_of(file), &now) == times)
         {
             true => Ok(times),
             false => Err(CHANGED.to_owned()),
@@ -126,7 +127,7 @@ async fn remove(
         )?;
         for (file, outcome) in &mut files {
             let remove =
-                |times| fs::remove_file(path_of(file)).map(|()| times).map_err(|error| error.to_string());
+                |times| file::remove(path_of(file)).map(|()| times).map_err(|error| error.to_string());
             *outcome = outcome.clone().and_then(|times| check(file, times)).and_then(remove);
         }
         Ok(files)

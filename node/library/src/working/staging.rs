@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use safelight_common::clutter::INCOMING;
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;
+use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -52,14 +53,15 @@ impl Staging {
         static MAKING: Mutex<()> = Mutex::new(());
         let others: Vec<_> = fs::read_dir(folder.join(INCOMING))?.flatten().collect();
         let _making = MAKING.lock();
-        let is_abandoned =
-            |dir: &PathBuf| dir.is_dir() && File::open(dir).is_ok_and(|dir| dir.try_lock().is_ok());
+        let is_abandoned = |dir: &PathBuf| {
+            dir.is_dir() && file::lock_of_folder(dir).is_ok_and(|lock| file::try_lock(&lock).is_ok())
+        };
         others.iter().map(|other| other.path()).filter(is_abandoned).for_each(|dir| remove(&dir));
         let dir = folder.join(INCOMING).join(random_name());
-        dir::private().create(&dir)?;
-        let lock = File::open(&dir)?;
+        dir::create_for_photos(&dir)?;
+        let lock = file::lock_of_folder(&dir)?;
         // Where there are no locks, nothing is taken for abandoned either.
-        let _ = lock.try_lock();
+        let _ = file::try_lock(&lock);
         Ok(Self { folder: folder.to_owned(), dir, hangs: AtomicBool::new(false), _lock: lock })
     }
 
@@ -166,7 +168,7 @@ fn write(staging: &Staging, bytes: u64, mut orders: mpsc::Receiver<Order>) -> io
             Some(Order::Write(bytes)) => file.iter_mut().try_for_each(|file| file.write_all(&bytes))?,
             Some(Order::End(hash)) => {
                 file = None;
-                fs::rename(&part, staging.path(hash))?;
+                file::rename(&part, staging.path(hash))?;
             }
             Some(Order::Finish) | None => return Ok(()),
         }

@@ -1,6 +1,6 @@
 //! The facts of each format.
 
-use std::os::unix::fs::FileExt;
+use safelight_platform::fs::file::PositionedIo;
 
 use safelight_media::{Examined, Taken, is_media};
 

@@ -3,6 +3,7 @@
 mod formats;
 mod mutation;
 mod photos;
+#[cfg(target_os = "linux")]
 mod process;
 mod samples;
 #[path = "../../../../tests/skip.rs"]

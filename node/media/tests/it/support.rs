@@ -13,6 +13,7 @@ pub fn examiner() -> Examiner {
 }
 
 /// A shell script as the child. `$0` is the real child, and `$1` is a file for the script's own use.
+#[cfg(target_os = "linux")]
 pub fn scripted(script: &str, file: &Path) -> Examiner {
     Examiner::new("/bin/sh".into(), vec!["-c".into(), script.into(), CHILD.into(), file.into()])
 }

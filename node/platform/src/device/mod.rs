@@ -1,48 +1,32 @@
-//! What lies under a path: the medium, the drives, the room. All of it is read from Linux's own accounts.
+//! What lies under a path: the medium, the drives, the room.
 //!
 //! Two volumes that lie on one drive are lost together, so each says which drives it lies on, in one text that its node
-//! tells everybody ([`Device::identity`]). [`below`] finds the disks or the server under a folder, [`drive`] says what
-//! makes a disk this one and no other.
+//! tells everybody ([`Device::identity`]). What cannot be told apart counts as one.
 
-mod below;
-mod drive;
-mod mounts;
+#[cfg(any(test, windows))]
+mod descriptors;
+#[cfg(any(test, not(target_os = "linux")))]
+mod disk;
+#[cfg(any(test, target_os = "macos"))]
+mod diskutil;
 mod name;
-#[cfg(test)]
-mod tests;
+#[cfg_attr(target_os = "linux", path = "linux/mod.rs")]
+#[cfg_attr(target_os = "macos", path = "macos.rs")]
+#[cfg_attr(windows, path = "windows.rs")]
+mod sys;
 
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::os::unix::fs::MetadataExt;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use rustix::fs::{StatFs, fstatfs, major, statfs, statvfs};
 use safelight_proto::limit;
 use safelight_proto::vocabulary::Media;
 
-use self::below::{Below, System};
-use self::drive::Identity;
-use self::mounts::Mounts;
-use crate::path::existing;
-
 pub use self::name::DriveName;
+#[cfg(windows)]
+pub(crate) use self::sys::is_read_only;
 
-/// File systems that are a server's, by the magic number of `statfs(2)`: NFS, SMB1, CIFS, SMB2, AFS, Ceph,
-/// 9P.
-const NETWORK: [u64; 7] = [0x6969, 0x517b, 0xff53_4d42, 0xfe53_4d42, 0x5346_414f, 0x00c3_6400, 0x0102_1997];
-/// File systems that a power cut empties: tmpfs, ramfs.
-const MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
-/// What a container writes into its own image goes with it.
-const OVERLAY: u64 = 0x794c_7630;
-/// What Docker and Podman leave in the root folder of a container.
-const CONTAINER: [&str; 2] = [".dockerenv", "run/.containerenv"];
-/// File systems with Windows' rules for names: FAT, exFAT, NTFS (two drivers), and the SMB family.
-const WINDOWS: [u64; 7] = [0x4d44, 0x2011_bab0, 0x5346_544e, 0x7366_746e, 0x517b, 0xff53_4d42, 0xfe53_4d42];
-/// Those of CDs and DVDs: ISO 9660 and UDF.
-const DISCS: [u64; 2] = [0x9660, 0x1501_3346];
-/// File systems that are programs.
-const FUSE: u64 = 0x6573_5546;
 /// How the text begins that lists drives; [`safelight_core::place::VolumeView::domain`] is how it is compared.
 const DRIVES: &str = "disk ";
 /// Bytes of one drive in that text, at most: `?` or `=`, eight digits, `+`.
@@ -57,11 +41,9 @@ pub struct Device {
     pub media: Option<Media>,
     /// The file system lives in memory: nothing on it survives a power cut.
     pub volatile: bool,
-    /// Names follow Windows' rules here: case is folded, some names and characters are refused.
-    pub windows_names: bool,
-    /// The kernel's number of the file system, of use only while it is mounted.
+    /// The system's number of the file system, of use only while it is mounted.
     filesystem: u64,
-    /// The disks underneath by their folders in sysfs, of use only while they are plugged in.
+    /// The disks underneath as the system names them, of use only while they are plugged in.
     disks: BTreeSet<PathBuf>,
     /// What each disk, server or pool underneath is known by.
     drives: BTreeSet<Identity>,
@@ -69,45 +51,29 @@ pub struct Device {
     unseen: bool,
 }
 
+/// What tells a disk from others.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Identity {
+    /// The same for one disk, wherever it is plugged in.
+    text: String,
+    /// Another disk cannot have the same.
+    unique: bool,
+}
+
 impl Device {
     /// Looks at the device under `path`.
     pub fn of(path: &Path) -> io::Result<Self> {
-        let filesystem = fs::metadata(path)?.dev();
-        let kind = kind(&statfs(path)?);
-        let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
-        let system = System {
-            root: PathBuf::from("/"),
-            mounts: Mounts::parse(&String::from_utf8_lossy(&table)),
-            size_of: &|path| Space::of(path).ok().map(|space| space.total),
-        };
-        let found = Self::seen(&system, filesystem, &path.canonicalize()?);
-        Ok(Self {
-            media: if NETWORK.contains(&kind) { Some(Media::Nas) } else { found.media },
-            volatile: MEMORY.contains(&kind),
-            windows_names: WINDOWS.contains(&kind),
-            ..found
-        })
+        sys::device_of(path)
     }
 
-    /// What `system` tells of a path without symbolic links.
-    fn seen(system: &System<'_>, filesystem: u64, path: &Path) -> Self {
-        let Below { disks, names, remote, unseen } = system.below(filesystem, path);
-        let of_disks = disks.iter().map(|disk| Identity::of(system, disk));
-        let of_names = names.into_iter().map(|text| Identity { text, unique: true });
-        Self {
-            media: if remote { Some(Media::Nas) } else { drive::weakest(&disks) },
-            volatile: false,
-            windows_names: false,
-            filesystem,
-            drives: of_disks.chain(of_names).collect(),
-            disks,
-            unseen,
-        }
-    }
-
-    /// Whether its disks are certain to be plugged in. Nothing tells it of a server's.
+    /// Whether its disks were certain to be plugged in when it was looked at. Nothing tells it of a server's.
     pub fn is_plugged_in(&self) -> bool {
-        !self.unseen && self.media != Some(Media::Nas) && self.disks.iter().all(|disk| disk.exists())
+        !self.unseen && self.media != Some(Media::Nas)
+    }
+
+    /// Whether it can be told from the other drives of this computer.
+    pub fn is_known(&self) -> bool {
+        !self.unseen && self.drives.iter().all(|drive| drive.unique)
     }
 
     /// One text for the manifest: `disk ` and the drives underneath, joined by `+`. Two volumes of one machine that have
@@ -135,71 +101,10 @@ impl Device {
     }
 }
 
-/// The magic number of a file system. `f_type` differs in width and sign between architectures; they all fit 32 bits.
-fn kind(stat: &StatFs) -> u64 {
-    stat.f_type as u64 & 0xffff_ffff
-}
-
-/// Whether an open file has rights of its own. On a memory card it has none: the system makes them up, the same for all.
-pub fn keeps_rights(file: &File) -> io::Result<bool> {
-    Ok(has_rights(kind(&fstatfs(file)?), major(file.metadata()?.dev()) != 0))
-}
-
-/// Whether files have rights on a file system of that kind, which lies on a disk of this machine or does not.
-fn has_rights(kind: u64, on_disk: bool) -> bool {
-    // Programs show disks of Windows. What has no disk is a pool or another computer's mostly, and has rights.
-    let made_up = WINDOWS.contains(&kind) || DISCS.contains(&kind) || (kind == FUSE && on_disk);
-    !made_up
-}
-
-/// Folders in which drives are usually mounted, and how many levels deep: `/media/USER/DRIVE`.
-pub const MOUNT_FOLDERS: [(&str, usize); 4] =
-    [("/media", 2), ("/run/media", 2), ("/mnt", 1), ("/Volumes", 1)];
-
-/// Unmounts the drive at `folder`. The error is the system's own text.
-pub fn unmount(folder: &Path) -> Result<(), String> {
-    // `umount` hands what a desktop has mounted over to that desktop's service.
-    match std::process::Command::new("umount").arg(folder).output() {
-        Ok(done) if done.status.success() => Ok(()),
-        Ok(done) => Err(String::from_utf8_lossy(&done.stderr).trim().to_owned()),
-        Err(error) => Err(format!("umount cannot be started: {error}")),
-    }
-}
-
-/// Whether what is written at `path`, which may have to be made, outlives a restart of the machine. Nothing in a container does
-/// for certain: whoever makes it anew may keep only some of its folders.
-pub fn is_persistent(path: &Path) -> bool {
-    let kind = statfs(existing(path)).map(|stat| kind(&stat));
-    !is_container(Path::new("/"), std::process::id())
-        && kind.is_ok_and(|kind| kind != OVERLAY && !MEMORY.contains(&kind))
-}
-
-/// The folders in which people's drives and shares are mounted, one for each file system.
-pub fn mounted() -> Vec<PathBuf> {
-    let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
-    let mounts = Mounts::parse(&String::from_utf8_lossy(&table));
-    mounts.of_people().into_iter().map(Path::to_owned).collect()
-}
-
-/// Lists the mount points that may be memory cards, each with a mark that changes when another is put into its reader.
-pub fn removable() -> Vec<(PathBuf, String)> {
-    let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
-    let mounts = Mounts::parse(&String::from_utf8_lossy(&table));
-    let marked = mounts.removable().map(|mount| {
-        // The kernel numbers each medium of a disk; the ids of mounts are used again.
-        let number =
-            |of: &str| fs::read_to_string(format!("/sys/dev/block/{}/{of}/diskseq", mount.number)).ok();
-        (
-            mount.point.clone(),
-            format!("{} {}", mount.id, number(".").or_else(|| number("..")).unwrap_or_default()),
-        )
-    });
-    marked.collect()
-}
-
-/// Whether a process of this id, with this root folder, runs in a container.
-fn is_container(root: &Path, process: u32) -> bool {
-    process == 1 || CONTAINER.iter().any(|mark| root.join(mark).exists())
+/// The weakest medium of several: a mirror of an SSD and a USB stick is as good as the stick.
+fn weakest(media: impl Iterator<Item = Media>) -> Option<Media> {
+    let media: Vec<Media> = media.collect();
+    [Media::Usb, Media::Hdd, Media::Ssd].into_iter().find(|medium| media.contains(medium))
 }
 
 /// Eight digits for a text: serial numbers are nobody's business, and have any length.
@@ -220,8 +125,47 @@ pub struct Space {
 impl Space {
     /// Asks the file system of `path`.
     pub fn of(path: &Path) -> io::Result<Self> {
-        let stat = statvfs(path)?;
-        let unit = stat.f_frsize;
-        Ok(Self { free: stat.f_bavail.saturating_mul(unit), total: stat.f_blocks.saturating_mul(unit) })
+        sys::space_of(path)
     }
+}
+
+/// Whether an open file has rights of its own. On a memory card it has none: the system makes them up, the same for all.
+pub fn keeps_rights(file: &File) -> io::Result<bool> {
+    sys::keeps_rights(file)
+}
+
+/// Whether names at `path` are known to follow Windows' rules: case is folded, some names and characters are refused.
+pub fn has_windows_names(path: &Path) -> io::Result<bool> {
+    sys::has_windows_names(path)
+}
+
+/// What people call the card or folder at `path`: its last name, or the label of a drive that has a letter instead.
+pub fn label(path: &Path) -> String {
+    let last = path.file_name().map(|name| name.to_string_lossy().into_owned());
+    last.or_else(|| sys::label(path)).unwrap_or_default()
+}
+
+/// Where drives usually appear: at each of these folders, or so many levels below it.
+pub fn mount_folders() -> Vec<(PathBuf, usize)> {
+    sys::mount_folders()
+}
+
+/// Unmounts the drive at `folder`. The error is the system's own text.
+pub fn unmount(folder: &Path) -> Result<(), String> {
+    sys::unmount(folder)
+}
+
+/// Whether what is written at `path`, which may have to be made, outlives a restart of the machine.
+pub fn is_persistent(path: &Path) -> bool {
+    sys::is_persistent(path)
+}
+
+/// The folders in which people's drives and shares are mounted, one for each file system.
+pub fn mounted() -> Vec<PathBuf> {
+    sys::mounted()
+}
+
+/// Lists the mount points that may be memory cards, each with a mark that changes when another is put into its reader.
+pub fn removable() -> Vec<(PathBuf, String)> {
+    sys::removable()
 }

@@ -1,12 +1,13 @@
-//! Writing and reading past the page cache (`O_DIRECT`).
+//! Writing and reading past the page cache.
 //!
 //! A shard is written once, and what is read back must not come from the cache: to copy it through there costs
 //! several times the processor's time of the transfer itself, and drives out what somebody may want. Where a file
-//! system has no direct transfers (some in memory, some over a network) the same calls go through the cache.
+//! system has no direct transfers (some in memory, some over a network) the same calls go through the cache. On Windows
+//! only reads go past it.
 
 use std::fs::File;
 use std::ops::{Deref, DerefMut, Range};
-use std::os::unix::fs::FileExt;
+
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -14,10 +15,10 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 use std::{fmt, io};
 
-use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
-use rustix::io::Errno;
+use zeroize::Zeroize;
 
-use super::durable::drop_cache;
+use super::file::{PositionedIo, until_done};
+use super::sys::{self, Uncached};
 
 /// What places, lengths and memory of a direct transfer are multiples of: no drive is known to ask for more.
 const ALIGN: usize = 4096;
@@ -66,16 +67,20 @@ impl DerefMut for Block {
 /// Makes transfers of `file` go past the page cache, or through it again, and says which. Where a file system
 /// cannot do without it, they go through it as before.
 pub fn bypass_cache(file: &File, bypass: bool) -> io::Result<bool> {
-    let flags = fcntl_getfl(file)?;
-    let wanted = if bypass { flags | OFlags::DIRECT } else { flags - OFlags::DIRECT };
-    match fcntl_setfl(file, wanted) {
-        Err(Errno::INVAL) if bypass => Ok(false),
-        other => other.map(|()| bypass).map_err(io::Error::from),
-    }
+    sys::bypass_cache(file, bypass)
 }
 
-fn is_direct(file: &File) -> io::Result<bool> {
-    Ok(fcntl_getfl(file)?.contains(OFlags::DIRECT))
+/// Makes the next reads of a [`Reader`] come from the medium.
+///
+/// Only clean pages are dropped: call it after an fsync. Network servers and the drive itself may still
+/// answer from their own caches; no call can rule that out.
+pub fn drop_cache(file: &File) -> io::Result<()> {
+    sys::drop_cache(file)
+}
+
+/// Lets the system forget its cached pages of a part of `file` that was read and will not be read again soon.
+pub fn forget(file: &File, bytes: Range<u64>) {
+    sys::forget(file, bytes);
 }
 
 /// What a file system answers that takes the flag and not the transfer.
@@ -86,11 +91,13 @@ fn refused(error: &io::Error) -> bool {
 /// Writes bytes of a [`Block`], from its beginning, at an aligned place: past the cache as far as their number is
 /// aligned too.
 pub fn write_at(file: &File, bytes: &[u8], at: u64) -> io::Result<()> {
+    if !sys::needs_alignment(file)? {
+        return file.write_all_at(bytes, at);
+    }
     let (aligned, tail) = bytes.split_at(bytes.len() / ALIGN * ALIGN);
-    let direct = is_direct(file)?;
     match file.write_all_at(aligned, at) {
         // A write that came out short also ends here, with the rest no longer aligned.
-        Err(error) if direct && refused(&error) => {
+        Err(error) if refused(&error) => {
             bypass_cache(file, false)?;
             return file.write_all_at(bytes, at);
         }
@@ -101,38 +108,68 @@ pub fn write_at(file: &File, bytes: &[u8], at: u64) -> io::Result<()> {
     }
     bypass_cache(file, false)?;
     file.write_all_at(tail, at + aligned.len() as u64)?;
-    bypass_cache(file, direct).map(drop)
+    bypass_cache(file, true).map(drop)
+}
+
+/// Reads of a file that go past the cache until its file system refuses that.
+struct Medium<'a> {
+    file: &'a File,
+    uncached: Option<Uncached<'a>>,
+}
+
+impl<'a> Medium<'a> {
+    fn of(file: &'a File) -> Self {
+        Self { file, uncached: Some(Uncached::of(file)) }
+    }
+
+    /// Reads into a part of a [`Block`] that is as aligned as the place.
+    fn read_at(&mut self, buffer: &mut [u8], at: u64) -> io::Result<usize> {
+        // A place that is not aligned is the end, most likely. Only the cache can tell.
+        if let Some(uncached) = self.uncached.as_mut().filter(|_| at.is_multiple_of(ALIGN as u64)) {
+            match uncached.read_at(buffer, at) {
+                Err(error) if refused(&error) => self.uncached = None,
+                read => return read,
+            }
+        }
+        bypass_cache(self.file, false)?;
+        self.file.read_at(buffer, at)
+    }
 }
 
 /// Reads a file from front to back and hands on its pieces. What was cached of it before is dropped first, for
 /// file systems that read through the cache all the same. Returns how long it was.
-pub fn read_through(file: &File, mut each: impl FnMut(&[u8])) -> io::Result<u64> {
+pub fn read_through(file: &File, each: impl FnMut(&[u8])) -> io::Result<u64> {
+    read_through_block(file, &mut Block::for_file(file.metadata()?.len()), each)
+}
+
+fn read_through_block(file: &File, block: &mut Block, mut each: impl FnMut(&[u8])) -> io::Result<u64> {
     drop_cache(file)?;
-    bypass_cache(file, true)?;
-    let (mut block, mut at) = (Block::for_file(file.metadata()?.len()), 0);
+    let (mut medium, mut at) = (Medium::of(file), 0);
     loop {
-        let read = match file.read_at(&mut block, at) {
+        match medium.read_at(block, at) {
             Ok(0) => return Ok(at),
-            Ok(read) => read,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(error) if refused(&error) && is_direct(file)? => {
-                bypass_cache(file, false)?;
-                continue;
+            Ok(read) => {
+                each(&block[..read]);
+                at += read as u64;
             }
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => return Err(error),
-        };
-        each(&block[..read]);
-        at += read as u64;
-        if !read.is_multiple_of(ALIGN) {
-            // The end, most likely. From such a place only the cache can tell.
-            bypass_cache(file, false)?;
         }
     }
 }
 
+/// Whether the medium has exactly `secret` in the file at `path`. No copy of it stays in memory.
+pub fn has_secret(path: &Path, secret: &[u8]) -> io::Result<bool> {
+    let (mut block, mut rest) = (Block::for_file(secret.len() as u64), Some(secret));
+    let compare = |piece: &[u8]| rest = rest.and_then(|rest| rest.strip_prefix(piece));
+    let read = read_through_block(&File::open(path)?, &mut block, compare);
+    block.zeroize();
+    read.map(|_| rest.is_some_and(<[u8]>::is_empty))
+}
+
 /// Serves short reads of a file from long ones past the cache.
 pub struct Reader<'a> {
-    file: &'a File,
+    medium: Medium<'a>,
     block: Block,
     /// What of the file is in the block.
     held: Range<u64>,
@@ -143,7 +180,7 @@ pub struct Reader<'a> {
 impl<'a> Reader<'a> {
     /// For reading so many bytes in all.
     pub fn new(file: &'a File, bytes: u64) -> Self {
-        Self { file, block: Block::for_file(bytes), held: 0..0, careful_until: 0 }
+        Self { medium: Medium::of(file), block: Block::for_file(bytes), held: 0..0, careful_until: 0 }
     }
 
     /// The bytes of `range`, which is no longer than a block. Those after it are wanted next, `until` this place.
@@ -157,15 +194,21 @@ impl<'a> Reader<'a> {
                 self.careful_until = range.start + ahead as u64;
             }
             if self.held.is_empty() {
-                self.fill(range.start, len, false)?;
+                self.fill(range.start, len, !sys::DROPS_CACHE)?;
             }
         }
         Ok(&self.block[(range.start - self.held.start) as usize..][..len])
     }
 
     fn fill(&mut self, at: u64, len: usize, bypass: bool) -> io::Result<()> {
-        bypass_cache(self.file, bypass)?;
-        self.file.read_exact_at(self.block.get_mut(..len).ok_or(io::ErrorKind::InvalidInput)?, at)?;
+        let block = self.block.get_mut(..len.next_multiple_of(ALIGN)).ok_or(io::ErrorKind::InvalidInput)?;
+        if bypass {
+            let read = |done| self.medium.read_at(&mut block[done..], at + done as u64);
+            until_done(len, io::ErrorKind::UnexpectedEof, read)?;
+        } else {
+            bypass_cache(self.medium.file, false)?;
+            self.medium.file.read_exact_at(&mut block[..len], at)?;
+        }
         self.held = at..at + len as u64;
         Ok(())
     }
@@ -174,25 +217,17 @@ impl<'a> Reader<'a> {
 /// Whether the medium itself could not give or take the bytes. Anything else, such as too many open files, a drive that was
 /// unplugged or a server that is off, is no fault of it.
 pub fn is_fault_of_medium(error: &io::Error) -> bool {
-    // What Linux makes of what a drive says, and of checksums that are wrong.
-    const FAULTS: [Errno; 6] =
-        [Errno::IO, Errno::NODATA, Errno::REMOTEIO, Errno::ILSEQ, Errno::BADMSG, Errno::UCLEAN];
-    Errno::from_io_error(error).is_some_and(|errno| FAULTS.contains(&errno))
+    sys::is_fault_of_medium(error)
 }
 
-/// Reads the beginning of a file from the medium, to know whether that can be done.
-pub fn read_start(path: &Path) -> io::Result<()> {
+/// Reads the beginning of a file from the medium, to know whether that can be done. Says whether that went past the cache, or
+/// through one that was emptied.
+pub fn read_start(path: &Path) -> io::Result<bool> {
     let file = File::open(path)?;
     drop_cache(&file)?;
-    bypass_cache(&file, true)?;
-    let mut block = Block::zeroed();
-    match file.read_at(&mut block[..ALIGN], 0) {
-        Err(error) if refused(&error) => {
-            bypass_cache(&file, false)?;
-            file.read_at(&mut block[..ALIGN], 0).map(drop)
-        }
-        read => read.map(drop),
-    }
+    let mut medium = Medium::of(&file);
+    medium.read_at(&mut Block::for_file(1), 0)?;
+    Ok(medium.uncached.is_some() || sys::DROPS_CACHE)
 }
 
 /// Whether the drive that somebody waits for is still in use.
@@ -273,7 +308,7 @@ impl Writer {
         }
         let (file, filled, at) = (Arc::clone(&self.file), self.filled, self.at);
         let last = std::mem::replace(&mut self.block, Block::zeroed());
-        let finish = move || write_at(&file, &last[..filled], at).and_then(|()| file.sync_all());
+        let finish = move || write_at(&file, &last[..filled], at).and_then(|()| sys::sync(&file));
         wait_for(&self.goes_on, finish)?
     }
 
@@ -446,11 +481,11 @@ mod tests {
         for dir in places() {
             let path = dir.path().join("file");
             let file = File::create(&path).unwrap();
-            let direct = bypass_cache(&file, true).unwrap();
+            let direct = bypass_cache(&file, true).and_then(|_| sys::needs_alignment(&file)).unwrap();
             let mut block = Block::zeroed();
             block.copy_from_slice(&content(BLOCK));
             write_at(&file, &block[..ALIGN + 5], BLOCK as u64).unwrap();
-            assert_eq!(is_direct(&file).unwrap(), direct);
+            assert_eq!(sys::needs_alignment(&file).unwrap(), direct);
             write_at(&file, &block, 0).unwrap();
             assert!(std::fs::read(&path).unwrap() == [&block[..], &block[..ALIGN + 5]].concat());
         }

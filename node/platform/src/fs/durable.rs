@@ -6,58 +6,57 @@
 use std::fs::File;
 use std::io;
 use std::io::{Read, Seek, SeekFrom, Write};
-use std::num::NonZeroU64;
-use std::ops::Range;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use rustix::fs::{Advice, fadvise};
+use super::file::{self, PositionedIo, patiently};
+use super::sys;
 
 /// A file is searched in parts of this many bytes.
 const BLOCK: usize = 1 << 20;
 
+/// Makes the bytes and length of a file durable, which is open for writing.
+pub fn sync(file: &File) -> io::Result<()> {
+    sys::sync(file)
+}
+
+/// Like [`sync`], and says whether the drive was also told to empty its own cache. Some refuse that on macOS.
+pub fn sync_and_tell(file: &File) -> io::Result<bool> {
+    sys::flushes_drive(file)
+}
+
 /// Makes the entries of a directory durable: names created, renamed or removed in it.
 pub fn sync_dir(dir: &Path) -> io::Result<()> {
-    File::open(dir)?.sync_all()
+    sys::sync_path(dir)
 }
 
 /// Makes a file's bytes and length durable.
 pub fn sync_file(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
+    patiently(sys::is_held, || sys::sync_path(path))
 }
 
-/// Asks the system to forget its cached pages of `file`, so that the next read comes from the medium.
-///
-/// Only clean pages are dropped: call it after an fsync. Network servers and the drive itself may still
-/// answer from their own caches; no call can rule that out.
-pub fn drop_cache(file: &File) -> io::Result<()> {
-    fadvise(file, 0, None, Advice::DontNeed).map_err(io::Error::from)
-}
-
-/// Lets the system forget its cached pages of a part of `file` that was read and will not be read again soon.
-pub fn forget(file: &File, bytes: Range<u64>) {
-    let length = NonZeroU64::new(bytes.end - bytes.start);
-    // It is advice: where it is not taken, only room in memory is lost.
-    let _ = fadvise(file, bytes.start, length, Advice::DontNeed);
+/// Makes many files and folders durable that lie in the folder `top`, and that too, as cheaply as the system can. Those that are
+/// gone are passed over.
+pub fn sync_many(top: &Path, paths: impl IntoIterator<Item = PathBuf>) -> io::Result<()> {
+    sys::sync_many(top, paths.into_iter())
 }
 
 /// Writes `bytes` at `path` so that after a power cut either the old or the new content is there.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    replace_as(path, bytes, 0o666)
+    replace_with(path, bytes, |draft| File::create(draft))
 }
 
 /// Like [`replace`], for a file that only its owner may ever read.
 pub fn replace_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    replace_as(path, bytes, 0o600)
+    replace_with(path, bytes, |draft| {
+        file::open_private(draft).and_then(|file| file.set_len(0).map(|()| file))
+    })
 }
 
-fn replace_as(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
+fn replace_with(path: &Path, bytes: &[u8], create: fn(&Path) -> io::Result<File>) -> io::Result<()> {
     let dir = path.parent().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
-    let temporary = path.with_extension("new");
-    let mut file = File::options().write(true).create(true).truncate(true).mode(mode).open(&temporary)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    std::fs::rename(&temporary, path)?;
+    let draft = path.with_extension("new");
+    create(&draft).and_then(|mut file| file.write_all(bytes).and_then(|()| sync(&file)))?;
+    file::rename(&draft, path)?;
     sync_dir(dir)
 }
 
@@ -81,7 +80,7 @@ pub fn wipe(path: &Path, secrets: &[[u8; 32]]) -> io::Result<()> {
             }
         }
     }
-    file.sync_all()
+    sync(&file)
 }
 
 #[cfg(test)]

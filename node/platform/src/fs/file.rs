@@ -1,13 +1,20 @@
 //! File operations for which the standard library has no portable form.
 
-use std::fs::{File, Metadata, OpenOptions};
-use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::fs::{File, Metadata, TryLockError};
 use std::path::Path;
+use std::time::Duration;
+use std::{fs, io, thread};
 
-use rustix::fs::{Advice, Mode, OFlags, fadvise};
+use super::sys;
 
-/// Reads and writes at an offset, without moving the file's cursor.
+/// Pauses between tries at a file that another program holds, 2.5 s in all. A virus scanner is done by then.
+const PAUSES_MS: [u64; 8] = [10, 20, 40, 80, 160, 320, 640, 1280];
+
+const IN_THE_CLOUD: &str = "only a placeholder of it is on this computer, and its content is in a cloud. Download it, or have it \
+                            always kept on this computer, then try again";
+const UNREACHABLE: &str = "Windows cannot open a file or folder of such a name. Rename it, then try again";
+
+/// Reads and writes at an offset. Where the file's cursor is afterwards differs between systems.
 pub trait PositionedIo {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize>;
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
@@ -16,42 +23,184 @@ pub trait PositionedIo {
 
 impl PositionedIo for File {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        FileExt::read_at(self, buffer, offset)
+        sys::read_at(self, buffer, offset)
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        FileExt::read_exact_at(self, buffer, offset)
+        let len = buffer.len();
+        let read = |done| sys::read_at(self, &mut buffer[done..], offset + done as u64);
+        until_done(len, io::ErrorKind::UnexpectedEof, read)
     }
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        FileExt::write_all_at(self, bytes, offset)
+        let write = |done| sys::write_at(self, &bytes[done..], offset + done as u64);
+        until_done(bytes.len(), io::ErrorKind::WriteZero, write)
     }
+}
+
+/// Repeats a transfer, which is told how many bytes are done, until `len` are. One of no bytes is the error `stuck`.
+pub(super) fn until_done(
+    len: usize,
+    stuck: io::ErrorKind,
+    mut transfer: impl FnMut(usize) -> io::Result<usize>,
+) -> io::Result<()> {
+    let mut done = 0;
+    while done < len {
+        match transfer(done) {
+            Ok(0) => return Err(stuck.into()),
+            Ok(more) => done += more,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
 }
 
 /// Identity of a file or folder, the same under each of its names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct FileId(u64, u64);
+pub struct FileId((u64, u64));
 
 impl FileId {
-    pub fn of(file: &Metadata) -> Self {
-        Self(file.dev(), file.ino())
+    pub fn of(file: &File) -> io::Result<Self> {
+        sys::id_of(file).map(Self)
     }
+
+    pub fn at(path: &Path) -> io::Result<Self> {
+        sys::id_at(path).map(Self)
+    }
+}
+
+/// Why the file at `path` must not be read, if so: that would download it, or give another file.
+pub fn why_not_to_read(path: &Path, meta: &Metadata) -> Option<&'static str> {
+    if sys::is_placeholder(meta) || is_icloud_stub(path) {
+        return Some(IN_THE_CLOUD);
+    }
+    (!sys::is_reachable(path)).then_some(UNREACHABLE)
+}
+
+/// Up to macOS 13, a small hidden file stands in for one that is in iCloud.
+pub fn is_icloud_stub(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+    name.strip_prefix(b".").is_some_and(|name| name.ends_with(b".icloud"))
 }
 
 /// Opens a file for reading. If it is a named pipe, this does not wait for a writer.
 pub fn open_without_waiting(path: &Path) -> io::Result<File> {
-    let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-    Ok(rustix::fs::open(path, flags, Mode::empty())?.into())
+    patiently(sys::is_held, || sys::open_without_waiting(path))
+}
+
+/// Opens a file so that its date and rights can be set.
+pub fn open_to_change_metadata(path: &Path) -> io::Result<File> {
+    sys::open_to_change_metadata(path)
 }
 
 /// Asks the system to read a file into its cache.
 pub fn prefetch(path: &Path) -> io::Result<()> {
-    Ok(fadvise(open_without_waiting(path)?, 0, None, Advice::WillNeed)?)
+    sys::prefetch(path)
 }
 
-/// Options for writing a file that, if it is created, only its owner can read.
-pub fn private() -> OpenOptions {
-    let mut options = OpenOptions::new();
-    std::os::unix::fs::OpenOptionsExt::mode(options.write(true), 0o600);
-    options
+/// Creates a new file that only its owner can read.
+pub fn create_private(path: &Path) -> io::Result<File> {
+    sys::open_private(path, true)
+}
+
+/// Opens a file to read and write. If it has to be created, only its owner can read it.
+pub fn open_private(path: &Path) -> io::Result<File> {
+    sys::open_private(path, false)
+}
+
+/// Renames a file, and replaces one that has the name.
+pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    patiently(sys::may_be_held, || fs::rename(&from, &to))
+}
+
+pub fn remove(path: impl AsRef<Path>) -> io::Result<()> {
+    patiently(sys::may_be_held, || fs::remove_file(&path))
+}
+
+/// Does `work`, again and again for a while as long as its file `is_held` by another program.
+pub(super) fn patiently<T>(
+    is_held: fn(&io::Error) -> bool,
+    mut work: impl FnMut() -> io::Result<T>,
+) -> io::Result<T> {
+    for pause in PAUSES_MS {
+        match work() {
+            Err(error) if is_held(&error) => thread::sleep(Duration::from_millis(pause)),
+            done => return done,
+        }
+    }
+    work()
+}
+
+/// Locks a file until it is closed. That keeps others from locking it, and from nothing else.
+pub fn try_lock(file: &File) -> Result<(), TryLockError> {
+    sys::try_lock(file, false)
+}
+
+/// Whether somebody has locked the file through another handle. Until this one is closed, nobody can.
+pub fn is_locked(file: &File) -> io::Result<bool> {
+    match sys::try_lock(file, true) {
+        Ok(()) => Ok(false),
+        Err(TryLockError::WouldBlock) => Ok(true),
+        Err(TryLockError::Error(error)) => Err(error),
+    }
+}
+
+/// What to lock so that others see that a folder is in use.
+pub fn lock_of_folder(folder: &Path) -> io::Result<File> {
+    sys::lock_of_folder(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_held_file_is_tried_again_for_a_while_and_no_other() {
+        let tries = |kind: io::ErrorKind, failures: usize| {
+            let mut tries = 0;
+            let done = patiently(
+                |error| error.kind() == io::ErrorKind::ResourceBusy,
+                || {
+                    tries += 1;
+                    if tries > failures { Ok(()) } else { Err(kind.into()) }
+                },
+            );
+            (done.is_ok(), tries)
+        };
+        assert_eq!(tries(io::ErrorKind::ResourceBusy, 3), (true, 4));
+        assert_eq!(tries(io::ErrorKind::ResourceBusy, usize::MAX), (false, PAUSES_MS.len() + 1));
+        assert_eq!(tries(io::ErrorKind::NotFound, 3), (false, 1));
+    }
+
+    #[cfg(windows)]
+    #[test]
+    fn a_file_that_a_scanner_holds_is_read_renamed_and_removed_when_it_lets_go() {
+        use std::os::windows::fs::OpenOptionsExt;
+        let folder = tempfile::tempdir().expect("a folder");
+        let (one, other) = (folder.path().join("one"), folder.path().join("other"));
+        fs::write(&one, "raw").expect("written");
+        let hold = |path: &Path| {
+            let held = File::options().read(true).share_mode(0).open(path).expect("nobody has it");
+            assert!(File::open(path).is_err_and(|error| sys::is_held(&error)));
+            thread::spawn(move || (thread::sleep(Duration::from_millis(200)), drop(held)));
+        };
+        hold(&one);
+        drop(open_without_waiting(&one).expect("opened"));
+        hold(&one);
+        rename(&one, &other).expect("renamed");
+        hold(&other);
+        remove(&other).expect("removed");
+    }
+
+    #[test]
+    fn what_is_only_in_a_cloud_or_would_open_another_file_is_not_read() {
+        let meta = tempfile::tempfile().and_then(|file| file.metadata()).expect("a file");
+        let why = |path: &str| why_not_to_read(Path::new(path), &meta);
+        assert_eq!(why("Smith/.IMG_1.CR3.icloud"), Some(IN_THE_CLOUD));
+        assert_eq!([why("Smith/IMG_1.CR3"), why("../notes.icloud"), why("./.icloud")], [None; 3]);
+        for path in ["Smith/IMG_1.", "Inc./IMG_1.CR3", "Smith/NUL"] {
+            assert_eq!(why(path), cfg!(windows).then_some(UNREACHABLE), "{path}");
+        }
+    }
 }

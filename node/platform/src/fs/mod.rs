@@ -8,3 +8,5 @@ pub mod file;
 pub mod reserve;
 pub mod rights;
 pub mod times;
+
+mod sys;

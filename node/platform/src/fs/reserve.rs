@@ -6,12 +6,13 @@
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
+
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
-use rustix::fs::{FallocateFlags, fallocate};
 
+use super::file::{PositionedIo, open_private};
+use super::sys;
 use crate::device::Space;
 
 /// Bytes that are kept: years of small records.
@@ -61,8 +62,7 @@ impl Reserve {
         if kept >= whole || space.free < spare.saturating_add(whole - kept) {
             return Ok(());
         }
-        let file =
-            OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(&self.path)?;
+        let file = open_private(&self.path)?;
         take(&file, kept..whole).inspect_err(|_| {
             // What could not be taken whole is worth less than what is known to be there.
             let _ = file.set_len(kept);
@@ -87,7 +87,7 @@ impl Reserve {
             && self.kept() > 0
             && OpenOptions::new().write(true).open(&self.path).is_ok_and(|file| {
                 // Some file systems give room back only with the next fsync.
-                file.set_len(left).and_then(|()| file.sync_all()).is_ok()
+                file.set_len(left).and_then(|()| sys::sync(&file)).is_ok()
             });
         if given {
             tracing::warn!(left, "the disk of the node's home is full; it lives on what it kept for that");
@@ -98,9 +98,9 @@ impl Reserve {
 
 /// Takes blocks for a part of `file`.
 fn take(file: &File, part: Range<u64>) -> io::Result<()> {
-    match fallocate(file, FallocateFlags::empty(), part.start, part.end - part.start) {
-        Ok(()) if file.metadata()?.blocks() * 512 >= part.end => return Ok(()),
-        Err(error) if is_full(&error.into()) => return Err(error.into()),
+    match sys::allocate(file, part.clone()) {
+        Ok(true) => return Ok(()),
+        Err(error) if is_full(&error) => return Err(error),
         // Some file systems cannot promise room, and some only say that they do.
         _ => {}
     }
@@ -113,7 +113,7 @@ fn take(file: &File, part: Range<u64>) -> io::Result<()> {
         file.write_all_at(&piece[..length as usize], at)?;
         at += length;
     }
-    file.sync_all()
+    sys::sync(file)
 }
 
 #[cfg(test)]
@@ -133,8 +133,11 @@ mod tests {
         reserve.fill(0).expect("filled");
         let whole = reserve.kept();
         assert!(whole > LAST_RESERVE + 3 * PIECE, "{whole}");
-        let blocks = std::fs::metadata(&reserve.path).expect("there").blocks();
-        assert!(blocks * 512 >= whole, "the room is really taken");
+        #[cfg(unix)]
+        {
+            let blocks = std::os::unix::fs::MetadataExt::blocks(&reserve.path.metadata().expect("there"));
+            assert!(blocks * 512 >= whole, "the room is really taken");
+        }
 
         let mut fails = 3;
         let done = reserve.spend(LAST_RESERVE, || match fails {

@@ -1,23 +1,34 @@
 //! When a file was last written.
 
-use std::fs::Metadata;
-use std::os::unix::fs::MetadataExt;
+use std::fs::{File, Metadata};
+use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
+
+use super::sys;
 
 /// A file's timestamps, in nanoseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Times {
     /// As people see it. Programs may set it back after an edit.
     pub modified_ns: i64,
-    /// No program can set this one. It also changes with the file's name and rights.
+    /// Programs do not set this one. It also changes with the file's name and rights. Not every drive keeps it.
     pub changed_ns: i64,
 }
 
 impl Times {
-    pub fn of(file: &Metadata) -> Self {
-        let changed_ns = file.ctime().saturating_mul(1_000_000_000).saturating_add(file.ctime_nsec());
-        Self { modified_ns: file.modified().map_or(0, nanoseconds), changed_ns }
+    /// The times of the file at `path`, which has this metadata.
+    pub fn at(path: &Path, meta: &Metadata) -> Self {
+        Self { modified_ns: modified_ns(meta), changed_ns: sys::changed_ns_at(path, meta) }
     }
+
+    /// The same for an open file.
+    pub fn of(file: &File, meta: &Metadata) -> Self {
+        Self { modified_ns: modified_ns(meta), changed_ns: sys::changed_ns_of(file, meta) }
+    }
+}
+
+pub fn modified_ns(meta: &Metadata) -> i64 {
+    meta.modified().map_or(0, nanoseconds)
 }
 
 pub fn nanoseconds(time: SystemTime) -> i64 {

@@ -11,6 +11,7 @@ use safelight_common::screen::json_line;
 use safelight_common::units::plain;
 use safelight_library::ingest::document::{IngestDoc, IngestSourceDoc};
 use safelight_library::restore::files::Folders;
+use safelight_platform::device::label;
 use safelight_platform::fs::durable::replace;
 
 use super::text;
@@ -31,7 +32,7 @@ pub fn write(reports: &Path, ingest: &IngestDoc) -> io::Result<PathBuf> {
     replace(&folder.join(names.name("report.txt")), text(ingest).as_bytes())?;
     replace(&folder.join(names.name("report.json")), json_line(&serde_json::to_value(ingest)?).as_bytes())?;
     for card in ingest.sources.iter().filter(|card| !card.taken.is_empty()) {
-        let name = names.name(&Path::new(&card.path).file_name().unwrap_or_default().to_string_lossy());
+        let name = names.name(&label(Path::new(&card.path)));
         let (history, list) = (folder.join(&name).join("ascmhl"), hash_list(card, &ingest.left_out, now));
         let file = format!("0001_{name:.48}_{stamp}.mhl");
         fs::create_dir_all(&history)?;

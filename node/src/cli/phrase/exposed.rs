@@ -65,6 +65,7 @@ fn is_in_reach(path: &Path) -> bool {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 

@@ -3,16 +3,16 @@
 mod exposed;
 
 use std::fmt::Write as _;
-use std::fs::File;
+
+use std::io;
 use std::io::{BufRead, Read, Write};
 use std::path::Path;
-use std::{fs, io};
 
 use safelight_commands::phrase::places_to_ask;
 use safelight_common::screen::tell;
 use safelight_common::{Failure, PhraseText};
 use safelight_core::seal::phrase::{WORDS, phrase_words};
-use safelight_platform::fs::file;
+use safelight_platform::fs::{durable, file};
 use safelight_platform::terminal::{HiddenInput, INTERRUPT, unbuffered_stdin};
 use zeroize::Zeroizing;
 
@@ -84,20 +84,20 @@ pub fn write(phrase: &PhraseText, file: &Path) -> Result<(), Failure> {
     })
 }
 
-/// Writes a new file with the phrase in it: of mode 0600, and there for good when this returns.
+/// Writes a new file with the phrase in it: private, and there for good when this returns.
 pub fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = file::private().create_new(true).open(path)?;
-    let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| sync_parent(path));
+    let mut file = file::create_private(path)?;
+    let written = file.write_all(bytes).and_then(|()| durable::sync(&file)).and_then(|()| sync_parent(path));
     if written.is_err() {
         // Half a phrase is worse than none.
-        fs::remove_file(path)?;
+        file::remove(path)?;
     }
     written.map(|()| exposed::point_out(path, &file))
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    File::open(parent.unwrap_or(Path::new(".")))?.sync_all()
+    durable::sync_dir(parent.unwrap_or(Path::new(".")))
 }
 
 /// The phrase as it is copied to paper: numbered, four words a line.
@@ -168,7 +168,9 @@ fn answer(input: &mut dyn BufRead) -> io::Result<Zeroizing<String>> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
+    use std::fs;
+
+    use safelight_platform::fs::rights::mode;
 
     use safelight_core::seal::RecoveryPhrase;
 
@@ -183,7 +185,7 @@ mod tests {
         let temp = tempfile::tempdir().expect("temp");
         let file = temp.path().join("phrase");
         write(&phrase(), &file).expect("new");
-        assert_eq!(fs::metadata(&file).expect("there").permissions().mode() & 0o777, 0o600);
+        assert_eq!(mode(&fs::metadata(&file).expect("there")) & 0o777, 0o600);
         assert_eq!(read(&file).expect("readable"), phrase());
         let refused = write(&PhraseText::new("other"), &file).expect_err("there already");
         assert!(refused.message.contains("not overwritten"), "{refused}");

@@ -13,7 +13,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::{RwLock, RwLockReadGuard};
 use redb::backends::FileBackend;
 use redb::{BackendError, ReadTransaction, ReadableDatabase, StorageBackend, WriteTransaction};
-use safelight_platform::fs::durable::{self, drop_cache};
+use safelight_platform::fs::direct::drop_cache;
+use safelight_platform::fs::durable;
 use safelight_platform::fs::reserve::{LAST_RESERVE, Reserve, is_full};
 
 use super::{Result, StoreError};
@@ -158,7 +159,7 @@ impl Database {
             return Err(StoreError::Damaged("file: it is empty"));
         }
         // After a failed fsync the system's memory may have what the disk has not: only the disk is to be believed.
-        file.sync_all().and_then(|()| drop_cache(&file)).map_err(io)?;
+        durable::sync(&file).and_then(|()| drop_cache(&file)).map_err(io)?;
         let keep = Arc::new(AtomicU64::new(0));
         let backend = Backend {
             file: FileBackend::new(file)?,

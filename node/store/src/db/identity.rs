@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use redb::WriteTransaction;
 use safelight_core::event::Step;
-use safelight_platform::path;
+use safelight_platform::{keyring, path};
 use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::vocabulary::Site;
 use zeroize::{Zeroize, Zeroizing};
@@ -62,7 +62,7 @@ impl Identity {
 /// Keeps the keys of a new home, and writes down who it is.
 pub(super) fn create(home: &Path, write: &WriteTransaction, identity: &Identity) -> Result<()> {
     let keys = identity.keys();
-    let outside = Places::of(home, None).keep(&keys)?;
+    let outside = Places::of(home, None).keep_new(&keys)?;
     point_to(write, &keys.node(), outside.as_deref())?;
     let mut meta = write.open_table(META)?;
     meta.insert("library", identity.library.0.as_slice())?;
@@ -145,7 +145,7 @@ impl Store {
     /// Brings the keys to where they belong: out of the database of an earlier version, out of a home that is synced, and back
     /// into one that no longer is. Then it removes them everywhere else. What breaks off or fails is done at another start.
     pub fn settle(&self, keys: &Keys) -> Result<()> {
-        self.settle_as(keys, self.setting(KEYRING).is_some_and(|value| value == "on"))
+        self.settle_as(keys, self.setting(KEYRING).map_or(keyring::IS_USUAL, |value| value == "on"))
     }
 
     /// The same, `sealed` by the keyring or not, whatever is set.
@@ -177,7 +177,7 @@ impl Store {
     /// Makes the node `former` another, with `keys`, and takes in what `step` says of it, in one commit. Before it the home is
     /// the old node's, and after it the new one's.
     pub fn rekey(&self, former: &NodeId, keys: &Keys, step: &Step) -> Result<()> {
-        let outside = self.places()?.keep(keys)?;
+        let outside = self.places()?.keep_new(keys)?;
         self.db.write(|write| {
             keep(write, std::slice::from_ref(step))?;
             point_to(write, &keys.node(), outside.as_deref())?;

@@ -29,6 +29,7 @@ use redb::{
 use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_platform::fs::reserve::{self, Reserve};
+use safelight_platform::fs::{durable, file};
 use safelight_proto::id::{Hash, IdError, RecordId, VolumeId};
 use safelight_proto::record::{Record, RecordError};
 
@@ -141,7 +142,7 @@ impl Store {
         let folder = home_of(path);
         // Its name begins as the database's does: by that a home that broke off is known.
         let draft = path.with_extension("redb.new");
-        match std::fs::remove_file(&draft) {
+        match file::remove(&draft) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(io(error)),
             _ => {}
         }
@@ -166,9 +167,9 @@ impl Store {
         }
         write.commit()?;
         drop(db);
-        std::fs::File::open(&draft).and_then(|file| file.sync_all()).map_err(io)?;
-        std::fs::rename(&draft, path).map_err(io)?;
-        std::fs::File::open(folder).and_then(|dir| dir.sync_all()).map_err(io)
+        durable::sync_file(&draft).map_err(io)?;
+        file::rename(&draft, path).map_err(io)?;
+        durable::sync_dir(folder).map_err(io)
     }
 
     /// Opens the database of a home.

@@ -24,7 +24,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ed25519_dalek::SigningKey;
-use safelight_platform::fs::{access, dir, durable};
+use safelight_platform::fs::file;
+use safelight_platform::fs::{access, dir, direct, durable};
 use safelight_platform::keyring;
 use safelight_proto::id::NodeId;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
@@ -148,15 +149,14 @@ fn read(folder: &Path, node: &NodeId) -> Result<Option<Keys>, KeysError> {
 pub fn put(home: &Path, path: &Path, secret: &[u8]) -> io::Result<()> {
     let folder = path.parent().ok_or(io::ErrorKind::InvalidInput)?;
     let new: Vec<&Path> = folder.ancestors().take_while(|above| !above.exists()).collect();
-    let is_there = || fs::read(path).map(Zeroizing::new).is_ok_and(|found| *found == *secret);
+    let is_there = || direct::has_secret(path, secret).unwrap_or(false);
     if !is_there() {
-        dir::private().recursive(true).create(folder)?;
+        dir::create_all_private(folder)?;
         durable::replace_secret(path, secret)?;
         // The names of new folders, too. Those further up mostly are not, and may be closed to this user.
         for above in folder.ancestors().skip(1).take(MADE) {
             let _ = durable::sync_dir(above);
         }
-        durable::drop_cache(&fs::File::open(path)?)?;
     }
     new.into_iter().chain([folder, path]).for_each(|made| access::hand_over(made, home));
     if is_there() { Ok(()) } else { Err(io::Error::other("it is not what was written")) }
@@ -165,7 +165,7 @@ pub fn put(home: &Path, path: &Path, secret: &[u8]) -> io::Result<()> {
 /// Removes the keys of `node` from `folder`, if they are there.
 fn remove(folder: &Path, node: &NodeId) -> Result<(), KeysError> {
     let path = folder.join(node.to_string());
-    match fs::remove_file(&path).and_then(|()| durable::sync_dir(folder)) {
+    match file::remove(&path).and_then(|()| durable::sync_dir(folder)) {
         Err(error) if !matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             Err(KeysError::Io { path, error })
         }

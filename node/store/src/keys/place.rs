@@ -3,14 +3,13 @@
 //! They are in the home, unless a service syncs it. Then they are outside, in a folder that the database notes: another user or
 //! service may not find it by its own environment.
 
-use std::env;
 use std::path::{Path, PathBuf};
 
 use safelight_common::Step;
 use safelight_common::synced::{Synced, synced};
 use safelight_platform::fs::access::owner;
 use safelight_platform::fs::file::FileId;
-use safelight_platform::path::real;
+use safelight_platform::path::{real, state_folder};
 use safelight_platform::{device, keyring};
 use safelight_proto::id::NodeId;
 use zeroize::Zeroizing;
@@ -74,6 +73,15 @@ impl Places {
     /// are found by it as the next start will find them.
     pub fn keep(&self, keys: &Keys) -> Result<Option<PathBuf>, KeysError> {
         self.keep_as(keys, &keys.encode())
+    }
+
+    /// The same for new keys: sealed where that is usual on this system, unless that fails.
+    pub fn keep_new(&self, keys: &Keys) -> Result<Option<PathBuf>, KeysError> {
+        match keyring::IS_USUAL.then(|| self.keep_sealed(keys)) {
+            // The start tries again, and warns.
+            None | Some(Err(KeysError::Keyring(_))) => self.keep(keys),
+            Some(kept) => kept,
+        }
     }
 
     /// The same, sealed by the keyring.
@@ -148,14 +156,11 @@ impl Places {
 
 /// Whether two paths lead to the same folder, by whatever links and mounts.
 fn is_one(one: &Path, other: &Path) -> bool {
-    let id = |path: &Path| path.metadata().map(|folder| FileId::of(&folder)).ok();
+    let id = |path: &Path| FileId::at(path).ok();
     one == other || id(one).is_some_and(|one| Some(one) == id(other))
 }
 
-/// `$XDG_STATE_HOME/safelight/keys`, or what stands for it.
+/// This user's own folder for keys.
 fn own_folder() -> Option<PathBuf> {
-    let told = env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
-    let is_usable = |home: &PathBuf| home.is_absolute() && home.is_dir();
-    let own = || env::home_dir().filter(is_usable).map(|home| home.join(".local/state"));
-    Some(told.or_else(own)?.join("safelight").join(FOLDER))
+    Some(state_folder()?.join("safelight").join(FOLDER))
 }

@@ -1,3 +1,4 @@
+#[cfg(target_os = "linux")]
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 
 use super::*;
@@ -89,6 +90,7 @@ fn the_keys_of_a_synced_home_move_out_and_back_and_are_there_at_every_moment() {
     assert_eq!(apart_places.notice(&node), None);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn one_folder_by_two_names_keeps_its_keys() {
     let temp = tempfile::tempdir().expect("temp");
@@ -124,6 +126,7 @@ fn keys_that_cannot_be_kept_outside_stay_in_the_home() {
     assert!(notice.contains("Its key lies there, too"), "{notice}");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn what_root_keeps_is_for_the_owner_of_the_home() {
     let temp = tempfile::tempdir().expect("temp");

@@ -40,9 +40,8 @@ pub async fn answer(app: &Arc<App>, path: &[String], request: Request) -> Result
     let spot = spot_at(landing, path).map_err(refusal)?;
     unlist_lost(&app.library).await.map_err(refusal)?;
     let changed = match method.as_str() {
-        "GET" | "HEAD" | "PROPFIND" | "PROPPATCH" | "LOCK" | "UNLOCK" => {
-            return read(app, spot, request).await;
-        }
+        "GET" | "HEAD" | "PROPFIND" | "LOCK" | "UNLOCK" => return read(app, spot, request).await,
+        "PROPPATCH" => return patch(app, spot, request).await,
         "PUT" | "DELETE" | "MOVE" if spot.is_top() => Err(ReceiveError::ReadOnly.into()),
         "PUT" => put(landing, spot, request).await,
         "MKCOL" => landing.make_folder(spot).await.map(|()| done(true)),
@@ -112,11 +111,23 @@ async fn rename(landing: &Arc<Landing>, from: Spot, headers: HeaderMap) -> Resul
         .await
 }
 
+/// Of all properties only the date is kept, which Explorer sends after a file.
+async fn patch(app: &Arc<App>, spot: Spot, request: Request) -> Result<Response, Refusal> {
+    let (head, body) = request.into_parts();
+    let xml = xml::read(body).await?;
+    let date_ms = xml::date_in(&xml);
+    let answer = read(app, spot.clone(), Request::from_parts(head, xml.into())).await?;
+    if let Some(date_ms) = date_ms.filter(|_| answer.status() == StatusCode::MULTI_STATUS) {
+        app.landing.set_date(spot, date_ms).await.map_err(refusal)?;
+    }
+    Ok(answer)
+}
+
 async fn read(app: &Arc<App>, spot: Spot, request: Request) -> Result<Response, Refusal> {
     let (landing, method) = (&app.landing, request.method().clone());
     match (landing.look(&spot).await?, method.as_str()) {
-        (Some(Dropped { file: Some(file), .. }), "GET" | "HEAD") => {
-            send(app, &spot, file, request.into_parts().0).await
+        (Some(Dropped { file: Some(file), modified_ms }), "GET" | "HEAD") => {
+            send(app, &spot, file, modified_ms, request.into_parts().0).await
         }
         (Some(listed), _) => xml::answer(request, facts(listed), contents(Arc::clone(landing), spot)).await,
         // Its file was moved or deleted under the lock.
@@ -151,12 +162,19 @@ fn contents(landing: Arc<Landing>, spot: Spot) -> Contents {
 }
 
 /// A file from where it waits, else from the library.
-async fn send(app: &Arc<App>, spot: &Spot, file: DroppedFile, request: Parts) -> Result<Response, Refusal> {
+async fn send(
+    app: &Arc<App>,
+    spot: &Spot,
+    file: DroppedFile,
+    modified_ms: u64,
+    request: Parts,
+) -> Result<Response, Refusal> {
     let offer = Offer {
         name: spot.name(),
         media_type: "application/octet-stream",
         bytes: file.bytes,
         tag: file.hash,
+        modified_ms: Some(modified_ms),
     };
     let (answer, range) = offer.answer(&request.headers);
     let Some(range) = range.filter(|range| !range.is_empty() && request.method == Method::GET) else {

@@ -22,7 +22,7 @@ use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 use super::folders;
 use super::xml::{self, Facts, all_of};
-use crate::files::{Offer, download};
+use crate::files::{Offer, download, modified_ms};
 use crate::frame::Refusal;
 use crate::upload::refusal;
 
@@ -113,11 +113,7 @@ fn contents(below: Below<'_>) -> (BTreeMap<String, Below<'_>>, BTreeMap<String, 
 }
 
 fn facts(file: &AlbumFile) -> Facts {
-    let modified_ms = file.entry.modified_ns.and_then(|ns| u64::try_from(ns / 1_000_000).ok());
-    Facts {
-        modified_ms: modified_ms.unwrap_or(file.ingested_ms),
-        file: Some((file.entry.bytes, file.entry.hash)),
-    }
+    Facts { modified_ms: modified_ms(file), file: Some((file.entry.bytes, file.entry.hash)) }
 }
 
 fn shown(name: &str) -> String {

@@ -10,7 +10,8 @@ mod xml;
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use axum::{Extension, Router};
@@ -32,6 +33,12 @@ const WRITING: &str = "OPTIONS, GET, HEAD, PROPFIND, PROPPATCH, PUT, MKCOL, MOVE
 pub fn routes(app: Arc<App>) -> Router {
     let paths = ["/dav", "/dav/", "/dav/{*path}"].into_iter();
     paths.fold(Router::new(), |router, path| router.route(path, any(answer))).with_state(app)
+}
+
+/// Windows asks the root whether this is a WebDAV server before it mounts a folder, and gives up at a sign-in page.
+pub async fn announce(request: Request, next: Next) -> Response {
+    let is_asked = request.method() == Method::OPTIONS && request.uri().path() == "/";
+    if is_asked { abilities(true) } else { next.run(request).await }
 }
 
 async fn answer(

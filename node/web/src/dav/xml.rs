@@ -2,13 +2,14 @@
 
 use std::future::ready;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 use axum::BoxError;
-use axum::body::{Body, to_bytes};
+use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use chrono::DateTime;
 use dav_server::DavHandler;
 use dav_server::davpath::DavPath;
 use dav_server::fakels::FakeLs;
@@ -20,14 +21,13 @@ use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use safelight_common::Failure;
 use safelight_proto::id::Hash;
 
+use crate::files::http_time;
 use crate::frame::Refusal;
 
 /// Of a request's XML. Its parser recurses with every tag, and would run out of stack.
 const MAX_XML_BYTES: usize = 16 << 10;
 const MAX_TAGS: usize = 128;
 const XML_TIME: Duration = Duration::from_secs(30);
-/// The end of the year 9999: no later date can be written.
-const LATEST_MS: u64 = 253_402_300_799_000;
 
 /// What a listing says of a file or folder.
 #[derive(Debug, Clone, Copy)]
@@ -66,10 +66,7 @@ pub async fn answer(request: Request, facts: Facts, contents: Contents) -> Resul
         }
         head.headers.insert("depth", HeaderValue::from_static("1"));
     }
-    let xml = tokio::time::timeout(XML_TIME, to_bytes(body, MAX_XML_BYTES)).await.ok().and_then(Result::ok);
-    let xml = xml
-        .filter(|xml| is_modest(xml))
-        .ok_or_else(|| Failure::usage("this request's XML is too large or too complex"))?;
+    let xml = read(body).await?;
     let failed = Arc::<OnceLock<Failure>>::default();
     let subject =
         Subject { facts, contents: Arc::new(Mutex::new(Some(contents))), failed: Arc::clone(&failed) };
@@ -86,6 +83,20 @@ pub async fn answer(request: Request, facts: Facts, contents: Contents) -> Resul
         None => piece.map_err(BoxError::from),
     };
     Ok(response.map(|body| Body::from_stream(body.map(unless_failed))))
+}
+
+/// The XML of a request.
+pub async fn read(body: Body) -> Result<Bytes, Failure> {
+    let xml = tokio::time::timeout(XML_TIME, to_bytes(body, MAX_XML_BYTES)).await.ok().and_then(Result::ok);
+    xml.filter(|xml| is_modest(xml))
+        .ok_or_else(|| Failure::usage("this request's XML is too large or too complex"))
+}
+
+/// The date that Windows sets in a `PROPPATCH`, in milliseconds since 1970.
+pub fn date_in(xml: &[u8]) -> Option<u64> {
+    let (_, rest) = str::from_utf8(xml).ok()?.split_once("Win32LastModifiedTime")?;
+    let (date, _) = rest.split_once('>')?.1.split_once('<')?;
+    DateTime::parse_from_rfc2822(date.trim()).ok()?.timestamp_millis().try_into().ok()
 }
 
 /// Few tags, and no entities that would make more; in UTF-8 or UTF-16.
@@ -152,7 +163,7 @@ impl DavMetaData for Facts {
     }
 
     fn modified(&self) -> FsResult<SystemTime> {
-        Ok(UNIX_EPOCH + Duration::from_millis(self.modified_ms.min(LATEST_MS)))
+        Ok(http_time(self.modified_ms))
     }
 
     fn created(&self) -> FsResult<SystemTime> {

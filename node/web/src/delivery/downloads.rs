@@ -77,7 +77,13 @@ pub(super) async fn all(
     let guest =
         Some(delivery.admit(&id, &headers).await?).filter(Guest::may_download).ok_or(Closed::UsedUp)?;
     let (archive, name) = (&guest.gallery.archive, format!("{}.zip", guest.link.title));
-    let offer = Offer { name: &name, media_type: "application/zip", bytes: archive.bytes, tag: archive.tag };
+    let offer = Offer {
+        name: &name,
+        media_type: "application/zip",
+        bytes: archive.bytes,
+        tag: archive.tag,
+        modified_ms: None,
+    };
     let (mut answer, range) = offer.answer(&headers);
     if let Some(range) = range.filter(|_| method == Method::GET) {
         let subject = Subject::Zip { tag: archive.tag, is_whole: range == (0..archive.bytes) };

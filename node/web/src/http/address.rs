@@ -1,13 +1,13 @@
 //! Where the API is: on this machine alone, and said in `api.json` in the node's home.
 
 use std::fs::File;
+use std::io;
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use safelight_common::Token;
-use safelight_platform::fs::durable::replace_secret;
+use safelight_platform::fs::durable::{replace_secret, sync};
 use safelight_platform::fs::file;
 use safelight_store::home::Home;
 use serde::{Deserialize, Serialize};
@@ -67,10 +67,10 @@ impl ApiFile {
         let path = home.api();
         let draft = path.with_extension("json.new");
         remove_if_there(&draft)?;
-        let mut file = file::private().create_new(true).open(&draft)?;
+        let mut file = file::create_private(&draft)?;
         file.write_all(&serde_json::to_vec(self)?)?;
-        file.sync_all()?;
-        fs::rename(&draft, &path)?;
+        sync(&file)?;
+        file::rename(&draft, &path)?;
         let published = Published { paths: [path, home.token()] };
         replace_secret(&home.token(), self.token.as_str().as_bytes())?;
         Ok(published)
@@ -94,7 +94,7 @@ impl Drop for Published {
 }
 
 fn remove_if_there(path: &Path) -> io::Result<()> {
-    match fs::remove_file(path) {
+    match file::remove(path) {
         Err(e) if e.kind() != io::ErrorKind::NotFound => Err(e),
         _ => Ok(()),
     }
@@ -102,7 +102,9 @@ fn remove_if_there(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
+    use std::fs;
+
+    use safelight_platform::fs::rights::mode;
 
     use super::*;
 
@@ -127,9 +129,9 @@ mod tests {
         let api = ApiFile { address: ([127, 0, 0, 1], 3211).into(), token, pid: 7 };
         let published = api.publish(&home).expect("writable");
         assert_eq!(ApiFile::read(&home).expect("readable"), Some(api.clone()));
-        assert_eq!(fs::metadata(home.api()).expect("there").permissions().mode() & 0o777, 0o600);
+        assert_eq!(mode(&fs::metadata(home.api()).expect("there")) & 0o777, 0o600);
         assert_eq!(fs::read_to_string(home.token()).expect("there"), api.token.as_str());
-        assert_eq!(fs::metadata(home.token()).expect("there").permissions().mode() & 0o777, 0o600);
+        assert_eq!(mode(&fs::metadata(home.token()).expect("there")) & 0o777, 0o600);
         assert!(!format!("{api:?}").contains(api.token.as_str()));
         drop(published);
         assert!(!home.token().exists());

@@ -106,6 +106,11 @@ impl Setup {
         Ok(self.course().wishes.starts_by_itself)
     }
 
+    /// Whether the home was made on these pages, and not by hand meanwhile.
+    pub fn has_made_home(&self) -> bool {
+        self.course().wishes.has_made_home
+    }
+
     /// The same for a browser on another computer, which has the code from the log.
     pub async fn remotely(self: Arc<Self>, address: &str) -> Result<(), Failure> {
         let unusable = |error| Failure::new(format!("the setup page cannot listen on {address}: {error}"));
@@ -132,7 +137,7 @@ impl Setup {
                 tokio::time::sleep(LOOK).await;
             }
             // For a moment nobody listens. Right after a look, the browser does not run into that.
-            if self.course().wishes.has_made_home {
+            if self.has_made_home() {
                 let _ = tokio::time::timeout(Duration::from_secs(2) * RELOAD_SECONDS, self.looked.notified())
                     .await;
                 tokio::time::sleep(LOOK).await;
@@ -143,8 +148,7 @@ impl Setup {
             () = serving => {}
         }
         // A home that somebody made by hand meanwhile is not this browser's.
-        let is_ours = self.course().wishes.has_made_home;
-        if is_ours { self.hand_over(listen).await } else { Ok(()) }
+        if self.has_made_home() { self.hand_over(listen).await } else { Ok(()) }
     }
 
     async fn hand_over(&self, listen: Option<SocketAddr>) -> Result<(), Failure> {

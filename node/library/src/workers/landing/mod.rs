@@ -27,6 +27,8 @@ const QUIET: Duration = Duration::from_secs(5);
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(120);
 const BATCH_FILES: usize = 2000;
 const BATCH_BYTES: u64 = 2 << 30;
+/// Explorer sends the date of a file after its bytes, within this time.
+const DATING: Duration = Duration::from_secs(2);
 /// A file under a temporary name waits so long for its real one.
 pub(super) const RENAMING: Duration = Duration::from_secs(600);
 /// Clutter can be read back for so long.
@@ -81,7 +83,7 @@ impl State {
     /// What is to be taken in now. Of several files under one name the first goes first, so that the last has the name.
     fn due(&self, now_ms: u64) -> Option<Batch> {
         let is_whole = |arrival: &Arrival| {
-            arrival.stage == Stage::Whole
+            (arrival.stage == Stage::Whole && age(arrival, now_ms) >= DATING)
                 || (arrival.stage == Stage::Unnamed && age(arrival, now_ms) >= RENAMING)
         };
         let mut ready: Vec<_> =

@@ -70,7 +70,7 @@ impl Snapshots {
     }
 
     fn add(&mut self, number: usize, file: &mut Seen) -> Result<(), SnapshotError> {
-        dir::private().recursive(true).create(&self.dir)?;
+        dir::create_all_private(&self.dir)?;
         if Space::of(&self.dir)?.free / 4 < file.source.len {
             return Err(SnapshotError::Io(std::io::ErrorKind::StorageFull.into()));
         }

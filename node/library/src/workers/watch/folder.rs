@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::blocking;
 use safelight_engine::settings::working_folder;
-use safelight_platform::path::real;
+use safelight_platform::path::{canonical, portable, real};
 use safelight_platform::watch::{ChangeHints, Changed};
 
 use self::watcher::Watcher;
@@ -162,7 +162,7 @@ async fn pause(
 
 fn folders_of(changed: &Changed) -> Option<Within> {
     let Changed::In(folders) = changed else { return None };
-    Some(folders.iter().map(|path| path.as_os_str().as_encoded_bytes().to_vec()).collect())
+    Some(folders.iter().map(|path| portable(path).into_owned()).collect())
 }
 
 async fn look_patiently(
@@ -178,7 +178,7 @@ async fn look_patiently(
         if is_working && !staging::is_marked(&folder) {
             return Err(WorkingError::FolderGone { path: folder.display().to_string() }.to_string());
         }
-        let folder = folder.canonicalize().ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
+        let folder = canonical(&folder).ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
         scope.working = working.as_deref().map(real);
         let look = look(&folder, &scope, within);
         if look.within.is_none() {

@@ -3,7 +3,7 @@
 //! A save is two files: `N` with its bytes, date and rights, and `N.save` with its times and its name. The second makes it count.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -174,7 +174,7 @@ impl Gathered {
         let dir = self.dir.clone();
         blocking(move || {
             copies.iter().try_for_each(|copy| {
-                fs::remove_file(copy.with_extension("save")).and_then(|()| fs::remove_file(copy))
+                file::remove(copy.with_extension("save")).and_then(|()| file::remove(copy))
             })?;
             // Else a power cut could bring an earlier save back, as the latest.
             durable::sync_dir(&dir)
@@ -186,19 +186,22 @@ impl Gathered {
 /// Blocks.
 fn write(dir: &Path, number: u64, seen: &Seen) -> io::Result<PathBuf> {
     let bytes = fs::read(&seen.source.path)?;
-    if Times::of(&seen.source.path.metadata()?) != seen.times || bytes.len() as u64 != seen.source.len {
+    if Times::at(&seen.source.path, &seen.source.path.metadata()?) != seen.times
+        || bytes.len() as u64 != seen.source.len
+    {
         return Err(io::Error::other("it has changed again"));
     }
     if !dir.is_dir() {
-        dir::private().recursive(true).create(dir)?;
+        dir::create_all_private(dir)?;
         dir.ancestors().skip(1).take(2).try_for_each(durable::sync_dir)?;
     }
     let path = dir.join(number.to_string());
-    let mut copy: File = file::private().create(true).truncate(true).open(&path)?;
+    let mut copy = file::open_private(&path)?;
+    copy.set_len(0)?;
     copy.write_all(&bytes)?;
     system_time(seen.times.modified_ns).map_or(Ok(()), |time| copy.set_modified(time))?;
     rights::give(&copy, Some(seen.mode));
-    copy.sync_all()?;
+    durable::sync(&copy)?;
     let times = [seen.times.modified_ns, seen.times.changed_ns].map(i64::to_le_bytes);
     durable::replace(
         &path.with_extension("save"),

@@ -122,7 +122,9 @@ impl<'a> Round<'a> {
 pub async fn adopt(engine: &Arc<Engine>, watched: &WatchedFolder, look: &Look) -> Result<(), Failure> {
     let listed = Listed::of(engine, &watched.shoot).await?;
     let record = |file: &Seen| {
-        let like = listed.like(&file.source, file.times).filter(|like| like.custody != Custody::Absent)?;
+        let like = listed
+            .like(&file.source, file.times.modified_ns)
+            .filter(|like| like.custody != Custody::Absent)?;
         let mut record = file.record(like.content, &watched.shoot);
         if !like.is_newer_than(file.times) {
             // It no longer matches its record, so it is read and compared.

@@ -18,6 +18,7 @@ use safelight_library::cards::CardDoc;
 use safelight_library::ingest::options::Options;
 use safelight_library::ingest::{Ingest, Wait};
 use safelight_library::restore::Selection;
+use safelight_platform::device::label;
 
 use super::{card, shoots};
 use crate::caller::{Caller, Via};
@@ -73,7 +74,7 @@ async fn add(page: Page, Extension(caller): Extension<Caller>) -> Shown {
 fn plugged_in(page: &Page, card: &CardDoc) -> Markup {
     let shoot = page.query.text("shoot").or(card.looks_like.clone()).or(card.day.clone()).unwrap_or_default();
     let form = html! {
-        h2 { (card.path.as_path().file_name().unwrap_or_default().display()) }
+        h2 { (label(card.path.as_path())) }
         small { (files_and_bytes(card.files, card.bytes)) @for camera in &card.cameras { " · " (camera) } }
         (hidden("card", &serde_json::json!(card.path).to_string()))
         (options(&shoot))

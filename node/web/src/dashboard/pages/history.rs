@@ -210,6 +210,7 @@ pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
             None => (answer(Tone::Safe, "The working folder is", "ready", about)),
         }
         (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
+        (list("Written under another name, since this drive cannot hold theirs", &done.renamed, |path| html! { p { (path) } }))
         (never_kept(&done.left_out))
     }
 }

@@ -1,0 +1,40 @@
+//! Facts about this machine, and its sleep.
+
+#[cfg_attr(target_os = "linux", path = "linux.rs")]
+#[cfg_attr(target_os = "macos", path = "macos.rs")]
+#[cfg_attr(windows, path = "windows.rs")]
+mod sys;
+
+use std::io;
+
+/// The machine's name.
+pub fn name() -> String {
+    sys::name()
+}
+
+/// Bytes that identify this machine, at least until it restarts; empty if unknown.
+pub fn identity() -> Vec<u8> {
+    sys::identity()
+}
+
+/// Milliseconds since the machine started, including those in which it was suspended.
+pub fn uptime_ms() -> u64 {
+    sys::uptime_ms()
+}
+
+/// Whether it would fall asleep by itself, and staying awake drains no battery.
+pub fn may_stay_awake() -> bool {
+    sys::may_stay_awake()
+}
+
+/// Keeps the machine from falling asleep until it is dropped, or this process ends. The screen may still go dark.
+pub struct StayAwake {
+    _request: sys::Request,
+}
+
+impl StayAwake {
+    /// People see the `reason` where their system lists what keeps it awake.
+    pub fn begin(reason: &str) -> io::Result<Self> {
+        sys::request(reason).map(|_request| Self { _request })
+    }
+}

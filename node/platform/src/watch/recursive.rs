@@ -1,0 +1,56 @@
+//! Windows and macOS: one watch for a whole tree, by the `notify` crate.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use notify::event::ModifyKind;
+use notify::{Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher};
+use parking_lot::Mutex;
+
+use super::Changed;
+use super::events::Folders;
+
+#[derive(Default)]
+pub struct Listener {
+    watcher: Mutex<Option<RecommendedWatcher>>,
+    heard: Arc<Mutex<Heard>>,
+}
+
+#[derive(Default)]
+struct Heard {
+    folders: Folders,
+    changed: Option<Changed>,
+}
+
+impl Heard {
+    fn note(&mut self, event: notify::Result<Event>) {
+        let changed = self.changed.get_or_insert(Changed::NOWHERE);
+        let Some(event) = event.ok().filter(|event| !event.need_rescan()) else {
+            return changed.add(Changed::Anywhere);
+        };
+        let came_or_went = match event.kind {
+            EventKind::Access(_) => return,
+            EventKind::Modify(kind) => matches!(kind, ModifyKind::Name(_)),
+            _ => true,
+        };
+        event.paths.iter().for_each(|path| changed.add(self.folders.changed_by(path, came_or_went)));
+    }
+}
+
+impl Listener {
+    /// Watches anew each time, since a watch ends when its drive is unplugged. The one before ends after that, so nothing is missed.
+    pub fn listen<'a>(&self, top: &Path, below: impl Iterator<Item = &'a Path>) {
+        self.heard.lock().folders =
+            Folders { top: top.to_owned(), below: below.map(Path::to_owned).collect() };
+        let heard = Arc::clone(&self.heard);
+        let watcher = notify::recommended_watcher(move |event| heard.lock().note(event))
+            .and_then(|mut watcher| watcher.watch(top, RecursiveMode::Recursive).map(|()| watcher));
+        *self.watcher.lock() = watcher
+            .inspect_err(|error| tracing::debug!(%error, "changes in a folder are found by looking alone"))
+            .ok();
+    }
+
+    pub fn take(&self) -> Changed {
+        self.heard.lock().changed.take().unwrap_or(Changed::NOWHERE)
+    }
+}
