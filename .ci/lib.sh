@@ -129,6 +129,7 @@ machine_has() {
     sysfs) cat /sys/kernel/uevent_seqnum ;;
     shm) [[ -d /dev/shm && -e /proc/mounts ]] ;;
     docker) docker version ;;
+    micromamba) micromamba --version ;;
     photos) [[ -d $photos/card ]] ;;
     releases) [[ -d $releases ]] ;;
     advisories) [[ -d $advisories/crates ]] ;;
@@ -192,6 +193,12 @@ install_tools() {
     (cd target/promtool && apt-get download -qq "$package" && dpkg-deb --extract "$package"_*.deb .)
   fi
 }
+
+# cross COMMAND...: with the compilers of deploy/toolchains.
+cross() (
+  # shellcheck source=/dev/null
+  source target/cross/env && "$@"
+)
 
 # offline COMMAND...: in a network with nothing but loopback, so that nodes call neither router nor neighbours.
 offline() { unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }

@@ -4,7 +4,7 @@ write_files:
   - path: /root/safelight.conf
     permissions: "0600"
     content: |
-      # Where the VM downloads the package that deploy/package.sh built, and what `sha256sum` says of it.
+      # Where the VM downloads the package that deploy/release made, and its line in SHA256SUMS.
       package=https://example.org/safelight.deb   # <-
       sha256=0000   # <-
       # What `safelight invite` printed on a studio computer: good for a day, and for one computer.
