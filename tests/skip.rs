@@ -8,6 +8,7 @@ use std::thread;
 ///
 /// `needs` lists the rights and data that the test depends on, as `machine_has` in `.ci/lib.sh` names them. The gate
 /// fails if the machine has them all. Tools are not listed, because the gate installs them.
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "most tests that skip need Linux"))]
 pub fn skip(needs: &[&str], why: impl Display) {
     let (test, why) = (thread::current(), why.to_string().replace('\n', " "));
     let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(" ")) };

@@ -204,7 +204,10 @@ mod tests {
         let (lost, days) = (Step::LostNode { node: "-tom's".into() }, 3);
         let advice = advice!("{} is away for {days} days: {}", "tom", advice!("say {}", lost.clone()));
         assert_eq!(advice.steps, [lost]);
-        let text = r"tom is away for 3 days: say safelight lost -- '-tom'\''s'";
+        let text = &*format!(
+            "tom is away for 3 days: say safelight lost -- {}",
+            safelight_core::shown::quoted("-tom's")
+        );
         assert_eq!(json!(advice), json!(text));
         assert_eq!(Advice::deserialize(json!(text)).unwrap(), Advice::from(text));
     }

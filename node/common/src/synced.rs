@@ -98,7 +98,7 @@ mod tests {
             assert_eq!(service(&home(above)), Some(by));
         }
         // A server's folder, and what only begins alike.
-        for above in ["nextcloud", "Dropbox-Export"] {
+        for above in ["server/nextcloud", "Dropbox-Export"] {
             assert_eq!(service(&home(above)), None, "{above}");
         }
         for (number, marker, by) in [

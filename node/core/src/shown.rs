@@ -79,8 +79,6 @@ pub fn option(option: &str, value: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::process::Command;
-
     use super::*;
 
     #[test]
@@ -132,7 +130,8 @@ mod tests {
         for word in words {
             let typed = quoted(word);
             assert!(!typed.contains(is_unseen), "{typed:?}");
-            let said = Command::new("bash").args(["-c", &format!("printf %s {typed}")]).output();
+            let said =
+                std::process::Command::new("bash").args(["-c", &format!("printf %s {typed}")]).output();
             assert_eq!(said.expect("bash runs").stdout, word, "{typed}");
         }
         assert_eq!([quoted("nas"), quoted("my nas"), quoted("")], ["nas", "'my nas'", "''"]);

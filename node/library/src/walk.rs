@@ -260,7 +260,6 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::ffi::OsStr;
     use std::fs;
     #[cfg(target_os = "linux")]
     use std::os::unix::ffi::OsStrExt;
@@ -270,7 +269,7 @@ mod tests {
     use super::*;
 
     fn names(entries: &[Entry]) -> Vec<String> {
-        entries.iter().map(|e| e.name.to_string_lossy().into_owned()).collect()
+        entries.iter().map(|e| e.name.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")).collect()
     }
 
     #[cfg(target_os = "linux")]
@@ -287,7 +286,7 @@ mod tests {
         fs::write(root.join("z.txt"), "").unwrap();
         symlink("/etc", root.join("DCIM/etc")).unwrap();
         symlink(&root, root.join("loop")).unwrap();
-        let odd = OsStr::from_bytes(b"caf\xe9.jpg");
+        let odd = std::ffi::OsStr::from_bytes(b"caf\xe9.jpg");
         fs::write(root.join(odd), "odd").unwrap();
         rustix::fs::mknodat(
             rustix::fs::CWD,

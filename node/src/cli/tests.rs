@@ -1,5 +1,6 @@
 use safelight_common::Outcome;
 use safelight_common::screen::json_line;
+use safelight_core::shown::quoted;
 use safelight_core::shown::{is_unseen, lines};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -159,7 +160,7 @@ fn a_restore_says_what_did_not_come_back() {
         "{text}"
     );
     let text = shown(recover::page, &document);
-    assert!(text.contains(r"safelight lost 'tom'\''s nas'"), "{text}");
+    assert!(text.contains(&format!("safelight lost {}", quoted("tom's nas"))), "{text}");
     for text in [shown(restore::page, &document), shown(recover::page, &document)] {
         assert!(text.ends_with("\nsudo it\n") && text.matches("sudo it").count() == 1, "{text}");
     }
@@ -221,9 +222,13 @@ fn deleting_says_how_to_take_it_back_and_when_room_is_freed() {
     let mut document = json!({"shoot": "tom's", "files": 3, "bytes": 10, "frees_bytes": 20_000,
         "quarantine_seconds": 30 * 86_400, "braked": false});
     let text = shown(trash::deleted, &document);
-    for words in
-        ["3 files", r"safelight undelete 'tom'\''s'", "about 30 days", "20 kB", "Nothing is erased yet"]
-    {
+    for words in [
+        "3 files",
+        &format!("safelight undelete {}", quoted("tom's")),
+        "about 30 days",
+        "20 kB",
+        "Nothing is erased yet",
+    ] {
         assert!(text.contains(words), "no {words} in {text}");
     }
     assert!(!text.contains("confirm"), "{text}");

@@ -121,7 +121,7 @@ mod tests {
         assert_eq!(
             found,
             [
-                "a/flipped came back with other bytes",
+                &format!("a{}flipped came back with other bytes", std::path::MAIN_SEPARATOR),
                 "gone did not come back",
                 "short came back with another size",
                 "extra was never there"

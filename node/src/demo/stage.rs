@@ -51,6 +51,7 @@ impl Interrupt {
 
     /// One that never comes.
     #[cfg(test)]
+    #[allow(dead_code, reason = "its tests run on Linux only")]
     pub fn never() -> Self {
         Self(Arc::default())
     }

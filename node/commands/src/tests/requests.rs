@@ -1,11 +1,14 @@
+#[cfg(target_os = "linux")]
 use std::ffi::OsString;
 #[cfg(target_os = "linux")]
 use std::os::unix::ffi::OsStringExt;
+#[cfg(target_os = "linux")]
 use std::path::PathBuf;
 
 use safelight_common::{PhraseText, VolumeName};
 use safelight_engine::resolve::LostSubject;
 use safelight_library::drill::{Drill, Extent};
+#[cfg(target_os = "linux")]
 use safelight_library::ingest::{Ingest, Wait};
 use safelight_library::restore::{Restore, Selection};
 
@@ -34,7 +37,7 @@ fn there_and_back(command: Command) -> String {
 fn commands_there_and_back() {
     there_and_back(Command::Shoots(Shoots {}));
     there_and_back(Command::Status(Status { shoot: Some("Smith wedding".into()) }));
-    let volume = VolumeName { text: "0a1b".into(), path: PathBuf::from("/here/0a1b").into() };
+    let volume = VolumeName { text: "0a1b".into(), path: std::env::temp_dir().join("0a1b").into() };
     there_and_back(Command::Verify(Verify { volume: Some(volume.clone()) }));
     there_and_back(Command::VolumeEject(VolumeEject { volume: volume.clone() }));
     there_and_back(Command::VolumeLost(VolumeLost { volume }));
@@ -74,7 +77,7 @@ fn commands_there_and_back() {
         as_of: None,
         first: Vec::new(),
         what: Selection::All,
-        to: PathBuf::from("/tmp/back").into(),
+        to: std::env::temp_dir().join("back").into(),
         include: vec!["*.CR3".into()],
         exclude: vec![],
         without: vec!["studio".into()],

@@ -1,10 +1,10 @@
 //! Volumes against damage: what a kill, a power cut, a bad disk and a wrong mount leave behind.
 
-use safelight_platform::fs::file::PositionedIo;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use proptest::prelude::*;
+use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::Media;
 use tempfile::TempDir;
@@ -606,7 +606,7 @@ async fn a_full_disk_is_said_and_nothing_half_stored_counts() {
     // The room is promised, and then somebody else takes it.
     let mut draft = volume.draft(4_000_000).unwrap();
     let filler = fs::write(dir.path().join("filler"), vec![0; 16_000_000]);
-    assert_eq!(filler.map_err(|e| e.kind()), Err(io::ErrorKind::StorageFull));
+    assert_eq!(filler.map_err(|e| e.kind()), Err(std::io::ErrorKind::StorageFull));
     let bytes = content(4_000_000, 19);
     let full = draft.write_all(&bytes);
     let Err(DriveError::DiskFull(path)) = full else { panic!("{full:?}") };
@@ -644,8 +644,10 @@ async fn a_volume_dropped_without_a_close_opens_again() {
 }
 
 /// Unmounts, also when the test fails; lazily, because a blocking thread may still hold a file.
+#[cfg(target_os = "linux")]
 struct Mounted(PathBuf);
 
+#[cfg(target_os = "linux")]
 impl Drop for Mounted {
     fn drop(&mut self) {
         let _ = std::process::Command::new("umount").arg("-l").arg(&self.0).status();

@@ -106,6 +106,7 @@ fn a_broken_database_starts_anew() {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_locked_database_is_replaced() {
     with_cache(|cache, folder| {
@@ -116,6 +117,7 @@ fn a_locked_database_is_replaced() {
     });
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_folder_that_is_deleted_while_in_use_starts_anew() {
     with_cache(|cache, folder| {

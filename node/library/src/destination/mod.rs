@@ -325,6 +325,7 @@ mod tests {
     use std::os::unix::ffi::OsStrExt;
     #[cfg(target_os = "linux")]
     use std::os::unix::fs::{PermissionsExt, symlink};
+    #[cfg(target_os = "linux")]
     use std::time::{Duration, SystemTime};
 
     use safelight_proto::id::Hash;

@@ -11,7 +11,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
 use safelight_core::files::split;
-use safelight_platform::path::from_vec;
+use safelight_platform::path::{from_vec, portable};
 
 /// Longest name of one file or folder, in bytes, as all common file systems have it.
 pub const MAX_NAME: usize = 255;
@@ -47,6 +47,11 @@ impl SafePath {
             parts.len() != given.len() || parts.iter().zip(&given).any(|(p, g)| p.as_encoded_bytes() != *g);
         let name = parts.pop().unwrap_or_else(|| OsString::from("unnamed"));
         Self { folders: parts, name, changed }
+    }
+
+    /// The path with `/` between its names, on every system.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        portable(&self.to_path()).into_owned()
     }
 
     /// The path as one piece, relative.
@@ -150,9 +155,10 @@ mod tests {
 
     fn safe(path: &[u8], windows: bool) -> (String, bool) {
         let path = SafePath::new(path, windows);
-        (path.to_path().to_string_lossy().into_owned(), path.changed)
+        (String::from_utf8_lossy(&path.to_bytes()).into_owned(), path.changed)
     }
 
+    #[cfg(unix)]
     #[test]
     fn ordinary_names_stay() {
         for path in
@@ -218,27 +224,28 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn every_path_becomes_plain_names(path in prop::collection::vec(any::<u8>(), 0..2000), windows: bool) {
-            let safe = SafePath::new(&path, windows);
-            for part in safe.folders.iter().chain([&safe.name]) {
-                let bytes = part.as_encoded_bytes();
-                prop_assert!(!bytes.is_empty() && bytes.len() <= MAX_NAME);
-                prop_assert!(bytes != b"." && bytes != b".." && !bytes.contains(&b'/') && !bytes.contains(&0));
+            #[test]
+            fn every_path_becomes_plain_names(path in prop::collection::vec(any::<u8>(), 0..2000), windows: bool) {
+                let windows = windows || cfg!(windows);
+    let safe = SafePath::new(&path, windows);
+                for part in safe.folders.iter().chain([&safe.name]) {
+                    let bytes = part.as_encoded_bytes();
+                    prop_assert!(!bytes.is_empty() && bytes.len() <= MAX_NAME);
+                    prop_assert!(bytes != b"." && bytes != b".." && !bytes.contains(&b'/') && !bytes.contains(&0));
+                }
+                prop_assert!(safe.folders.len() <= MAX_FOLDERS);
+                prop_assert_eq!(safe.changed, safe.to_bytes() != path);
+                // Safe names are safe: a second pass changes nothing.
+                let again = SafePath::new(&safe.to_bytes(), windows);
+                prop_assert!(!again.changed);
             }
-            prop_assert!(safe.folders.len() <= MAX_FOLDERS);
-            prop_assert_eq!(safe.changed, safe.to_path().as_os_str().as_encoded_bytes() != path.as_slice());
-            // Safe names are safe: a second pass changes nothing.
-            let again = SafePath::new(safe.to_path().as_os_str().as_encoded_bytes(), windows);
-            prop_assert!(!again.changed);
-        }
 
-        #[test]
-        fn depth_is_bounded(depth in 0usize..600) {
-            let path = "d/".repeat(depth) + "file.jpg";
-            let safe = SafePath::new(path.as_bytes(), false);
-            prop_assert!(safe.folders.len() <= MAX_FOLDERS);
-            prop_assert_eq!(safe.name, "file.jpg");
+            #[test]
+            fn depth_is_bounded(depth in 0usize..600) {
+                let path = "d/".repeat(depth) + "file.jpg";
+                let safe = SafePath::new(path.as_bytes(), false);
+                prop_assert!(safe.folders.len() <= MAX_FOLDERS);
+                prop_assert_eq!(safe.name, "file.jpg");
+            }
         }
-    }
 }

@@ -1,8 +1,7 @@
 //! Whole ingests on a real node with real volumes; what was stored is decoded again from its shards.
 
-use safelight_platform::fs::file::PositionedIo;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsStr;
+
 use std::fs;
 #[cfg(target_os = "linux")]
 use std::os::unix::ffi::OsStrExt;
@@ -20,6 +19,7 @@ use safelight_engine::provision::init::found_library;
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::startup::Running;
 use safelight_engine::workers::drives;
+use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
 use safelight_proto::limit::SHOOT_NAME_MAX;
@@ -260,7 +260,7 @@ fn small_rolls() -> Settings {
 #[tokio::test(flavor = "multi_thread")]
 async fn files_are_stored_and_come_back() {
     let lab = Lab::with(&["ssd", "hdd", "usb"]).await;
-    let odd = OsStr::from_bytes(b"caf\xe9.jpg");
+    let odd = std::ffi::OsStr::from_bytes(b"caf\xe9.jpg");
     let files: [(&OsStr, Vec<u8>); 5] = [
         (OsStr::new("DCIM/a.NEF"), photo(1, 3 * MIB + 17)),
         (OsStr::new("DCIM/b.NEF"), photo(2, MIB)),

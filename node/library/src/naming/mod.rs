@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use safelight_core::files::structure::InStructure;
 use safelight_core::files::{is_litter, split, with_mark};
-use safelight_platform::path::portable;
+
 use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
@@ -94,7 +94,7 @@ impl Rules {
         for ((.., root), mut card) in cards {
             // Like the names that templates make, these are fit for every system.
             card.iter_mut().for_each(|(_, below)| {
-                *below = [b"/", &*portable(&SafePath::new(&below[1..], true).to_path())].concat()
+                *below = [b"/", &SafePath::new(&below[1..], true).to_bytes()[..]].concat()
             });
             card.sort_by_key(|(at, _)| Kind::of(files[*at].path) != Kind::Video);
             named.extend(

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use safelight_engine::fetch::Obstacle;
+use safelight_platform::path::portable;
 use safelight_proto::id::RollId;
 
 use super::document::{FailedFileDoc, RenamedDoc, RestoreDoc};
@@ -17,7 +18,7 @@ use crate::destination::Restored;
 pub fn count(doc: &mut RestoreDoc, file: &WantedFile, restored: Option<Restored>) {
     doc.files += 1;
     doc.bytes += file.wanted.len;
-    let text = |path: PathBuf| path.to_string_lossy().into_owned();
+    let text = |path: PathBuf| String::from_utf8_lossy(&portable(&path)).into_owned();
     let written_as = match restored {
         None => return,
         Some(Restored::Kept(_)) => return doc.files_kept += 1,

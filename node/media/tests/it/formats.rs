@@ -1,8 +1,7 @@
 //! The facts of each format.
 
-use safelight_platform::fs::file::PositionedIo;
-
 use safelight_media::{Examined, Taken, is_media};
+use safelight_platform::fs::file::PositionedIo;
 
 use crate::samples::{self, TAKEN_SECONDS};
 use crate::support::{examine, examine_bytes, examiner, file};

@@ -115,12 +115,13 @@ pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
 }
 
 pub fn remove(path: impl AsRef<Path>) -> io::Result<()> {
-    patiently(sys::may_be_held, || fs::remove_file(&path))
+    // Windows refuses a folder in the same words as a file that is held.
+    patiently(|error| sys::may_be_held(error) && !path.as_ref().is_dir(), || fs::remove_file(&path))
 }
 
 /// Does `work`, again and again for a while as long as its file `is_held` by another program.
 pub(super) fn patiently<T>(
-    is_held: fn(&io::Error) -> bool,
+    is_held: impl Fn(&io::Error) -> bool,
     mut work: impl FnMut() -> io::Result<T>,
 ) -> io::Result<T> {
     for pause in PAUSES_MS {

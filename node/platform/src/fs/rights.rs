@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn rights_are_given_as_they_were_taken_and_never_more_than_rights() {
         let file = tempfile::tempfile().expect("a file");
-        let mode = || super::mode(&file.metadata().expect("open")) & 0o7777;
+        let mode = || mode(&file.metadata().expect("open")) & 0o7777;
         give(&file, Some(0o640));
         assert_eq!(mode(), 0o640);
         if keeps_rights(&file).expect("open") {

@@ -112,7 +112,7 @@ fn no_home_and_no_node_say_what_to_do() {
     assert!(failure.next.as_deref().is_some_and(|n| n.contains("init") && n.contains("'")), "{failure:?}");
     let home = home(&dir);
     let failure = Client::find(&dir, Duration::from_secs(60)).expect_err("nobody runs");
-    assert!(failure.next.as_deref().is_some_and(|n| n.ends_with("/my home' run")), "{failure:?}");
+    assert!(failure.next.as_deref().is_some_and(|n| n.ends_with("my home' run")), "{failure:?}");
     // A node that is starting holds the lock and has no address yet: it is waited for, and not for ever.
     let _lock = home.lock().expect("free");
     let begun = Instant::now();

@@ -1,5 +1,5 @@
 #[cfg(target_os = "linux")]
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
+use std::os::unix::fs::{MetadataExt, chown, symlink};
 
 use super::*;
 use crate::keys::place::{FOLDER, Places};
@@ -9,7 +9,7 @@ fn keys(seed: u8) -> Keys {
 }
 
 fn mode(path: &Path) -> u32 {
-    fs::metadata(path).expect("there").permissions().mode() & 0o777
+    safelight_platform::fs::rights::mode(&path.metadata().expect("there")) & 0o777
 }
 
 /// The places of `home`, for a user whose own folder for keys is `own`, and lasts.

@@ -59,12 +59,21 @@ impl<'a> Uncached<'a> {
                 let (file, shared) =
                     (self.file.as_raw_handle(), FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE);
                 // SAFETY: `file` is open, and the new handle is ours alone.
-                let handle = unsafe { own(ReOpenFile(file, GENERIC_READ, shared, FILE_FLAG_NO_BUFFERING)) }?;
-                self.unbuffered.insert(handle.into())
+                let handle = unsafe { own(ReOpenFile(file, GENERIC_READ, shared, FILE_FLAG_NO_BUFFERING)) };
+                self.unbuffered.insert(handle.map_err(refusal)?.into())
             }
         };
         unbuffered.seek_read(buffer, offset)
     }
+}
+
+/// A second handle that is refused says nothing of the bytes, so it must not pass for damage.
+fn refusal(error: io::Error) -> io::Error {
+    if is_fault_of_medium(&error) {
+        return error;
+    }
+    tracing::warn!(%error, "a file cannot be read past this computer's memory");
+    io::Error::new(io::ErrorKind::InvalidInput, error)
 }
 
 /// Opens a file or a folder with just these rights.

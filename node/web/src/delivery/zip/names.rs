@@ -10,7 +10,8 @@ use unicode_normalization::UnicodeNormalization;
 /// A name for each of these paths, in their order. Of two that would be one, the second is `NAME (2).JPG`.
 pub fn safe<'a>(paths: impl Iterator<Item = &'a str>) -> Vec<String> {
     let tame = |path: &str| {
-        SafePath::new(path.replace(is_unseen, "_").as_bytes(), true).to_path().to_string_lossy().into_owned()
+        String::from_utf8_lossy(&SafePath::new(path.replace(is_unseen, "_").as_bytes(), true).to_bytes())
+            .into_owned()
     };
     let paths: Vec<String> = paths.map(tame).collect();
     let folders = paths.iter().flat_map(|path| path.match_indices('/').map(|(at, _)| folded(&path[..at])));
