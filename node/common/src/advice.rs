@@ -204,10 +204,7 @@ mod tests {
         let (lost, days) = (Step::LostNode { node: "-tom's".into() }, 3);
         let advice = advice!("{} is away for {days} days: {}", "tom", advice!("say {}", lost.clone()));
         assert_eq!(advice.steps, [lost]);
-        let text = &*format!(
-            "tom is away for 3 days: say safelight lost -- {}",
-            safelight_core::shown::quoted("-tom's")
-        );
+        let text = &*format!("tom is away for 3 days: say safelight lost -- {}", quoted("-tom's"));
         assert_eq!(json!(advice), json!(text));
         assert_eq!(Advice::deserialize(json!(text)).unwrap(), Advice::from(text));
     }

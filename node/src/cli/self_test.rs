@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use safelight_commands::doctor::document::Severity;
+use safelight_commands::overview::volumes::VolumeState;
 use safelight_commands::volumes::{Volumes, VolumesDoc};
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
@@ -63,7 +64,10 @@ fn own_folders(global: &GlobalArgs) -> Result<Vec<PathBuf>, Failure> {
     let drives: Vec<PathBuf> = match Home::open(&dir) {
         Ok(home) if home.is_locked()? => {
             let VolumesDoc { volumes, .. } = read(global.perform(Volumes {}.into())?)?;
-            volumes.into_iter().filter_map(|volume| volume.path).map(PathBuf::from).collect()
+            let in_use = volumes
+                .into_iter()
+                .filter(|volume| ![VolumeState::Lost, VolumeState::Retired].contains(&volume.state));
+            in_use.filter_map(|volume| volume.path).map(PathBuf::from).collect()
         }
         Ok(home) => Store::open(&home.database())?.volumes()?.into_values().collect(),
         Err(_) => Vec::new(),

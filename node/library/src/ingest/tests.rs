@@ -260,7 +260,8 @@ fn small_rolls() -> Settings {
 #[tokio::test(flavor = "multi_thread")]
 async fn files_are_stored_and_come_back() {
     let lab = Lab::with(&["ssd", "hdd", "usb"]).await;
-    let odd = std::ffi::OsStr::from_bytes(b"caf\xe9.jpg");
+    use std::ffi::OsStr;
+    let odd = OsStr::from_bytes(b"caf\xe9.jpg");
     let files: [(&OsStr, Vec<u8>); 5] = [
         (OsStr::new("DCIM/a.NEF"), photo(1, 3 * MIB + 17)),
         (OsStr::new("DCIM/b.NEF"), photo(2, MIB)),
