@@ -26,6 +26,7 @@ pub mod terminal;
 pub mod tray;
 pub mod watch;
 
+mod tool;
 #[cfg(windows)]
 mod win32;
 

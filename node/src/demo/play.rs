@@ -1,7 +1,6 @@
 //! The steps of the demo, in order.
 
 #[cfg(test)]
-#[cfg(target_os = "linux")]
 mod tests;
 
 use std::ffi::OsString;

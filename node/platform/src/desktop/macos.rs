@@ -4,7 +4,7 @@ use std::io;
 use std::process::Command;
 
 use super::not_shown;
-use crate::process::output_of;
+use crate::tool::output_of;
 
 /// The texts are arguments, so nothing in them is taken for script.
 const SCRIPT: &str =

@@ -12,7 +12,7 @@ use rustix::fs::{StatFs, fstatfs, statfs};
 use super::diskutil::disks_under;
 use super::{Device, Space};
 use crate::path::{existing, from_vec};
-use crate::process::output_of;
+use crate::tool::output_of;
 
 const DISKUTIL: &str = "/usr/sbin/diskutil";
 const VOLUMES: &str = "/Volumes";

@@ -6,7 +6,7 @@ use std::process::Command;
 use rustix::time::{ClockId, clock_gettime};
 
 pub use crate::process::Companion as Request;
-use crate::process::output_of;
+use crate::tool::output_of;
 
 pub fn name() -> String {
     rustix::system::uname().nodename().to_string_lossy().trim_end_matches(".local").to_owned()

@@ -7,7 +7,8 @@ use std::process::Command;
 use std::{env, io};
 
 use crate::fs::access::user;
-use crate::process::{output_of, user_id};
+use crate::process::user_id;
+use crate::tool::output_of;
 
 /// The folder for units that an administrator adds.
 pub const LOCAL_UNITS: &str = "/etc/systemd/system";

@@ -1,6 +1,8 @@
 //! The play with a program in the leading part that only pretends: it shows what the demonstration sees and what
 //! it does not let pass.
 
+#![cfg(target_os = "linux")]
+
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};

@@ -20,7 +20,7 @@ use self::below::{Below, System};
 use self::mounts::Mounts;
 use super::{Device, Identity, Space};
 use crate::path::existing;
-use crate::process::output_of;
+use crate::tool::output_of;
 
 /// File systems that are a server's, by the magic number of `statfs(2)`: NFS, SMB1, CIFS, SMB2, AFS, Ceph,
 /// 9P.

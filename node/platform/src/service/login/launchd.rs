@@ -5,7 +5,8 @@ use std::process::Command;
 use std::{env, fs, io};
 
 use crate::fs::durable;
-use crate::process::{output_of, user_id};
+use crate::process::user_id;
+use crate::tool::output_of;
 
 /// Also the id of the app, so that macOS shows its name among the login items.
 const LABEL: &str = "app.safelight.Safelight";
