@@ -100,7 +100,11 @@ fn open_page(global: &GlobalArgs, already: &str) {
         return;
     };
     let log = tray.map_or_else(String::new, |tray| format!(". The reason is in {}", tray.log().display()));
-    block_on(async { Ok(tell_desktop(&format!("{}{log}", failure.message)).await) }).unwrap_or_default();
+    // Without a runtime there is no way left to tell anybody.
+    let _ = block_on(async {
+        tell_desktop(&format!("{}{log}", failure.message)).await;
+        Ok(())
+    });
 }
 
 async fn tell_desktop(text: &str) {

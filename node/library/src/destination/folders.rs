@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use parking_lot::Mutex;
-use safelight_platform::fs::dir::{self, Dir, is_bad_name};
+use safelight_platform::fs::dir::{self, Dir};
 use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::file::try_lock;
 
 use super::names::{beside, tame_name};
-use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError};
+use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError, may_be_bad_name, random_name};
 
 /// Folders kept open at a time; beyond it they are opened again.
 const MAX_OPEN: usize = 64;
@@ -66,6 +66,16 @@ impl Folders {
             target: Folder { handle: Arc::new(handle), path: PathBuf::new(), ready: None },
             known: Mutex::new(Known { open: HashMap::new(), made, written: BTreeSet::new() }),
         })
+    }
+
+    /// Whether the target takes names that differ in case for one. It is tried with an empty file.
+    pub fn folds_case(&self) -> bool {
+        let (target, name) = (&self.target.handle, format!("{PART_START}{}{PART_END}", random_name()));
+        let folds = target.create_file(name.as_ref()).is_ok()
+            && target.open_to_read(name.to_uppercase().as_ref()).is_ok();
+        // One that stays is swept away by the next restore.
+        let _ = target.remove_file(name.as_ref());
+        folds
     }
 
     /// Makes the names in all folders durable.
@@ -158,7 +168,7 @@ fn step(
                     made.insert(here.path.join(&name));
                 }
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
+                Err(error) if may_be_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     continue;
                 }

@@ -9,6 +9,7 @@
 mod contents;
 mod folders;
 pub mod names;
+mod twins;
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -27,6 +28,7 @@ use safelight_platform::fs::{direct, durable, rights};
 use self::contents::Contents;
 use self::folders::{Folder, Folders};
 use self::names::{SafePath, beside, tame_name};
+use self::twins::Twins;
 
 /// From this length on, the page cache costs more processor time than a thread and its buffers.
 const DIRECT_BYTES: u64 = 2 << 20;
@@ -106,6 +108,7 @@ pub struct RestoreTarget {
     folders: Folders,
     windows: bool,
     contents: Arc<Contents>,
+    twins: Twins,
 }
 
 impl RestoreTarget {
@@ -114,7 +117,7 @@ impl RestoreTarget {
         let fail = |error: io::Error| RestoreError::io(dir, error);
         let folders = Folders::new(dir).map_err(fail)?;
         let windows = has_windows_names(dir).map_err(fail)?;
-        Ok(Self { folders, windows, contents: Arc::default() })
+        Ok(Self { folders, windows, contents: Arc::default(), twins: Twins::default() })
     }
 
     /// Where files that belong together find their places, each with its path. A photo that stands there already keeps the
@@ -123,7 +126,12 @@ impl RestoreTarget {
         let mut places: Vec<Option<Place>> = files.iter().map(|_| None).collect();
         for attempt in 0..MAX_ATTEMPTS {
             let open: Vec<usize> = (0..files.len()).filter(|at| places[*at].is_none()).collect();
-            let look = |at: &usize| (*at, self.standing(files[*at].0, attempt, files[*at].1));
+            let look = |at: &usize| match self.standing(files[*at].0, attempt, files[*at].1) {
+                Standing::Free if self.twins.is_taken(files[*at].0, attempt, &self.folders) => {
+                    (*at, Standing::Other)
+                }
+                standing => (*at, standing),
+            };
             let standing: Vec<(usize, Standing)> = open.iter().map(look).collect();
             let there = |(at, standing): &(usize, Standing)| {
                 matches!(standing, Standing::Same(_)) && is_photo(split(files[*at].0).1)
@@ -134,7 +142,10 @@ impl RestoreTarget {
             }
             for (at, standing) in standing {
                 places[at] = match standing {
-                    Standing::Free => Some(Place::Beside(attempt)),
+                    Standing::Free => {
+                        self.twins.promise(files[at].0, attempt);
+                        Some(Place::Beside(attempt))
+                    }
                     Standing::Same(path) => Some(Place::There(Restored::Kept(path))),
                     Standing::Other => None,
                 };
@@ -266,7 +277,7 @@ impl RestoreFile {
                     attempt += 1;
                 }
                 // The file system refuses this name: try the one that every file system takes.
-                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
+                Err(error) if may_be_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     moved = true;
                 }
@@ -307,6 +318,11 @@ fn equal(contents: &Contents, folder: &Dir, name: &OsStr, wanted: &Wanted) -> Op
     };
     let same_size = file.metadata().is_ok_and(|meta| meta.is_file() && meta.len() == wanted.len);
     Some(same_size && contents.hash(&mut file).is_ok_and(|hash| hash == wanted.hash))
+}
+
+/// The FUSE driver of exFAT refuses a name as if something were missing.
+fn may_be_bad_name(error: &io::Error) -> bool {
+    is_bad_name(error) || error.kind() == io::ErrorKind::NotFound
 }
 
 pub(crate) fn random_name() -> String {

@@ -12,6 +12,7 @@ use std::path::PathBuf;
 
 use safelight_core::files::split;
 use safelight_platform::path::{from_vec, portable};
+use unicode_normalization::UnicodeNormalization;
 
 /// Longest name of one file or folder, in bytes, as all common file systems have it.
 pub const MAX_NAME: usize = 255;
@@ -76,6 +77,14 @@ pub fn beside(name: &OsStr, attempt: u32) -> OsString {
 /// A name as the strictest file systems take it.
 pub fn tame_name(name: &OsStr) -> OsString {
     from_vec(fit(tame(name.as_encoded_bytes())))
+}
+
+/// The same for names that differ in case or Unicode form alone.
+pub(crate) fn caseless(name: &[u8]) -> String {
+    match String::from_utf8_lossy(name).to_lowercase() {
+        lower if lower.is_ascii() => lower,
+        lower => lower.nfc().collect(),
+    }
 }
 
 /// One component without what no file system can hold, and without a way up.

@@ -14,10 +14,10 @@ use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use unicode_normalization::UnicodeNormalization;
 
 use self::template::Template;
 use crate::destination::names::SafePath;
+pub(crate) use crate::destination::names::caseless;
 use crate::listing::Listed;
 use crate::listing::groups::groups;
 use crate::listing::kind::Kind;
@@ -143,13 +143,5 @@ impl Stems {
                 return stem;
             }
         }
-    }
-}
-
-/// The same for names that differ in case or Unicode form alone.
-pub(crate) fn caseless(name: &[u8]) -> String {
-    match String::from_utf8_lossy(name).to_lowercase() {
-        lower if lower.is_ascii() => lower,
-        lower => lower.nfc().collect(),
     }
 }
