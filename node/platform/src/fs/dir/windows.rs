@@ -108,8 +108,8 @@ fn hold(path: &Path, flags: u32) -> io::Result<File> {
 
 pub fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     let (from, to) = (long_path(from)?, long_path(to)?);
-    // SAFETY: both paths end with a NUL.
     patiently(sys::may_be_held, || {
+        // SAFETY: both paths end with a NUL.
         check(unsafe { MoveFileExW(from.as_ptr(), to.as_ptr(), MOVEFILE_WRITE_THROUGH) })
     })
 }
