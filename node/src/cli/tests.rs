@@ -1,7 +1,6 @@
 use safelight_common::Outcome;
 use safelight_common::screen::json_line;
-use safelight_core::shown::quoted;
-use safelight_core::shown::{is_unseen, lines};
+use safelight_core::shown::{is_unseen, lines, quoted};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 

@@ -9,8 +9,7 @@ use std::path::{Path, PathBuf};
 
 use safelight_core::restore::{CatalogBlobError, open_catalog};
 use safelight_core::seal::{ReadingKey, WrappedKey};
-use safelight_platform::fs::durable;
-use safelight_platform::fs::file;
+use safelight_platform::fs::{durable, file};
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{Hash, LibraryId};
 use safelight_proto::record::Roll;

@@ -15,6 +15,5 @@ mod tree;
 mod shard;
 
 pub use coder::{CodeError, Coder, unit_for};
-
 pub use shard::{FinishedShard, RollEnd, ShardBuilder, check_unit};
 pub use tree::{HashedTree, TreeHasher};

@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use safelight_platform::device::DriveName;
-use safelight_platform::fs::durable;
-use safelight_platform::fs::file;
+use safelight_platform::fs::{durable, file};
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 use serde::{Deserialize, Serialize};

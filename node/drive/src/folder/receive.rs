@@ -6,7 +6,6 @@
 //! process. A group that a power cut took is simply missing again.
 
 use std::fs::File;
-
 use std::ops::Range;
 use std::sync::Arc;
 use std::{fs, io};

@@ -1,7 +1,6 @@
 //! The units of one shard, verified, in order, read ahead a little: from a volume here or from another node.
 
 use std::io;
-
 use std::ops::Range;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};

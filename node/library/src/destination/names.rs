@@ -233,28 +233,28 @@ mod tests {
     }
 
     proptest! {
-            #[test]
-            fn every_path_becomes_plain_names(path in prop::collection::vec(any::<u8>(), 0..2000), windows: bool) {
-                let windows = windows || cfg!(windows);
-    let safe = SafePath::new(&path, windows);
-                for part in safe.folders.iter().chain([&safe.name]) {
-                    let bytes = part.as_encoded_bytes();
-                    prop_assert!(!bytes.is_empty() && bytes.len() <= MAX_NAME);
-                    prop_assert!(bytes != b"." && bytes != b".." && !bytes.contains(&b'/') && !bytes.contains(&0));
-                }
-                prop_assert!(safe.folders.len() <= MAX_FOLDERS);
-                prop_assert_eq!(safe.changed, safe.to_bytes() != path);
-                // Safe names are safe: a second pass changes nothing.
-                let again = SafePath::new(&safe.to_bytes(), windows);
-                prop_assert!(!again.changed);
+        #[test]
+        fn every_path_becomes_plain_names(path in prop::collection::vec(any::<u8>(), 0..2000), windows: bool) {
+            let windows = windows || cfg!(windows);
+            let safe = SafePath::new(&path, windows);
+            for part in safe.folders.iter().chain([&safe.name]) {
+                let bytes = part.as_encoded_bytes();
+                prop_assert!(!bytes.is_empty() && bytes.len() <= MAX_NAME);
+                prop_assert!(bytes != b"." && bytes != b".." && !bytes.contains(&b'/') && !bytes.contains(&0));
             }
-
-            #[test]
-            fn depth_is_bounded(depth in 0usize..600) {
-                let path = "d/".repeat(depth) + "file.jpg";
-                let safe = SafePath::new(path.as_bytes(), false);
-                prop_assert!(safe.folders.len() <= MAX_FOLDERS);
-                prop_assert_eq!(safe.name, "file.jpg");
-            }
+            prop_assert!(safe.folders.len() <= MAX_FOLDERS);
+            prop_assert_eq!(safe.changed, safe.to_bytes() != path);
+            // Safe names are safe: a second pass changes nothing.
+            let again = SafePath::new(&safe.to_bytes(), windows);
+            prop_assert!(!again.changed);
         }
+
+        #[test]
+        fn depth_is_bounded(depth in 0usize..600) {
+            let path = "d/".repeat(depth) + "file.jpg";
+            let safe = SafePath::new(path.as_bytes(), false);
+            prop_assert!(safe.folders.len() <= MAX_FOLDERS);
+            prop_assert_eq!(safe.name, "file.jpg");
+        }
+    }
 }

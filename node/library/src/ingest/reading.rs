@@ -7,7 +7,6 @@
 use std::fs::{File, Metadata};
 use std::hash::Hasher;
 use std::io;
-
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -38,6 +37,12 @@ pub enum ReadError {
          another reader"
     )]
     Differs,
+    /// A second reading would come from memory, and prove nothing.
+    #[error(
+        "it cannot be read twice, because this computer answers from its memory for that drive; take it in without \
+         reading twice"
+    )]
+    Cached,
     /// It ends early, and nobody has changed it.
     #[error(
         "only {came} of its {told} bytes can be read; its card or drive may be damaged: keep it, and try another reader"
@@ -233,8 +238,7 @@ impl Reading {
 
     /// Reads all of the file once more, from its card and not from memory, and compares it with what was read before.
     pub fn check_again(&mut self, before: Hash, ended: impl Fn() -> bool) -> Result<(), ReadError> {
-        // Where the system keeps its copy all the same, as that of a file in use, this is a weaker proof.
-        let _ = direct::drop_cache(&self.file);
+        direct::drop_cache(&self.file).map_err(|_| ReadError::Cached)?;
         let (mut reader, mut hasher) = (direct::Reader::new(&self.file, self.len), blake3::Hasher::new());
         for at in (0..self.len).step_by(direct::BLOCK) {
             if ended() {
@@ -249,7 +253,8 @@ impl Reading {
         }
         self.unchanged()?;
         match before == hasher.finalize().into() {
-            true => Ok(()),
+            true if reader.is_past_cache() => Ok(()),
+            true => Err(ReadError::Cached),
             false => Err(ReadError::Differs),
         }
     }
@@ -330,4 +335,23 @@ fn retried(mut call: impl FnMut() -> io::Result<usize>) -> io::Result<usize> {
 
 fn cancelled() -> ReadError {
     ReadError::Io(io::Error::other("the ingest was broken off"))
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::os::fd::OwnedFd;
+
+    use super::*;
+
+    #[test]
+    fn a_second_reading_that_would_come_from_memory_is_refused() {
+        let photo = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&photo, b"photo").unwrap();
+        let (mut reading, hash) =
+            (Reading::open(photo.path(), || false).unwrap(), blake3::hash(b"photo").into());
+        reading.check_again(hash, || false).unwrap();
+        // Linux refuses to drop the cache of a pipe.
+        reading.file = OwnedFd::from(io::pipe().unwrap().0).into();
+        assert!(matches!(reading.check_again(hash, || false), Err(ReadError::Cached)));
+    }
 }

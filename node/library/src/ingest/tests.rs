@@ -1,14 +1,13 @@
 //! Whole ingests on a real node with real volumes; what was stored is decoded again from its shards.
 
 use std::collections::{BTreeMap, BTreeSet};
-
 use std::fs;
-#[cfg(target_os = "linux")]
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+#[cfg(target_os = "linux")]
+use std::{ffi::OsStr, os::unix::ffi::OsStrExt};
 
 use ed25519_dalek::SigningKey;
 use safelight_common::{Exit, Failure, Reporter, Reports, Verdict, wall_millis};
@@ -260,7 +259,6 @@ fn small_rolls() -> Settings {
 #[tokio::test(flavor = "multi_thread")]
 async fn files_are_stored_and_come_back() {
     let lab = Lab::with(&["ssd", "hdd", "usb"]).await;
-    use std::ffi::OsStr;
     let odd = OsStr::from_bytes(b"caf\xe9.jpg");
     let files: [(&OsStr, Vec<u8>); 5] = [
         (OsStr::new("DCIM/a.NEF"), photo(1, 3 * MIB + 17)),

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use safelight_core::files::structure::InStructure;
 use safelight_core::files::{is_litter, split, with_mark};
-
 use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;

@@ -15,9 +15,8 @@ use safelight_platform::device::Space;
 use safelight_platform::fs::dir::{check_writable, rename_new};
 use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::durable::sync_many;
-use safelight_platform::fs::file;
-use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
+use safelight_platform::fs::{file, rights};
 use safelight_platform::path::real;
 
 use safelight_store::db::working::WorkingFile;

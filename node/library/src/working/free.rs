@@ -1,7 +1,6 @@
 //! Removes working copies that the library has, to free their room. Their records stay, so they come back to the same paths.
 
 use std::collections::HashMap;
-
 use std::path::Path;
 use std::sync::Arc;
 

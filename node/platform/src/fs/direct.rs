@@ -7,7 +7,6 @@
 
 use std::fs::File;
 use std::ops::{Deref, DerefMut, Range};
-
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -122,6 +121,11 @@ impl<'a> Medium<'a> {
         Self { file, uncached: Some(Uncached::of(file)) }
     }
 
+    /// Whether the reads so far went past the cache, or through one that was emptied.
+    fn is_past_cache(&self) -> bool {
+        self.uncached.is_some() || sys::DROPS_CACHE
+    }
+
     /// Reads into a part of a [`Block`] that is as aligned as the place.
     fn read_at(&mut self, buffer: &mut [u8], at: u64) -> io::Result<usize> {
         // A place that is not aligned is the end, most likely. Only the cache can tell.
@@ -200,6 +204,11 @@ impl<'a> Reader<'a> {
         Ok(&self.block[(range.start - self.held.start) as usize..][..len])
     }
 
+    /// Whether all that was read since [`drop_cache`] came from the medium.
+    pub fn is_past_cache(&self) -> bool {
+        self.medium.is_past_cache()
+    }
+
     fn fill(&mut self, at: u64, len: usize, bypass: bool) -> io::Result<()> {
         let block = self.block.get_mut(..len.next_multiple_of(ALIGN)).ok_or(io::ErrorKind::InvalidInput)?;
         if bypass {
@@ -227,7 +236,7 @@ pub fn read_start(path: &Path) -> io::Result<bool> {
     drop_cache(&file)?;
     let mut medium = Medium::of(&file);
     medium.read_at(&mut Block::for_file(1), 0)?;
-    Ok(medium.uncached.is_some() || sys::DROPS_CACHE)
+    Ok(medium.is_past_cache())
 }
 
 /// Whether the drive that somebody waits for is still in use.

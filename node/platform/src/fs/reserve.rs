@@ -6,7 +6,6 @@
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::ops::Range;
-
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;

@@ -1,7 +1,6 @@
 //! The service manager, systemd.
 
 use std::ffi::OsStr;
-
 use std::path::Path;
 use std::process::Command;
 use std::{env, io};

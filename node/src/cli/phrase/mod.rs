@@ -3,9 +3,7 @@
 mod exposed;
 
 use std::fmt::Write as _;
-
-use std::io;
-use std::io::{BufRead, Read, Write};
+use std::io::{self, BufRead, Read, Write};
 use std::path::Path;
 
 use safelight_commands::phrase::places_to_ask;
@@ -170,9 +168,8 @@ fn answer(input: &mut dyn BufRead) -> io::Result<Zeroizing<String>> {
 mod tests {
     use std::fs;
 
-    use safelight_platform::fs::rights::mode;
-
     use safelight_core::seal::RecoveryPhrase;
+    use safelight_platform::fs::rights::mode;
 
     use super::*;
 

@@ -24,8 +24,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ed25519_dalek::SigningKey;
-use safelight_platform::fs::file;
-use safelight_platform::fs::{access, dir, direct, durable};
+use safelight_platform::fs::{access, dir, direct, durable, file};
 use safelight_platform::keyring;
 use safelight_proto::id::NodeId;
 use zeroize::{ZeroizeOnDrop, Zeroizing};

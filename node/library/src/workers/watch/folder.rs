@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::blocking;
 use safelight_engine::settings::working_folder;
+use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy};
 use safelight_platform::path::{canonical, portable, real};
 use safelight_platform::watch::{ChangeHints, Changed};
 
@@ -175,6 +176,10 @@ async fn look_patiently(
         (watcher.folder.to_owned(), Arc::clone(hints), watcher.watched.is_none());
     let working = working_folder(&watcher.library.store).filter(|_| !is_working);
     let mut looking = std::pin::pin!(blocking(move || {
+        // A folder that a Mac keeps closed would pass for one that is not there.
+        if let Some(refusal) = folder.read_dir().err().filter(is_closed_for_privacy) {
+            return Err(explain_unreadable(&refusal));
+        }
         if is_working && !staging::is_marked(&folder) {
             return Err(WorkingError::FolderGone { path: folder.display().to_string() }.to_string());
         }
