@@ -337,7 +337,8 @@ fn cancelled() -> ReadError {
     ReadError::Io(io::Error::other("the ingest was broken off"))
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::os::fd::OwnedFd;
 
