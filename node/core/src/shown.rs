@@ -6,8 +6,8 @@
 /// What stands in for a character that is not shown; it is as wide as a letter.
 const INSTEAD: &str = "\u{fffd}";
 
-/// An apostrophe within single quotes, as PowerShell or a POSIX shell reads it.
-const APOSTROPHE: &str = if cfg!(windows) { "''" } else { r"'\''" };
+/// PowerShell ends a quoted word at any of these. Macs and phones type the curly ones.
+const POWERSHELL_APOSTROPHES: &str = "'‘’‚‛";
 
 /// Whether `c` moves, hides or reorders text instead of being a part of it, or cannot be seen at all.
 ///
@@ -44,16 +44,42 @@ pub fn lines(text: &str) -> String {
     text.replace(|c: char| c != '\n' && is_unseen(c), INSTEAD)
 }
 
-/// `text` as one word of a command line, to be copied. What is unseen in it is written as numbers, as bash and zsh read them.
+/// `text` as one word for this system's command line, to be copied. What is unseen in it is written as numbers.
 pub fn quoted(text: impl AsRef<[u8]>) -> String {
-    let is_simple = |c: char| c.is_alphanumeric() || "/._-+:@%,".contains(c);
-    match str::from_utf8(text.as_ref()) {
-        // Some of these count as letters.
-        Ok(text) if text.contains(is_unseen) => numbered(text.as_bytes()),
-        Ok(text) if !text.is_empty() && text.chars().all(is_simple) => text.to_owned(),
-        Ok(text) => format!("'{}'", text.replace('\'', APOSTROPHE)),
-        Err(_) => numbered(text.as_ref()),
+    match cfg!(windows) {
+        true => for_powershell(&String::from_utf8_lossy(text.as_ref())),
+        false => for_bash_and_zsh(text.as_ref()),
     }
+}
+
+fn for_powershell(text: &str) -> String {
+    if text.contains(is_unseen) {
+        let spelt = |unit: u16| match char::from_u32(unit.into()) {
+            Some(c) if c.is_ascii_alphanumeric() || " ./".contains(c) => c.to_string(),
+            _ => format!("$([char]{unit})"),
+        };
+        return format!("\"{}\"", text.encode_utf16().map(spelt).collect::<String>());
+    }
+    // A bare word with a leading dash is split at its first dot.
+    if is_bare(text, r"/\._-+:") && !text.starts_with('-') {
+        return text.to_owned();
+    }
+    let doubled = |c| std::iter::repeat_n(c, if POWERSHELL_APOSTROPHES.contains(c) { 2 } else { 1 });
+    format!("'{}'", text.chars().flat_map(doubled).collect::<String>())
+}
+
+fn for_bash_and_zsh(bytes: &[u8]) -> String {
+    // Some unseen characters count as letters.
+    match str::from_utf8(bytes).ok().filter(|text| !text.contains(is_unseen)) {
+        Some(text) if is_bare(text, "/._-+:@%,") => text.to_owned(),
+        Some(text) => format!("'{}'", text.replace('\'', r"'\''")),
+        None => numbered(bytes),
+    }
+}
+
+/// Whether `text` needs no quotes in a shell to which these `signs` mean nothing.
+fn is_bare(text: &str, signs: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || signs.contains(c))
 }
 
 fn numbered(bytes: &[u8]) -> String {
@@ -138,8 +164,24 @@ mod tests {
     }
 
     #[test]
+    fn powershell_gets_one_word_and_no_code() {
+        for (word, typed) in [
+            (r"E:\Zoë", r"E:\Zoë"),
+            ("tom's $nas", "'tom''s $nas'"),
+            ("Tom’s; exit; ‘a‚b‛", "'Tom’’s; exit; ‘‘a‚‚b‛‛'"),
+            ("@home", "'@home'"),
+            ("a,", "'a,'"),
+            ("-a.jpg", "'-a.jpg'"),
+            ("a\n$b”", r#""a$([char]10)$([char]36)b$([char]8221)""#),
+            ("\u{e0041}", r#""$([char]56128)$([char]56385)""#),
+        ] {
+            assert_eq!(for_powershell(word), typed);
+        }
+    }
+
+    #[test]
     fn a_leading_dash_makes_no_option() {
         assert_eq!([last_word("nas"), last_word("-my nas")], ["nas", "-- '-my nas'"]);
-        assert_eq!([option("--site", "a b"), option("--site", "-x")], ["--site 'a b'", "--site=-x"]);
+        assert_eq!([option("--site", "a b"), option("--site", "-x y")], ["--site 'a b'", "--site='-x y'"]);
     }
 }
