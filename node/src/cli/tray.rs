@@ -153,13 +153,16 @@ impl Keeper {
             Err(HomeError::HomeMissing { .. }) => self.set_up(opens).await?,
             _ => opens.then(String::new),
         };
+        // At login the node may take a while to answer. After that, silence means that it has ended or hangs.
+        let mut if_silent = STARTING;
         loop {
             if let Err(error) = self.start_node() {
                 tracing::warn!(%error, "Safelight cannot be started");
             }
             to_open.take().into_iter().for_each(|already| open_page_soon(&self.global, already));
             let global = self.global.clone();
-            self.look.send_replace(blocking(move || verdict(&global)).await.map_or(NOT_RUNNING, look_of));
+            self.look.send_replace(blocking(move || verdict(&global)).await.map_or(if_silent, look_of));
+            if_silent = NOT_RUNNING;
             tokio::time::sleep(LOOK).await;
         }
     }

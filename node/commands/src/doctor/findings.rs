@@ -2,6 +2,7 @@
 
 use safelight_common::units::plain;
 use safelight_common::{Advice, Step, advice};
+use safelight_platform::host::HOW_TO_SET_CLOCK;
 
 use super::document::{Finding, OwnAddress, Reached, Severity, Source};
 use crate::overview::nodes::{NodeDoc, NodeState};
@@ -34,9 +35,12 @@ pub fn findings(facts: &Facts) -> Vec<Finding> {
     }
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
     found.extend(reachability(facts));
-    found.extend(facts.clocks.iter().map(|text| {
-        finding("clock", Severity::Problem, text.clone(), Some("timedatectl set-ntp true".into()))
-    }));
+    found.extend(
+        facts
+            .clocks
+            .iter()
+            .map(|text| finding("clock", Severity::Problem, text.clone(), Some(HOW_TO_SET_CLOCK.into()))),
+    );
     for (folder, reason) in &facts.drives {
         let text = format!("The drive at {} cannot be used: {}", plain(folder), plain(reason));
         let next = "plug it in, or give Safelight's user the right to write there";

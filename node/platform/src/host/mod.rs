@@ -7,6 +7,12 @@ mod sys;
 
 use std::io;
 
+/// What people type or click to have this machine set its clock by itself.
+pub const HOW_TO_SET_CLOCK: &str = match cfg!(target_os = "linux") {
+    true => "timedatectl set-ntp true",
+    false => "let the computer set its time automatically, in its settings under Date & Time",
+};
+
 /// The machine's name.
 pub fn name() -> String {
     sys::name()
