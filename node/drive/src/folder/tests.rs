@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use proptest::prelude::*;
 use safelight_platform::fs::file::PositionedIo;
-use safelight_proto::id::{Hash, LibraryId, VolumeId};
+use safelight_proto::id::{CodingId, Hash, LibraryId, RollId, VolumeId};
+use safelight_proto::limit::UNIT_MIN;
+use safelight_proto::shard::ShardId;
 use safelight_proto::vocabulary::Media;
 use tempfile::TempDir;
 
@@ -560,6 +562,27 @@ async fn parts_of_what_is_wanted_no_longer_take_no_room() {
     assert_eq!(to.volume.missing(hash, len).await.unwrap(), Groups::all(len));
     from.volume.forget(hash).await.unwrap();
     assert!(from.volume.verify(hash).await.is_ok(), "what became whole stays");
+}
+
+#[tokio::test]
+async fn shards_that_are_being_placed_are_not_taken_for_brought_along() {
+    let bench = Bench::new().await;
+    let shard = |index| {
+        let (roll, coding) = (RollId([1; 32]), CodingId([2; 16]));
+        ShardId { library: LIBRARY, roll, coding, k: 1, index, unit: UNIT_MIN, wrapped_key: [3; 80] }
+            .to_block()
+    };
+    let brought = Hash::of(&shard(0));
+    fs::write(bench.shard(brought), shard(0)).unwrap();
+    let new: Vec<_> = (1..12).map(shard).collect();
+    let new: Vec<&[u8]> = new.iter().map(|bytes| &bytes[..]).collect();
+    let look = async {
+        while !bench.volume.holds(&Hash::of(new[0])) {
+            let found = bench.volume.uncounted().await.unwrap();
+            assert_eq!(found.iter().map(|file| file.hash).collect::<Vec<_>>(), [brought]);
+        }
+    };
+    tokio::join!(look, put_all(&bench.volume, &new));
 }
 
 #[tokio::test]

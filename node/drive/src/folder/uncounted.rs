@@ -24,14 +24,19 @@ impl FsVolume {
     /// The shard files that are on the volume and are not counted, but for those that were given up.
     /// [`FsVolume::adopt`] verifies one and gives the proof for a row of the ledger.
     pub async fn uncounted(&self) -> Result<Vec<Uncounted>> {
+        let list = |inner: &Arc<Inner>| {
+            shard_files(&inner.folders)
+                .map_err(|error| inner.judge(DriveError::io(&inner.folders.shards(), error)))
+        };
+        let mut files = self.0.work(list).await?;
+        {
+            // A new shard has its name before it is held. Taken for a find, a staged one would stay as surplus.
+            let _placed = self.0.placing.lock().await;
+            let state = self.0.state();
+            files.retain(|hash, _| !state.held.contains_key(hash) && !state.released.contains(hash));
+        }
         let volume = self.clone();
         let look = move |_: &Arc<Inner>| {
-            let fail = |error| volume.0.judge(DriveError::io(&volume.0.folders.shards(), error));
-            let mut files = shard_files(&volume.0.folders).map_err(fail)?;
-            {
-                let state = volume.0.state();
-                files.retain(|hash, _| !state.held.contains_key(hash) && !state.released.contains(hash));
-            }
             let mut found = Vec::new();
             for (hash, bytes) in files {
                 volume.0.goes_on()?;
