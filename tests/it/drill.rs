@@ -65,7 +65,7 @@ fn a_drill_rebuilds_from_the_other_sites_and_everybody_knows() {
     let catalogs = || {
         paths(&cluster)
             .iter()
-            .filter(|path| path.to_string_lossy().contains("/catalogs/") && path.extension().is_none())
+            .filter(|path| path.iter().any(|name| name == "catalogs") && path.extension().is_none())
             .count()
     };
     cluster.until("studio", "every node keeps the list of files", |_| catalogs() == 3);

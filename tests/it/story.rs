@@ -217,7 +217,7 @@ fn parts_of_a_shoot_come_back_by_pattern() {
     cluster.ask("studio", &args).done();
     let wanted = |path: &PathBuf| {
         let name = path.to_string_lossy();
-        (name.ends_with(".CR3") || name.ends_with(".xmp")) && !name.starts_with("MISC/")
+        (name.ends_with(".CR3") || name.ends_with(".xmp")) && !path.starts_with("MISC")
     };
     let part: Tree = went.into_iter().filter(|(path, _)| wanted(path)).collect();
     assert!(part.len() >= 10);

@@ -122,7 +122,8 @@ fn a_working_folder_that_is_not_mounted_holds_up_no_backup() {
         taken["safe_to_format"] == true && taken["working_copy"]["problem"].to_string().contains("not there"),
         "{taken}"
     );
-    fs::rename(&away, &work).expect("nothing was written in its place");
+    fs::remove_dir(&work).expect("nothing was written in its place");
+    fs::rename(&away, &work).expect("mounted");
     assert_eq!(
         cluster.ingest("studio", &card, "Smith")["working_copy"]["files"],
         3,

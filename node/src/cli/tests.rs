@@ -384,5 +384,5 @@ fn a_command_to_copy_means_the_name_as_it_is() {
     };
     assert_eq!(undelete("Smith"), "undelete Smith");
     assert_eq!(undelete("-rf *"), "undelete -- '-rf *'");
-    assert_eq!(undelete("a\u{202e}b"), r"undelete $'a\342\200\256b'");
+    assert_eq!(undelete("a\u{202e}b"), format!("undelete {}", quoted("a\u{202e}b")));
 }

@@ -15,7 +15,7 @@ pub const ODD_NAMES: [&str; 12] = [
     "DCIM/ leading and trailing space .jpg",
     "DCIM/-rf.jpg",
     "DCIM/--to.xmp",
-    "DCIM/it's \"quoted\" `here` $HOME.jpg",
+    if cfg!(windows) { "DCIM/it's `here` $HOME.jpg" } else { "DCIM/it's \"quoted\" `here` $HOME.jpg" },
     "DCIM/emoji 💍🎉.heic",
     "DCIM/e\u{301}tude.jpg",
     "DCIM/étude.jpg",
