@@ -17,6 +17,7 @@ use safelight_platform::{desktop, tray};
 use safelight_store::home::{Home, HomeError};
 use safelight_web::setup::Setup;
 use serde::Deserialize;
+use serde_json::Value;
 use tokio::sync::watch;
 
 use super::args::GlobalArgs;
@@ -34,6 +35,7 @@ type Look = (Mark, &'static str);
 
 const STARTING: Look = (Mark::Unknown, "Starting");
 const NOT_SET_UP: Look = (Mark::Unknown, "Not set up yet");
+const NO_PHOTOS: Look = (Mark::Unknown, "No photos in the library yet");
 const NOT_RUNNING: Look = (Mark::Bad, "Not running: nothing is being backed up");
 
 /// `tray`
@@ -161,7 +163,7 @@ impl Keeper {
             }
             to_open.take().into_iter().for_each(|already| open_page_soon(&self.global, already));
             let global = self.global.clone();
-            self.look.send_replace(blocking(move || verdict(&global)).await.map_or(if_silent, look_of));
+            self.look.send_replace(blocking(move || ask_node(&global)).await.unwrap_or(if_silent));
             if_silent = NOT_RUNNING;
             tokio::time::sleep(LOOK).await;
         }
@@ -214,17 +216,35 @@ impl Keeper {
     }
 }
 
-fn verdict(global: &GlobalArgs) -> Option<Verdict> {
-    let status = global.client().ok()?.perform(Status { shoot: None }.into(), drop).ok()?;
-    Verdict::deserialize(&status.document["verdict"]).ok()
+fn ask_node(global: &GlobalArgs) -> Option<Look> {
+    look_of(&global.client().ok()?.perform(Status { shoot: None }.into(), drop).ok()?.document)
 }
 
-fn look_of(verdict: Verdict) -> Look {
+fn look_of(status: &Value) -> Option<Look> {
+    let verdict = Verdict::deserialize(&status["verdict"]).ok()?;
     let mark = match verdict {
+        // Right after the set-up, a green tick would pass for a backup of all photos on this computer.
+        Verdict::Safe if status["shoots"][0].is_null() => return Some(NO_PHOTOS),
         Verdict::Safe => Mark::Good,
         Verdict::CatchingUp => Mark::Busy,
         Verdict::AtRisk => Mark::Warning,
         Verdict::Lost => Mark::Bad,
     };
-    (mark, crate::run::in_words(verdict))
+    Some((mark, crate::run::in_words(verdict)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_tick_is_only_for_photos_that_are_safe() {
+        let mark =
+            |verdict, shoots| look_of(&json!({"verdict": verdict, "shoots": shoots})).map(|(mark, _)| mark);
+        assert_eq!(mark("safe", json!([{"name": "Smith"}])), Some(Mark::Good));
+        assert_eq!(mark("safe", json!([])), Some(Mark::Unknown));
+        assert_eq!(mark("at-risk", json!([])), Some(Mark::Warning), "files that could not be taken in");
+    }
 }
