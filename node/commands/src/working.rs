@@ -143,7 +143,7 @@ impl Action for Working {
                 (changes, done) = restore.run(&app.library, alarm, reporter).await?
             }
             Some(WorkingStep::Shoot(text)) => {
-                done.copied = restore_shoot(&app.library, &text, reporter).await?
+                (done.copied, done.renamed) = restore_shoot(&app.library, &text, reporter).await?
             }
         }
         let (there, missing) =
@@ -306,10 +306,11 @@ async fn restore_shoot(
     library: &Arc<Library>,
     text: &str,
     reporter: &Reporter,
-) -> Result<Vec<CopiedDoc>, Failure> {
+) -> Result<(Vec<CopiedDoc>, Vec<String>), Failure> {
     let shoot = Members::of(library, text).await?;
     let freed = files(library, Presence::Freed).await?.into_iter().filter(|file| shoot.has(file)).collect();
-    let mut copied = refill(library, freed, &|file| shoot.has(file).then_some(0), reporter).await?.copied;
+    let Refilled { mut copied, renamed, .. } =
+        refill(library, freed, &|file| shoot.has(file).then_some(0), reporter).await?;
     if copied.iter().all(|copy| copy.problem.is_none()) {
         let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
         let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
@@ -318,5 +319,5 @@ async fn restore_shoot(
         copied
             .extend(Some(rest).filter(|rest| rest.files > 0 || rest.problem.is_some() || copied.is_empty()));
     }
-    Ok(copied)
+    Ok((copied, renamed))
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, ErrorCode};
 use safelight_platform::fs::file::open_to_change_metadata;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::{Times, set_modified};
 
 const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 /// How the names of logs end. The index in `-shm` is made again from the log.
@@ -75,7 +75,7 @@ pub fn snapshot(database: &Path, seen: Times, copy: &Path) -> Result<(), Snapsho
     }
     let modified =
         logs.iter().filter_map(|(_, log)| log.modified().ok()).fold(original.modified()?, Ord::max);
-    open_to_change_metadata(copy)?.set_modified(modified)?;
+    set_modified(&open_to_change_metadata(copy)?, modified)?;
     Ok(fs::set_permissions(copy, original.permissions())?)
 }
 

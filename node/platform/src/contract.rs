@@ -11,7 +11,7 @@ use std::{fs, io, thread};
 use crate::device::{Device, Space};
 use crate::fs::dir::{self, Dir};
 use crate::fs::file::{self, FileId, PositionedIo};
-use crate::fs::times::Times;
+use crate::fs::times::{Times, set_modified};
 use crate::fs::{direct, durable};
 use crate::watch::{ChangeHints, Changed};
 use crate::{host, keyring, path};
@@ -202,7 +202,7 @@ fn sees_edits(folder: &Path) -> io::Result<Outcome> {
     let (path, date) = (folder.join("file"), UNIX_EPOCH + Duration::from_secs(1_700_000_000));
     let edit = |text: &str| {
         fs::write(&path, text)?;
-        file::open_to_change_metadata(&path)?.set_modified(date)?;
+        set_modified(&file::open_to_change_metadata(&path)?, date)?;
         path.metadata().map(|meta| Times::at(&path, &meta))
     };
     let before = edit("3 stars")?;

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use parking_lot::Mutex;
-use safelight_platform::fs::dir::{self, Dir};
+use safelight_platform::fs::dir::{self, Dir, is_bad_name};
 use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::file::try_lock;
 
 use super::names::{beside, tame_name};
-use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError, may_be_bad_name, random_name};
+use super::{MAX_ATTEMPTS, PART_END, PART_START, RestoreError, random_name};
 
 /// Folders kept open at a time; beyond it they are opened again.
 const MAX_OPEN: usize = 64;
@@ -168,7 +168,7 @@ fn step(
                     made.insert(here.path.join(&name));
                 }
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                Err(error) if may_be_bad_name(&error) && tame_name(&base) != base => {
+                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     continue;
                 }

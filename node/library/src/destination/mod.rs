@@ -23,6 +23,7 @@ use safelight_core::files::{is_photo, split};
 use safelight_platform::device::has_windows_names;
 use safelight_platform::fs::dir::{Dir, is_bad_name};
 use safelight_platform::fs::file::try_lock;
+use safelight_platform::fs::times::set_modified;
 use safelight_platform::fs::{direct, durable, rights};
 
 use self::contents::Contents;
@@ -245,7 +246,7 @@ impl RestoreFile {
             .map_err(|e| RestoreError::io(&self.path(), e))?;
         if let Some(time) = self.wanted.modified {
             // A time the file system cannot hold is not worth a photograph.
-            if let Err(error) = self.file.set_modified(time) {
+            if let Err(error) = set_modified(&self.file, time) {
                 tracing::debug!(%error, "the time of a restored file was not set");
             }
         }
@@ -277,7 +278,7 @@ impl RestoreFile {
                     attempt += 1;
                 }
                 // The file system refuses this name: try the one that every file system takes.
-                Err(error) if may_be_bad_name(&error) && tame_name(&base) != base => {
+                Err(error) if is_bad_name(&error) && tame_name(&base) != base => {
                     base = tame_name(&base);
                     moved = true;
                 }
@@ -318,11 +319,6 @@ fn equal(contents: &Contents, folder: &Dir, name: &OsStr, wanted: &Wanted) -> Op
     };
     let same_size = file.metadata().is_ok_and(|meta| meta.is_file() && meta.len() == wanted.len);
     Some(same_size && contents.hash(&mut file).is_ok_and(|hash| hash == wanted.hash))
-}
-
-/// The FUSE driver of exFAT refuses a name as if something were missing.
-fn may_be_bad_name(error: &io::Error) -> bool {
-    is_bad_name(error) || error.kind() == io::ErrorKind::NotFound
 }
 
 pub(crate) fn random_name() -> String {

@@ -1,24 +1,55 @@
-//! A moment from another system, under names that the working folder can hold. No name leads out of it, and no two become one.
+//! Files from another system or drive, under names that the working folder can hold. No name leads out of it, and no two become one.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-use safelight_common::blocking;
 use safelight_common::clutter::INCOMING;
+use safelight_common::{Failure, blocking};
 use safelight_core::files::history::Tree;
 use safelight_core::files::split;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::has_windows_names;
 use safelight_proto::journal::{Item, Presence};
+use safelight_store::db::working::WorkingFile;
 
 use crate::context::Library;
 use crate::destination::names::{self, MAX_NAME};
 use crate::naming::caseless;
+use crate::store::with_store;
 
 /// The `tree` for the working folder, and a line for each file that has another path there.
 pub async fn fitted(library: &Library, tree: Tree) -> (Tree, Vec<String>) {
     let folder = working_folder(&library.store).unwrap_or_default();
     blocking(move || Rules::of(&folder).fit(tree)).await
+}
+
+/// Gives the files that are `coming` back paths that the working folder can hold, and records those: it may have moved to another
+/// kind of drive. Also returns a line for each new path.
+pub async fn fit_records(
+    library: &Library,
+    mut coming: Vec<WorkingFile>,
+) -> Result<(Vec<WorkingFile>, Vec<String>), Failure> {
+    let folder = working_folder(&library.store).unwrap_or_default();
+    let rules = blocking(move || Rules::of(&folder)).await;
+    if coming.iter().all(|file| !rules.folds && rules.holds_path(&file.path)) {
+        return Ok((coming, Vec::new()));
+    }
+    let mut fillings = library.working.lock().await;
+    *fillings += 1;
+    with_store(library, move |store| {
+        let (mut noted, mut gone, mut renamed) = (Vec::new(), Vec::new(), Vec::new());
+        for (at, path) in rules.new_paths(&coming, &store.working_files(|_| true)?) {
+            renamed.push(told(&coming[at].path, &path));
+            gone.push(std::mem::replace(&mut coming[at].path, path));
+            noted.push(coming[at].clone());
+        }
+        store.note_working_files(&noted, &gone).map(|()| (coming, renamed))
+    })
+    .await
+}
+
+fn told(old: &[u8], new: &[u8]) -> String {
+    format!("{} as {}", String::from_utf8_lossy(old), String::from_utf8_lossy(new))
 }
 
 #[derive(Clone, Copy)]
@@ -45,21 +76,45 @@ impl Rules {
         }
     }
 
+    fn holds_path(self, path: &[u8]) -> bool {
+        path == super::TOP || path.split(|byte| *byte == b'/').all(|name| self.holds(name))
+    }
+
+    /// `name`, or the nearest one that is held.
+    fn held(self, name: &[u8]) -> Vec<u8> {
+        if self.holds(name) { name.to_vec() } else { names::fit(names::tame(name)) }
+    }
+
     fn key(self, path: &[u8]) -> Vec<u8> {
         if self.folds { caseless(path).into() } else { path.to_vec() }
     }
 
+    /// Paths that no `known` file has, by their index, for the `coming` files whose own are refused or taken by a twin.
+    fn new_paths(self, coming: &[WorkingFile], known: &[WorkingFile]) -> Vec<(usize, Vec<u8>)> {
+        let there = known.iter().filter(|file| file.presence == Presence::There);
+        let mut owners: HashMap<_, _> = there.map(|file| (self.key(&file.path), &file.path)).collect();
+        let taken = known.iter().map(|file| self.key(&file.path)).collect();
+        let (mut given, mut new) = (Given { rules: self, paths: HashMap::new(), taken }, Vec::new());
+        for (at, WorkingFile { path, .. }) in coming.iter().enumerate() {
+            if !self.holds_path(path) || *owners.entry(self.key(path)).or_insert(path) != path {
+                let mut names = path.split(|byte| *byte == b'/');
+                let name = names.next_back().unwrap_or_default();
+                let folder = names.flat_map(|name| self.held(name).into_iter().chain(*b"/")).collect();
+                new.push((at, given.claim(folder, name)));
+            }
+        }
+        new
+    }
+
     fn fit(self, tree: Tree) -> (Tree, Vec<String>) {
-        let is_held =
-            |path: &[u8]| path == super::TOP || path.split(|byte| *byte == b'/').all(|name| self.holds(name));
-        if !self.folds && tree.keys().all(|path| is_held(path)) {
+        if !self.folds && tree.keys().all(|path| self.holds_path(path)) {
             return (tree, Vec::new());
         }
         let presence =
             |item: &Item| if let Item::File(file) = item { file.presence } else { Presence::There };
         // What lay there under a name that can stay has the first right to it.
         let mut items: Vec<_> = tree.into_iter().collect();
-        items.sort_by_cached_key(|(path, item)| (!is_held(path), presence(item) != Presence::There));
+        items.sort_by_cached_key(|(path, item)| (!self.holds_path(path), presence(item) != Presence::There));
         let (mut given, mut renamed) =
             (Given { rules: self, paths: HashMap::new(), taken: HashSet::new() }, Vec::new());
         let fit = |(path, item): (Vec<u8>, Item)| {
@@ -68,11 +123,7 @@ impl Rules {
                 && matches!(item, Item::File(_))
                 && matches!(presence(&item), Presence::There | Presence::Missing)
             {
-                renamed.push(format!(
-                    "{} as {}",
-                    String::from_utf8_lossy(&path),
-                    String::from_utf8_lossy(&new)
-                ));
+                renamed.push(told(&path, &new));
             }
             (new, item)
         };
@@ -105,12 +156,11 @@ impl Given {
     }
 
     fn claim(&mut self, folder: Vec<u8>, name: &[u8]) -> Vec<u8> {
-        let held =
-            |name: Vec<u8>| if self.rules.holds(&name) { name } else { names::fit(names::tame(&name)) };
         let (stem, ending) = split(name);
         let numbered = (2_u64..).map(|number| [stem, format!(" ({number})").as_bytes(), ending].concat());
-        let mut paths =
-            std::iter::once(name.to_vec()).chain(numbered).map(|name| [&folder[..], &held(name)].concat());
+        let mut paths = std::iter::once(name.to_vec())
+            .chain(numbered)
+            .map(|name| [&folder[..], &self.rules.held(&name)].concat());
         paths.find(|path| self.taken.insert(self.rules.key(path))).expect("numbers do not run out")
     }
 }
@@ -122,6 +172,8 @@ mod tests {
     use safelight_proto::journal::FileItem;
 
     use super::*;
+    use crate::folders::files;
+    use crate::folders::record::record_from;
 
     const LINUX: Rules = Rules { are_windows: false, folds: false };
     const MAC: Rules = Rules { are_windows: false, folds: true };
@@ -154,6 +206,27 @@ mod tests {
         assert_eq!(renamed(WINDOWS), [&twins[..], &tamed].concat());
         let long = "写".repeat(100) + ".CR3";
         assert_eq!([LINUX, MAC, WINDOWS].map(|rules| rules.fit(tree([&*long])).1.len()), [1, 0, 0]);
+    }
+
+    #[test]
+    fn a_file_that_comes_back_takes_the_path_of_no_other() {
+        let records = |paths: &[&str], presence| -> Vec<_> {
+            files(&tree(paths.iter().copied()))
+                .map(|(path, file)| WorkingFile { presence, ..record_from(path, file) })
+                .collect()
+        };
+        let coming = records(&["Inc./a:b", "sel/1.jpg", "sel/2.jpg"], Presence::Missing);
+        let known = [
+            records(&["Sel/1.jpg"], Presence::There),
+            records(&["Inc_/a_b"], Presence::Removed),
+            coming.clone(),
+        ]
+        .concat();
+        assert_eq!(LINUX.new_paths(&coming, &known), []);
+        assert_eq!(
+            WINDOWS.new_paths(&coming, &known),
+            [(0, "Inc_/a_b (2)".into()), (1, "sel/1 (2).jpg".into())]
+        );
     }
 
     proptest! {

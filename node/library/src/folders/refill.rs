@@ -17,7 +17,7 @@ use safelight_store::db::working::{Presence, WorkingFile};
 use serde::{Deserialize, Serialize};
 
 use super::contents::{Located, NOT_IN_LIBRARY, locate};
-use super::fit::fitted;
+use super::fit::{fit_records, fitted};
 use super::record::log_of;
 use super::record::record_from;
 use super::{TOP, confined, files, left_out};
@@ -106,7 +106,19 @@ pub async fn refill(
     reporter: &Reporter,
 ) -> Result<Refilled, Failure> {
     let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-    refill_with(library, &copy, freed.into_iter().map(|file| (file, None)).collect(), turn, reporter).await
+    if let Err(failure) = copy.folder() {
+        return Ok(Refilled { copied: vec![CopiedDoc::failed(failure)], ..Refilled::default() });
+    }
+    let coming = missing(library).await?.into_iter().chain(freed).filter(|file| turn(file).is_some());
+    let (coming, renamed) = fit_records(library, coming.collect()).await?;
+    let freed = coming.into_iter().filter(|file| file.presence != Presence::Missing).map(|file| (file, None));
+    let mut refilled = refill_with(library, &copy, freed.collect(), turn, reporter).await?;
+    refilled.renamed.extend(renamed);
+    Ok(refilled)
+}
+
+async fn missing(library: &Library) -> Result<Vec<WorkingFile>, Failure> {
+    with_store(library, |store| store.working_files(|file| file.presence == Presence::Missing)).await
 }
 
 /// The same, and replaces some files.
@@ -118,10 +130,8 @@ pub(super) async fn refill_with(
     reporter: &Reporter,
 ) -> Result<Refilled, Failure> {
     let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
-    let missing =
-        with_store(library, |store| store.working_files(|file| file.presence == Presence::Missing)).await?;
     let (mut by_shoot, mut is_all) = (BTreeMap::<_, Vec<Wish>>::new(), true);
-    for (file, found) in missing.into_iter().map(|file| (file, None)).chain(replacing) {
+    for (file, found) in missing(library).await?.into_iter().map(|file| (file, None)).chain(replacing) {
         match turn(&file) {
             Some(turn) => by_shoot.entry((turn, file.shoot.clone())).or_default().push((file, found)),
             None => is_all = false,
@@ -137,12 +147,7 @@ pub(super) async fn refill_with(
     let located = Arc::new(
         locate(&library.engine, by_shoot.values().flatten().map(|(file, _)| file.content).collect()).await?,
     );
-    let folder = match copy.folder() {
-        Ok(folder) => folder,
-        Err(failure) => {
-            return Ok(Refilled { copied: vec![CopiedDoc::failed(failure)], ..Refilled::default() });
-        }
-    };
+    let folder = copy.folder()?;
     let mut copied = Vec::new();
     for wishes in by_shoot.into_values().take_while(|_| !reporter.is_cancelled()) {
         let lacking = wishes.iter().find(|(file, _)| !located.contains_key(&file.content.hash));

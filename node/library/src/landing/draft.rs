@@ -11,6 +11,7 @@ use safelight_common::{Failure, blocking, random, wall_millis};
 use safelight_platform::fs::dir;
 use safelight_platform::fs::durable::{sync, sync_dir};
 use safelight_platform::fs::file::PositionedIo;
+use safelight_platform::fs::times::set_modified;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use tokio::runtime::Handle;
 use tokio::sync::OwnedSemaphorePermit;
@@ -175,7 +176,7 @@ impl Draft {
 }
 
 pub(super) fn sync_with_date(file: &File, modified_ms: u64) -> io::Result<()> {
-    file.set_modified(UNIX_EPOCH + Duration::from_millis(modified_ms))?;
+    set_modified(file, UNIX_EPOCH + Duration::from_millis(modified_ms))?;
     sync(file)
 }
 

@@ -15,7 +15,7 @@ use safelight_platform::device::Space;
 use safelight_platform::fs::dir::{check_writable, rename_new};
 use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::durable::sync_many;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::{Times, set_modified};
 use safelight_platform::fs::{file, rights};
 use safelight_platform::path::real;
 
@@ -277,7 +277,7 @@ impl Job {
         rights::give(&copy, placing.rights.or(Some(mode & 0o666)));
         if let Some(Err(error)) = system_time(placing.record.times.modified_ns)
             .filter(|_| placing.has_date)
-            .map(|time| copy.set_modified(time))
+            .map(|time| set_modified(&copy, time))
         {
             tracing::debug!(%error, "the time of a working copy was not set");
         }

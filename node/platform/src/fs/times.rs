@@ -1,6 +1,7 @@
 //! When a file was last written.
 
-use std::fs::{File, Metadata};
+use std::fs::{File, FileTimes, Metadata};
+use std::io;
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -29,6 +30,11 @@ impl Times {
 
 pub fn modified_ns(meta: &Metadata) -> i64 {
     meta.modified().map_or(0, nanoseconds)
+}
+
+/// Sets the time of access, too: FUSE 2, which exFAT drivers use, ignores one time without the other.
+pub fn set_modified(file: &File, time: SystemTime) -> io::Result<()> {
+    file.set_times(FileTimes::new().set_modified(time).set_accessed(SystemTime::now()))
 }
 
 pub fn nanoseconds(time: SystemTime) -> i64 {

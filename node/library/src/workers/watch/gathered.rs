@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use safelight_common::blocking;
-use safelight_platform::fs::times::Times;
+use safelight_platform::fs::times::{Times, set_modified};
 use safelight_platform::fs::{dir, durable, file, rights};
 use safelight_proto::id::Hash;
 
@@ -199,7 +199,7 @@ fn write(dir: &Path, number: u64, seen: &Seen) -> io::Result<PathBuf> {
     let mut copy = file::open_private(&path)?;
     copy.set_len(0)?;
     copy.write_all(&bytes)?;
-    system_time(seen.times.modified_ns).map_or(Ok(()), |time| copy.set_modified(time))?;
+    system_time(seen.times.modified_ns).map_or(Ok(()), |time| set_modified(&copy, time))?;
     rights::give(&copy, Some(seen.mode));
     durable::sync(&copy)?;
     let times = [seen.times.modified_ns, seen.times.changed_ns].map(i64::to_le_bytes);

@@ -87,13 +87,16 @@ pub fn keeps_rights(file: &File) -> io::Result<bool> {
 
 /// Whether files have rights on a file system of that kind, which lies on a disk of this machine or does not.
 fn has_rights(kind: u64, on_disk: bool) -> bool {
-    // Programs show disks of Windows. What has no disk is a pool or another computer's mostly, and has rights.
-    let made_up = WINDOWS.contains(&kind) || DISCS.contains(&kind) || (kind == FUSE && on_disk);
-    !made_up
+    !is_of_windows(kind, on_disk) && !DISCS.contains(&kind)
+}
+
+/// FUSE on a disk is exFAT or NTFS. Without a disk it is mostly a pool or another computer's folder.
+fn is_of_windows(kind: u64, on_disk: bool) -> bool {
+    WINDOWS.contains(&kind) || (kind == FUSE && on_disk)
 }
 
 pub fn has_windows_names(path: &Path) -> io::Result<bool> {
-    Ok(WINDOWS.contains(&kind(&statfs(path)?)))
+    Ok(is_of_windows(kind(&statfs(path)?), major(path.metadata()?.dev()) != 0))
 }
 
 pub fn label(_path: &Path) -> Option<String> {
