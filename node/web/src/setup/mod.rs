@@ -193,6 +193,10 @@ impl Setup {
         self.course.lock()
     }
 
+    fn has_let_in(&self, browser: &HeaderMap) -> bool {
+        cookie::read(browser).is_some_and(|given| self.cookie.accepts(&given))
+    }
+
     fn csrf(&self) -> String {
         cookie::csrf_token(self.cookie.as_str())
     }
@@ -222,7 +226,7 @@ async fn admit(
     mut request: Request,
     next: Next,
 ) -> Result<Response, Refusal> {
-    if !cookie::read(request.headers()).is_some_and(|given| setup.cookie.accepts(&given)) {
+    if !setup.has_let_in(request.headers()) {
         return Ok(Redirect::to("/enter").into_response());
     }
     cookie::check_csrf(&mut request, &setup.csrf()).await?;
@@ -236,6 +240,10 @@ async fn enter(
     headers: HeaderMap,
     fields: Fields,
 ) -> Result<Response, Refusal> {
+    // The tray icon and the Start menu open the same link each time.
+    if setup.has_let_in(&headers) {
+        return Ok(Redirect::to("/").into_response());
+    }
     setup.attempts.begin(caller.ip)?;
     let is_right = blake3::hash(fields.exact("code").trim().to_lowercase().as_bytes())
         == blake3::hash(setup.code.as_bytes());

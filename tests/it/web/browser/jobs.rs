@@ -156,11 +156,16 @@ fn a_container_is_set_up_with_the_code_from_its_log() {
         (Job::spawn(&cluster.place("logs"), run), Browser::start(&cluster, PHONE, false));
     let log = said(&container, "One-time code");
     let url = format!("https://127.0.0.1:{}", between(&log, "THIS-MACHINE:", "\n"));
-    let enter = |code| browser.go(&format!("{url}/enter")).fill("One-time code", code).click("Continue");
+    let enter = |browser: &Browser, code, answer| {
+        browser.go(&format!("{url}/enter")).fill("One-time code", code).click("Continue").see(answer);
+    };
+    let code = between(&log, "One-time code: ", " ");
     browser.go(&format!("{url}/setup/create")).see("One-time code");
-    enter("0123456789abcdef").see("This code is wrong");
-    enter(between(&log, "One-time code: ", " ")).see("Create a library");
-    enter(between(&log, "One-time code: ", " ")).see("This code is wrong");
+    enter(&browser, "0123456789abcdef", "This code is wrong");
+    enter(&browser, code, "Create a library");
+    // The code is for one browser, which may come again.
+    enter(&Browser::start(&cluster, PHONE, false), code, "This code is wrong");
+    enter(&browser, code, "Create a library");
     describe(&cluster, browser.go(&url).click("Create a library"), "nas", "NAS");
     write_the_words_down(browser.fill("Your name", "Ada").fill("Your password", PASSWORD));
     browser
