@@ -18,7 +18,8 @@ pub const ODD_NAMES: [&str; 12] = [
     if cfg!(windows) { "DCIM/it's `here` $HOME.jpg" } else { "DCIM/it's \"quoted\" `here` $HOME.jpg" },
     "DCIM/emoji 💍🎉.heic",
     "DCIM/e\u{301}tude.jpg",
-    "DCIM/étude.jpg",
+    // Where case is folded, a restore gives the second of two Unicode forms another name. tests/systems/run plays that.
+    if cfg!(target_os = "linux") { "DCIM/étude.jpg" } else { "DCIM/prélude.jpg" },
     "DCIM/日本/披露宴.NEF",
     "DCIM/IMG_0001.JPG",
     "DCIM/img_0001.jpg",
