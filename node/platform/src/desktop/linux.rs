@@ -28,13 +28,16 @@ async fn show(program: &Path, title: &str, text: &str, is_urgent: bool) -> Resul
     // Some desktops take marks in the text for formats.
     command.arg(title).arg(escaped(text));
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true);
+    let missing = || format!("there is no program {PROGRAM} on this computer; install libnotify");
     let done = command.output().await.map_err(|error| match error.kind() {
-        ErrorKind::NotFound => format!("there is no program {PROGRAM} on this computer; install libnotify"),
+        ErrorKind::NotFound => missing(),
         _ => format!("{PROGRAM} does not start: {error}"),
     })?;
-    match done.status.success() {
-        true => Ok(()),
-        false => Err(super::not_shown(String::from_utf8_lossy(&done.stderr).trim())),
+    match done.status.code() {
+        Some(0) => Ok(()),
+        // `posix_spawn` may tell this way that the program could not be started.
+        Some(127) => Err(missing()),
+        _ => Err(super::not_shown(String::from_utf8_lossy(&done.stderr).trim())),
     }
 }
 
