@@ -109,7 +109,7 @@ pub struct RestoreTarget {
     folders: Folders,
     windows: bool,
     contents: Arc<Contents>,
-    twins: Box<Twins>,
+    twins: Twins,
 }
 
 impl RestoreTarget {
@@ -118,7 +118,7 @@ impl RestoreTarget {
         let fail = |error: io::Error| RestoreError::io(dir, error);
         let folders = Folders::new(dir).map_err(fail)?;
         let windows = has_windows_names(dir).map_err(fail)?;
-        Ok(Self { folders, windows, contents: Arc::default(), twins: Box::default() })
+        Ok(Self { folders, windows, contents: Arc::default(), twins: Twins::default() })
     }
 
     /// Where files that belong together find their places, each with its path. A photo that stands there already keeps the

@@ -77,7 +77,7 @@ pub async fn restore_folders(
         Ok::<_, Failure>((target, files, doc))
     })
     .await?;
-    let mut work = Work::new(engine, Target::Folder(target), Vec::new(), reporter, "restoring");
+    let mut work = Work::new(engine, Target::Folder(target.into()), Vec::new(), reporter, "restoring");
     work.doc = doc;
     work.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
     work.files(files).await?;

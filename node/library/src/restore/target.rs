@@ -11,7 +11,7 @@ use crate::destination::{Place, RestoreError, RestoreFile, RestoreTarget, Restor
 #[derive(Debug)]
 pub enum Target {
     /// Below a folder.
-    Folder(RestoreTarget),
+    Folder(Box<RestoreTarget>),
     /// Nowhere: nothing is written, and every byte is hashed.
     Nowhere,
 }
@@ -19,7 +19,7 @@ pub enum Target {
 impl Target {
     /// Files go below `dir`, which is made if it is not there.
     pub fn folder(dir: &Path) -> Result<Self, RestoreError> {
-        RestoreTarget::new(dir).map(Self::Folder)
+        RestoreTarget::new(dir).map(Box::new).map(Self::Folder)
     }
 
     /// Where files that belong together find their places.
