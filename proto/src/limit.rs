@@ -88,6 +88,9 @@ pub const TOLD: usize = 64;
 /// Longest identity of a device or host, in bytes.
 pub const DEVICE_BYTES: usize = 128;
 
+/// Longest sentence on what is wrong with a bucket.
+pub const PROBLEM_BYTES: usize = 1024;
+
 /// Longest message between members, in bytes.
 pub const MESSAGE_BYTES: usize = 4 * 1024 * 1024;
 

@@ -5,6 +5,7 @@
 
 mod adoption;
 mod body;
+mod bucket;
 mod convert;
 mod key;
 mod node;
@@ -17,6 +18,7 @@ use prost::Message;
 
 pub use adoption::Adopt;
 pub use body::*;
+pub use bucket::{BucketInfo, BucketUsage};
 pub use key::Key;
 pub use tombstone::Tombstone;
 

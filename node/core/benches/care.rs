@@ -90,6 +90,7 @@ impl Library {
             absent: 0,
             refuses: 0,
             inbox: 0,
+            bucket: None,
             waits: 0,
         };
         self.say(node, Body::from(info))

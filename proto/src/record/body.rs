@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::Hlc;
-use super::Tombstone;
 use super::adoption::Adopt;
+use super::{BucketInfo, Hlc, Tombstone};
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
 use crate::vocabulary::{Media, Role, Rule, Site};
 
@@ -157,6 +156,8 @@ pub struct VolumeInfo {
     pub inbox: u64,
     /// Bytes on it that are not asked for there any more, and stay until its owner agrees.
     pub waits: u64,
+    /// Set if it is a storage bucket.
+    pub bucket: Option<BucketInfo>,
 }
 
 impl From<NodeInfo> for Body {

@@ -30,6 +30,7 @@ fn bodies() -> Vec<Body> {
         absent: 0,
         refuses: 0,
         inbox: 0,
+        bucket: None,
         waits: 0,
     };
     vec![
@@ -137,6 +138,7 @@ fn bodies() -> Vec<Body> {
             }),
             ..NodeInfo::default()
         }),
+        Body::from(VolumeInfo { bucket: Some(bucket()), ..drive.clone() }),
         Body::from(VolumeInfo { inbox: 1 << 40, waits: 1 << 20, ..drive }),
         Body::from(NodeInfo {
             name: "studio".into(),
@@ -259,5 +261,25 @@ proptest! {
     #[test]
     fn noise_is_no_record(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         prop_assert!(Record::parse(LIBRARY, &bytes).is_err());
+    }
+}
+
+fn bucket() -> BucketInfo {
+    BucketInfo {
+        address: "https://s3.example.org/photos".into(),
+        tender: NodeId([7; 32]),
+        whole: true,
+        lock_ms: 1,
+        locked_until: 2,
+        problem: Some("it does not answer".into()),
+        usage: BucketUsage {
+            month: 3,
+            stored_bytes: 4,
+            downloaded_bytes: 5,
+            checked_bytes: 6,
+            budget_bytes: 7,
+            reads: 8,
+            writes: 9,
+        },
     }
 }

@@ -270,6 +270,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         absent: if away { EPOCH + DAY } else { 0 },
         refuses: 0,
         inbox: 0,
+        bucket: None,
         waits: 0,
     })]
 }

@@ -101,6 +101,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         absent: 0,
         refuses: 0,
         inbox: 0,
+        bucket: None,
         waits: 0,
     };
     let mut records = membership();

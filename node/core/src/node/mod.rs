@@ -171,7 +171,7 @@ impl Router {
             Event::Say(bodies) => state.say(bodies),
             Event::SayAs(key, bodies) => state.say_as(&key, bodies),
             Event::Remove { node, authority, confirmed } => {
-                state.remove(node, authority.as_deref(), &confirmed)
+                state.remove_computer(node, authority.as_deref(), &confirmed)
             }
             Event::Succeed { former, authority } => state.succeed(former, &authority),
             Event::Invite(hash, invite) => self.invites.add(&mut state.context(), hash, invite),

@@ -28,6 +28,7 @@ pub const TEXT_MAX: usize = 4096;
 pub const SHOOT_NAME: &str = "shoot name";
 
 const ROLL_KEY: &[u8] = b"safelight roll key v1";
+const RECORDS: &[u8] = b"safelight records v1\0";
 const TEXT: &[u8] = b"safelight text v1";
 
 /// Why something could not be sealed or opened.
@@ -214,6 +215,25 @@ pub fn open_text(
     let (len, text) = plain.split_first_chunk().ok_or(SealError::Open)?;
     let text = text.get(..usize::from(u16::from_le_bytes(*len))).ok_or(SealError::Open)?;
     String::from_utf8(text.to_vec()).map_err(|_| SealError::Open)
+}
+
+/// Seals a batch of records for a bucket. Anybody can seal one, so only the signatures inside count.
+pub fn seal_records(
+    reader: &ReadingPublic,
+    library: LibraryId,
+    batch: &[u8],
+    random: &mut impl CryptoRng,
+) -> Result<Vec<u8>, SealError> {
+    reader.seal(batch, &[RECORDS, library.as_bytes()].concat(), random)
+}
+
+/// The batch that [`seal_records`] sealed.
+pub fn open_records(
+    key: &ReadingKey,
+    library: LibraryId,
+    sealed: &[u8],
+) -> Result<Zeroizing<Vec<u8>>, SealError> {
+    key.open(sealed, &[RECORDS, library.as_bytes()].concat())
 }
 
 fn roll_info(library: LibraryId, roll: RollId) -> Vec<u8> {

@@ -11,7 +11,8 @@ pub mod keys;
 pub mod segment;
 
 pub use keys::{
-    FreshKey, ReadingKey, ReadingPublic, RollKey, SHOOT_NAME, SealError, WrappedKey, open_text, seal_text,
+    FreshKey, ReadingKey, ReadingPublic, RollKey, SHOOT_NAME, SealError, WrappedKey, open_records, open_text,
+    seal_records, seal_text,
 };
 pub use phrase::{PhraseError, RecoveryPhrase};
 pub use segment::{Opener, Sealer};

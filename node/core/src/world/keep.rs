@@ -160,6 +160,7 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         absent: 0,
         refuses,
         inbox: 0,
+        bucket: None,
         waits: 0,
     }
 }

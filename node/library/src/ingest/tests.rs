@@ -210,6 +210,7 @@ impl Lab {
             absent: 0,
             refuses: 0,
             inbox: 0,
+            bucket: None,
             waits: 0,
         };
         self.hear(&key, Body::from(info)).await;

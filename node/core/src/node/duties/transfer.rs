@@ -56,7 +56,13 @@ impl Transfer {
         let (mut wanted, mut staged) = (BTreeSet::new(), Vec::new());
         let laid_out = cx.manifest().laid_out(&roll);
         if let Some((layout, coding)) = laid_out.filter(|_| !cx.is_dead(&roll)) {
-            for (index, (volume, hash)) in (0u8..).zip(layout.volumes.iter().zip(&coding.shards)) {
+            let whole = cx.whole_copy(&roll);
+            let beyond = whole
+                .iter()
+                .map(|want| (want.index, (&want.volume, &coding.shards[usize::from(want.index)])));
+            for (index, (volume, hash)) in
+                (0u8..).zip(layout.volumes.iter().zip(&coding.shards)).chain(beyond)
+            {
                 match cx.shards().get(volume, hash).copied() {
                     Some(shard) if shard.staged && !staged.contains(&(*volume, shard)) => {
                         staged.push((*volume, shard))
@@ -134,7 +140,7 @@ impl Transfer {
                 self.wants.wait_for(&want, Vec::new());
                 continue;
             };
-            let holders = holders_near(cx, &want);
+            let holders = holders_near(cx, &want, self.wants.failures(&want));
             let Some(from) = self.source(&want, &holders) else {
                 self.wants.wait_for(&want, holders);
                 continue;
@@ -161,8 +167,8 @@ impl Transfer {
 }
 
 /// The nodes within reach that hold the wanted shard on another volume. Drives that are away and claims that did not
-/// prove true are left out.
-fn holders_near(state: &State, want: &Want) -> Vec<NodeId> {
+/// prove true are left out. Downloads from a bucket cost money, so buckets join in only after as many `failures` as there are others.
+fn holders_near(state: &State, want: &Want, failures: usize) -> Vec<NodeId> {
     let holdings = state.manifest().holdings(&want.roll);
     let holders = holdings.get(&want.coding).into_iter().flatten().filter(|(volume, indexes)| {
         **volume != want.volume
@@ -171,9 +177,11 @@ fn holders_near(state: &State, want: &Want) -> Vec<NodeId> {
     });
     let there = |(volume, _): (&VolumeId, _)| {
         let (host, info) = state.manifest().volume(volume)?;
-        (info.absent == 0 && state.is_near(&host)).then_some(host)
+        (info.absent == 0 && state.is_near(&host)).then_some((info.bucket.is_some(), host))
     };
-    holders.filter_map(there).collect::<BTreeSet<NodeId>>().into_iter().collect()
+    let near: BTreeSet<(bool, NodeId)> = holders.filter_map(there).collect();
+    let drives = near.iter().filter(|(is_bucket, _)| !is_bucket).count();
+    near.into_iter().filter(|(is_bucket, _)| !is_bucket || failures >= drives).map(|(_, host)| host).collect()
 }
 
 /// Members out of reach that hold something of what `want` could be made from; nothing when it can be had now.

@@ -18,6 +18,20 @@ impl Writer<'_> {
         self.take_each(removals);
     }
 
+    /// Removes `node` and the nodes of the buckets that it tends: whoever has the computer has their keys, too.
+    pub(crate) fn remove_computer(
+        &mut self,
+        node: NodeId,
+        authority: Option<&SigningKey>,
+        confirmed: &Confirmed,
+    ) {
+        let buckets = self.tended_by(&node);
+        self.remove(node, authority, confirmed);
+        for bucket in buckets {
+            self.remove(bucket, authority, &Confirmed::default());
+        }
+    }
+
     /// Removes `node` by the authority's word, or by this node's own as a delegate. What is to stay of its words is
     /// adopted before, in the same step; of its words on who belongs to the library, people have decided.
     pub(crate) fn remove(&mut self, node: NodeId, authority: Option<&SigningKey>, confirmed: &Confirmed) {

@@ -140,6 +140,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         absent: 0,
         refuses: 0,
         inbox: 0,
+        bucket: None,
         waits: 0,
     })
 }

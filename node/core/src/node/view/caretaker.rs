@@ -83,7 +83,15 @@ impl State {
         let least = all().filter_map(want_of_room).min()?;
         let near = all().filter(|node| want_of_room(node) == Some(least));
         let holders = self.holders_of_enough(roll);
-        near.min_by_key(|node| (!holders.contains(node), !self.is_studio(node), draw(roll, node))).copied()
+        let first =
+            *near.min_by_key(|node| (!holders.contains(node), !self.is_studio(node), draw(roll, node)))?;
+        // Shards that are staged in a bucket are paid for, so its tender acts for it if it has room for one. The bucket keeps
+        // its rank: versions that know no buckets must leave the roll to the same computer.
+        let own = pool.of(Among::Near).volumes().iter().find(|volume| volume.node == first);
+        let tender = own.and_then(|volume| self.bucket(&volume.id)).map(|bucket| bucket.tender);
+        tender
+            .filter(|tender| all().any(|node| node == tender) && want_of_room(tender) <= Some(1))
+            .or(Some(first))
     }
 
     /// The nodes whose word about their shards of `roll` did not hold.

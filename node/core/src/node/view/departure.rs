@@ -43,7 +43,7 @@ impl State {
     /// takes it over: what its node said of it then counts no longer. Should it come back, its node says all of it anew.
     pub fn give_up_records(&self, volume: &VolumeId) -> Vec<Body> {
         let Some((_, info)) = self.manifest().volume(volume) else { return Vec::new() };
-        let gone = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, ..info.clone() };
+        let gone = VolumeInfo { absent: GIVEN_UP, free: 0, site: None, bucket: None, ..info.clone() };
         let retired = Retired { what: Leaver::Volume(*volume), retired: true };
         let holds = |roll: &RollId| {
             let said = self.manifest().get(&Key::Holding(*roll, *volume, self.id())).map(|entry| &entry.body);

@@ -126,7 +126,8 @@ impl State {
         let expected =
             |id: &NodeId| !self.manifest().is_lost(id) && !self.manifest().is_retired(&Leaver::Node(*id));
         let members = self.manifest().members().iter().map(|(id, _)| *id);
-        members.filter(move |id| !self.is_near(id) && expected(id))
+        let replaced = self.replaced_bucket_nodes();
+        members.filter(move |id| !self.is_near(id) && expected(id) && !replaced.contains(id))
     }
 
     /// The members in these roles that have not said that they understand this version's format, and are not given up.

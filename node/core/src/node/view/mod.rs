@@ -1,6 +1,7 @@
 //! Queries on [`State`](super::State) that the shell or several duties need. They see its read-only accessors alone.
 
 pub(crate) mod brake;
+pub(crate) mod buckets;
 pub(crate) mod caretaker;
 pub(crate) mod consent;
 pub(crate) mod departure;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, VolumeId};
-use safelight_proto::record::{Grace, Leaver, Roll, VolumeInfo};
+use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
 use safelight_proto::vocabulary::{Media, Role, Site};
 
 use crate::node::facts::pool::Pool;
@@ -94,7 +94,12 @@ impl State {
     /// All about a volume but for its room, which every shard changes and which bears on plans alone.
     pub(crate) fn stand_of(&self, volume: &VolumeId) -> Option<(NodeId, VolumeInfo)> {
         let (host, info) = self.manifest().volume(volume)?;
-        Some((host, VolumeInfo { capacity: 0, free: 0, refuses: 0, waits: 0, ..info.clone() }))
+        let bucket = info.bucket.clone().map(|bucket| BucketInfo {
+            locked_until: 0,
+            usage: Default::default(),
+            ..bucket
+        });
+        Some((host, VolumeInfo { capacity: 0, free: 0, refuses: 0, waits: 0, bucket, ..info.clone() }))
     }
 
     /// All volumes whose shards count, with the room that they offer: none where they are leaving or away.
@@ -173,6 +178,7 @@ impl State {
     /// The display name of a drive: "studio's usb drive 3f2a".
     pub fn drive_name(&self, id: &VolumeId) -> String {
         match self.manifest().volume(id) {
+            Some((host, info)) if info.bucket.is_some() => format!("the bucket {}", self.name_of(&host)),
             Some((host, info)) => format!("{}'s {} drive {}", self.name_of(&host), info.media, id.short()),
             None => format!("drive {}", id.short()),
         }

@@ -76,6 +76,7 @@ pub(super) async fn volume(
         refuses,
         inbox: opening.as_ref().map_or(0, |_| inbox::taken_by(&engine.store, capacity, told)),
         waits,
+        bucket: None,
     };
     let me = engine.me;
     let body = Body::from(info.clone());

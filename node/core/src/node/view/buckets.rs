@@ -1,0 +1,69 @@
+//! Storage buckets. Each is the one volume of a vault that another member, its tender, runs.
+
+use std::collections::BTreeSet;
+
+use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::record::{BucketInfo, VolumeInfo};
+use safelight_proto::vocabulary::Role;
+
+use crate::event::Want;
+use crate::node::state::State;
+
+impl State {
+    /// What is said of `volume` if it is a bucket.
+    pub fn bucket(&self, volume: &VolumeId) -> Option<&BucketInfo> {
+        self.manifest().volume(volume)?.1.bucket.as_ref()
+    }
+
+    /// Every vault that runs a bucket or did so, with its own record of it.
+    fn bucket_nodes(&self) -> impl Iterator<Item = (NodeId, &VolumeInfo, &BucketInfo)> {
+        let claims = self.manifest().claimed_volumes();
+        let claims = claims.filter_map(|(node, info)| Some((node, info, info.bucket.as_ref()?)));
+        claims.filter(|(node, ..)| self.role_of(node) == Some(Role::Vault))
+    }
+
+    /// The nodes that ran a bucket which another has taken over. Nobody waits for them, and no list shows them.
+    pub fn replaced_bucket_nodes(&self) -> BTreeSet<NodeId> {
+        let replaced = self
+            .bucket_nodes()
+            .filter(|(node, info, _)| self.manifest().host_of(&info.volume) != Some(*node));
+        replaced.map(|(node, ..)| node).collect()
+    }
+
+    /// The nodes of buckets whose keys are on the computer `tender`.
+    pub fn tended_by(&self, tender: &NodeId) -> BTreeSet<NodeId> {
+        let tended =
+            self.bucket_nodes().filter(|(node, _, bucket)| bucket.tender == *tender && node != tender);
+        tended.map(|(node, ..)| node).collect()
+    }
+
+    /// The rolls that cannot be rebuilt from what `volume` has proven to hold.
+    pub fn rolls_lacking_on(&self, volume: &VolumeId) -> impl Iterator<Item = RollId> {
+        let manifest = self.manifest();
+        let is_there = move |roll: &RollId| {
+            manifest.believed(roll, volume) && manifest.has_enough_on(roll, |on| on == volume)
+        };
+        manifest.rolls().map(|(roll, _)| roll.roll).filter(move |roll| !self.is_dead(roll) && !is_there(roll))
+    }
+
+    /// The shards that this node's bucket keeps beyond the layout, so that it rebuilds `roll` alone. No layout names them, so
+    /// no other node relies on them to stay.
+    pub(crate) fn whole_copy(&self, roll: &RollId) -> Vec<Want> {
+        let is_whole = |volume: &&VolumeId| {
+            self.bucket(volume).is_some_and(|bucket| bucket.whole) && !self.is_leaving(volume)
+        };
+        let Some(&volume) = self.ledger().keys().find(is_whole) else { return Vec::new() };
+        let Some((layout, coding)) = self.manifest().laid_out(roll) else { return Vec::new() };
+        let is_laid_here = |index: &u8| layout.volumes.get(usize::from(*index)) == Some(&volume);
+        let (laid, mut others): (Vec<u8>, Vec<u8>) =
+            (0u8..).take(coding.shards.len()).partition(is_laid_here);
+        let held = self.manifest().holdings(roll).remove(&coding.coding).unwrap_or_default();
+        // What is here stays, since an upload is paid for. Next comes what can be had now.
+        others.sort_by_key(|index| {
+            let is_here = self.shards().get(&volume, &coding.shards[usize::from(*index)]).is_some();
+            (!is_here, !held.iter().any(|(on, indexes)| indexes.contains(index) && self.answers(on)))
+        });
+        others.truncate(usize::from(coding.k).saturating_sub(laid.len()));
+        others.into_iter().map(|index| Want { roll: *roll, coding: coding.coding, index, volume }).collect()
+    }
+}
