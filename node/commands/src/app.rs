@@ -3,6 +3,7 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
+use safelight_engine::tending::Tending;
 use safelight_library::Library;
 
 use crate::accounts::People;
@@ -13,6 +14,7 @@ use crate::web_server::WebServer;
 /// The library, and the state that concerns people. Dereferences to the library.
 pub struct App {
     pub library: Arc<Library>,
+    pub tending: Arc<Tending>,
     /// Decides and records which alerts are sent.
     pub notifier: Arc<Notifier>,
     /// Accounts and sessions of the dashboard.

@@ -15,9 +15,9 @@ use crate::action::Action;
 use crate::app::App;
 use crate::thin;
 use crate::{
-    archive, cards, config, doctor, eject, files, find, history, inbox, invite, landing, links, lockout,
-    lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire, rule,
-    shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch, working,
+    archive, bucket, cards, config, doctor, eject, files, find, history, inbox, invite, landing, links,
+    lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire,
+    rule, shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch, working,
 };
 
 /// The one list of commands.
@@ -103,6 +103,10 @@ commands! {
     VolumeEject(volume::VolumeEject),
     VolumeLost(volume::VolumeLost),
     VolumeRetire(volume::VolumeRetire),
+    BucketAdd(bucket::add::BucketAdd),
+    BucketSet(bucket::BucketSet),
+    BucketCheck(bucket::BucketCheck),
+    BucketList(bucket::BucketList),
     Retire(retire::Retire),
     Remove(remove::Remove),
     Moved(moved::Moved),

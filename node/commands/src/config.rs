@@ -213,6 +213,9 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     app.watches.bell.notify_one();
     if key == BRAKE {
         app.core.settle(Event::ReleaseBrake).await?;
+        for (node, _) in app.buckets() {
+            node.core.settle(Event::ReleaseBrake).await?;
+        }
     }
     get(app, Some(key)).await
 }

@@ -7,6 +7,7 @@ use safelight_net::is_local_network;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::overview::document::StatusDoc;
 use crate::overview::nodes::NodeDoc;
 
 /// `kit`.
@@ -72,6 +73,31 @@ pub const INSTRUCTIONS: [Block; 14] = [
     Block::Heading("Afterwards"),
     Block::Text("Delete phrase.txt, if you made it."),
 ];
+
+/// How to come back from the buckets, which stand above it with room for their keys.
+pub const BUCKET_INSTRUCTIONS: [Block; 4] = [
+    Block::Text(
+        "Keys that are only on the studio's computer are lost with it. Write down keys that\n\
+         may read, or how you sign in at the provider to make new ones. With the 24 words,\n\
+         a bucket's address and its keys you need no other computer to get back in. Choose\n\
+         “Recover a library”, or write key id and secret on two lines into keys.txt and run:",
+    ),
+    Block::Command(
+        "safelight recover --phrase-file phrase.txt --bucket ADDRESS --keys-file keys.txt \\\n    \
+         --name NAME --site PLACE --volume FOLDER --to FOLDER-FOR-THE-PHOTOS",
+    ),
+    Block::Text("After a theft, first delete the old keys at the provider. Then add to that command:"),
+    Block::Command("--stolen --as-of \"DAY AND TIME JUST BEFORE THE THEFT\""),
+];
+
+/// Lines to fill in by hand for each bucket. A kit never holds the keys that this computer uses.
+pub const BUCKET_BLANKS: [&str; 2] =
+    ["Key id: ______________________________________", "Secret: ______________________________________"];
+
+/// The computers of a library: its nodes without those of buckets.
+pub fn computers(status: &StatusDoc) -> Vec<NodeDoc> {
+    status.nodes.iter().filter(|node| status.bucket_of(node).is_none()).cloned().collect()
+}
 
 /// Marks an address that works only on its own network.
 pub const ONLY_LOCAL: &str = "(only in its own home or office)";

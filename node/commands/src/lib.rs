@@ -13,6 +13,7 @@ pub mod alerts;
 mod app;
 pub mod archive;
 pub mod board;
+pub mod bucket;
 pub mod cards;
 mod command;
 pub mod config;

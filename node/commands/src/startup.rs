@@ -8,6 +8,7 @@ use std::sync::Arc;
 use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_engine::startup::{End, Loaded, Running, StartError};
+use safelight_engine::tending::Tending;
 use safelight_library::{Library, workers};
 use safelight_net::Endpoint;
 use safelight_store::home::Home;
@@ -43,7 +44,10 @@ impl RunningApp {
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
-        let app = Arc::new(App { library, notifier, people, board: Default::default(), web: web.clone() });
+        let tending = Tending::start(&running.engine, home).await;
+        running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
+        let app =
+            Arc::new(App { library, tending, notifier, people, board: Default::default(), web: web.clone() });
         workers::spawn(&mut running.tasks, &app.library);
         running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
@@ -57,6 +61,7 @@ impl RunningApp {
     }
 
     pub async fn stop(self) {
+        self.app.tending.stop().await;
         // Else what was told in the last moment would be told again after the next start.
         self.running.stop(move || drop(self.app.notifier.keep_notes())).await;
     }

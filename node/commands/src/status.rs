@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Failure, Outcome, Reporter, Verdict};
+use safelight_common::{Advice, Failure, Outcome, Reporter, Step, Verdict, advice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
@@ -15,7 +15,7 @@ use crate::app::App;
 use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
-use crate::overview::{home, journal, library, warnings};
+use crate::overview::{buckets, home, journal, library, warnings};
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -68,6 +68,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.verdict = document.verdict.max(app.crashes.verdict());
     journal::tell(app, &mut document).await?;
     document.warnings.extend(app.crashes.warnings());
+    tell_of_buckets(app, &mut document).await?;
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
@@ -75,4 +76,18 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.phrase = phrase_quiz::state(&app.engine).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
     Ok(document)
+}
+
+async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
+    document.buckets = buckets::all(app).await?;
+    document.warnings.extend(document.buckets.iter().filter_map(buckets::BucketDoc::trouble));
+    for (node, _) in app.buckets() {
+        document.verdict = document.verdict.max(node.crashes.verdict());
+        document.warnings.extend(node.crashes.warnings());
+    }
+    for (address, why) in app.tending.failures() {
+        let again = Step::TakeBucket { address: address.clone() };
+        document.warnings.push(advice!("This computer cannot look after the bucket {address}: {why}. What is there stays there. Add it again: {}", again));
+    }
+    Ok(())
 }

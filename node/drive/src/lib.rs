@@ -13,7 +13,7 @@ mod groups;
 pub mod volumes;
 
 pub use crate::bao::pieces::pieces;
-pub use crate::bao::stream::{check_proof, stream_len, verify_stream};
+pub use crate::bao::stream::{MAX_PROOF_GROUPS, check_proof, stream_len, verify_stream};
 pub use crate::error::{DriveError, Unavailable};
 pub use crate::folder::condition::Reconciled;
 pub use crate::folder::durable::{LedgerRow, ShardDraft};

@@ -1,14 +1,17 @@
 //! The handle that the engine's workers, and the layers above, share.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use parking_lot::{Mutex, RwLock};
+use safelight_bucket::{Bucket, BucketError};
 use safelight_common::Gate;
 use safelight_core::seal::ReadingKey;
 use safelight_drive::volumes::Volumes;
 use safelight_net::NetHandle;
 use safelight_net::meter::Meter;
 use safelight_net::pace::Pace;
-use safelight_proto::id::{LibraryId, NodeId};
+use safelight_proto::id::{LibraryId, NodeId, VolumeId};
 use safelight_proto::record::Way;
 use safelight_proto::vocabulary::Site;
 use safelight_store::Store;
@@ -47,14 +50,76 @@ pub struct Engine {
     pub names: Names,
     /// Bytes sent to each peer.
     pub meter: Meter,
-    /// Rate limits for shards.
-    pub pace: Pace,
+    /// Rate limits for shards, which all nodes of this process share.
+    pub pace: Arc<Pace>,
     /// The hours in which shards may move.
     pub gate: Gate,
     pub scrubs: Scrubs,
     /// Background tasks that a bug has ended.
     pub crashes: Crashes,
     pub(crate) alert_channels: AlertChannels,
+    /// Set on the node of a bucket.
+    pub(crate) tended: Option<Arc<Tended>>,
+    /// The nodes of the buckets that this one tends.
+    pub(crate) bucket_nodes: RwLock<BTreeMap<NodeId, Arc<Engine>>>,
+}
+
+/// What the node of a bucket has in place of drives.
+pub struct Tended {
+    pub bucket: Arc<Bucket>,
+    pub volume: VolumeId,
+    pub(crate) tender: Arc<Engine>,
+    /// Why the bucket could not be read at the last look.
+    pub(crate) read_problem: Mutex<Option<BucketError>>,
+    /// Asks for a survey, after a read has failed.
+    pub(crate) suspicion: tokio::sync::Notify,
+    pub(crate) surveying: tokio::sync::Mutex<()>,
+    pub(crate) archiving: tokio::sync::Mutex<()>,
+}
+
+impl Tended {
+    pub(crate) fn new(bucket: Bucket, tender: Arc<Engine>) -> Self {
+        let (read_problem, suspicion, surveying, archiving) = Default::default();
+        Self {
+            volume: bucket.marker().volume,
+            bucket: Arc::new(bucket),
+            tender,
+            read_problem,
+            suspicion,
+            surveying,
+            archiving,
+        }
+    }
+
+    pub fn read_problem(&self) -> Option<BucketError> {
+        self.read_problem.lock().clone()
+    }
+
+    pub fn problem(&self) -> Option<BucketError> {
+        self.read_problem().or_else(|| self.bucket.write_problem())
+    }
+}
+
+impl Engine {
+    /// The buckets that this node tends, each with its own node.
+    pub fn buckets(&self) -> Vec<(Arc<Self>, Arc<Tended>)> {
+        self.bucket_nodes
+            .read()
+            .values()
+            .filter_map(|node| Some((Arc::clone(node), node.tended.clone()?)))
+            .collect()
+    }
+
+    /// The node of this computer: this one, or its tender.
+    pub(crate) fn computer(&self) -> &Self {
+        self.tended.as_ref().map_or(self, |tended| &tended.tender)
+    }
+
+    /// The engine of `node` if it is this one's tender, or a bucket's node in this process. Shards reach it without the network.
+    pub(crate) fn in_process(&self, node: &NodeId) -> Option<Arc<Self>> {
+        let tender = self.tended.as_ref().map(|tended| &tended.tender).filter(|tender| tender.me == *node);
+        tender.cloned().or_else(|| self.computer().bucket_nodes.read().get(node).cloned())
+    }
 }
 
 /// Returns the alert channels of this node and what it sent on them, for its node record.

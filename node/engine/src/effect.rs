@@ -93,6 +93,10 @@ impl EffectRunner {
     }
 
     fn unlink(&self, volume: VolumeId, hash: Hash) {
+        if let Some(tended) = &self.engine.tended {
+            tended.bucket.release(hash);
+            return self.forget(volume, hash);
+        }
         let Some(open) = self.engine.volumes.get(&volume) else { return };
         // At once, before an effect that comes later may bring the same shard back.
         open.release(hash);
@@ -102,6 +106,20 @@ impl EffectRunner {
                 Err(error) => {
                     tracing::warn!(%hash, "a shard that is no longer needed could not be removed: {error}");
                 }
+            }
+        });
+    }
+
+    fn forget(&self, volume: VolumeId, hash: Hash) {
+        let (tended, open) = (self.engine.tended.clone(), self.engine.volumes.get(&volume));
+        self.runtime.spawn(async move {
+            let forgotten = match (tended, open) {
+                (Some(tended), _) => tended.bucket.forget(hash).await.map_err(|error| error.to_string()),
+                (_, Some(open)) => open.forget(hash).await.map_err(|error| error.to_string()),
+                _ => Ok(()),
+            };
+            if let Err(error) = forgotten {
+                tracing::warn!(%hash, "parts of a shard that is no longer wanted could not be removed: {error}");
             }
         });
     }
@@ -170,14 +188,7 @@ impl Perform for EffectRunner {
                 of = mass.of_files,
                 "too much is to go at once: the brake holds, this node gives up nothing until its owner says so"
             ),
-            Effect::Forget(volume, hash) => {
-                let Some(open) = engine.volumes.get(&volume) else { return };
-                self.runtime.spawn(async move {
-                    if let Err(error) = open.forget(hash).await {
-                        tracing::warn!(%hash, "parts of a shard that is no longer wanted could not be removed: {error}");
-                    }
-                });
-            }
+            Effect::Forget(volume, hash) => self.forget(volume, hash),
             Effect::Unlink(volume, hash) => self.unlink(volume, hash),
         }
     }

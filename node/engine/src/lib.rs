@@ -2,10 +2,11 @@
 //!
 //! [`provision`] creates a node and [`startup`] starts it. [`driver`] is the event loop that owns the core; its effects
 //! become shard transfers and jobs for the [`workers`]. Upper layers hold an [`Engine`], write shards through [`writer`]
-//! and read them through [`fetch`].
+//! and read them through [`fetch`]. [`tending`] runs one more engine for each bucket.
 
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
+pub mod archive;
 mod context;
 pub mod driver;
 mod effect;
@@ -21,8 +22,9 @@ pub mod scrubs;
 pub mod settings;
 pub mod startup;
 pub mod tasks;
+pub mod tending;
 mod transfer;
 pub mod workers;
 pub mod writer;
 
-pub use crate::context::Engine;
+pub use crate::context::{Engine, Tended};

@@ -42,7 +42,9 @@ pub fn resolve_nodes(node: &safelight_core::node::Node, what: &LostSubject) -> R
 
 /// Every node that a person may mean: those of that name, else all whose id begins so.
 pub fn nodes_named(node: &safelight_core::node::Node, text: &str) -> Vec<NodeId> {
-    named_among(node, text, &node.manifest().members().iter().map(|(id, _)| *id).collect())
+    let members: BTreeSet<NodeId> = node.manifest().members().iter().map(|(id, _)| *id).collect();
+    let shown = named_among(node, text, &(&members - &node.replaced_bucket_nodes()));
+    if shown.is_empty() { named_among(node, text, &members) } else { shown }
 }
 
 /// Returns those of `nodes` that `text` names, by name or id prefix.

@@ -13,7 +13,6 @@ use safelight_core::node::{Identity, Node};
 use safelight_core::seal::ReadingKey;
 use safelight_drive::volumes::Volumes;
 use safelight_net::meter::Meter;
-use safelight_net::pace::Pace;
 use safelight_net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent, ReplyHandle};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::message::{JoinRequest, Request, Response};
@@ -23,7 +22,7 @@ use safelight_store::{Store, StoreError};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 
-use crate::context::{AlertChannels, Engine};
+use crate::context::{AlertChannels, Engine, Tended};
 use crate::driver::{self, Driver};
 use crate::effect::{EffectRunner, Tokens, Waiting};
 use crate::hints::Hints;
@@ -115,11 +114,13 @@ impl Running {
             catalogs: loaded.catalogs.clone(),
             names: std::mem::take(&mut loaded.names),
             meter: Meter::default(),
-            pace: Pace::default(),
+            pace: loaded.tended.as_ref().map(|tended| Arc::clone(&tended.tender.pace)).unwrap_or_default(),
             gate: Gate::default(),
             scrubs: Scrubs::default(),
             crashes: Crashes::default(),
             alert_channels,
+            tended: loaded.tended.take(),
+            bucket_nodes: Default::default(),
         });
         let tokens = Arc::new(Tokens::default());
         let volumes = loaded.volumes.clone();
@@ -184,7 +185,8 @@ async fn in_time(part: &str, ending: impl Future<Output = ()>) {
 pub struct Loaded {
     pub identity: safelight_store::Identity,
     dir: PathBuf,
-    store: Arc<Store>,
+    pub(crate) store: Arc<Store>,
+    pub(crate) tended: Option<Arc<Tended>>,
     notice: Option<String>,
     catalogs: Catalogs,
     names: Names,
@@ -222,7 +224,7 @@ impl Loaded {
         let (mut node, first) = Node::new(who, store.records()?, store.invites()?, catalogs.all()?, seed);
         node.remember(store.memory()?);
         let (names, volumes) = (Names::new(store.sizes()?), store.volumes()?);
-        Ok(Self { identity, dir, store, notice, catalogs, names, volumes, node, first })
+        Ok(Self { identity, dir, store, tended: None, notice, catalogs, names, volumes, node, first })
     }
 }
 
@@ -277,7 +279,7 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
                 }
             }
             NetEvent::Stream { from, stream } => {
-                drop(tokio::spawn(transfer::serve(Arc::clone(&engine), from, stream)))
+                drop(tokio::spawn(transfer::serve(Arc::clone(&engine), from, stream.with_progress_timeout())))
             }
             NetEvent::AddressesChanged => {
                 let _ = housekeeping::publish_node_record(&engine).await;
@@ -294,6 +296,12 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
 }
 
 async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: Request, reply: ReplyHandle) {
+    if let (Some(tended), Request::Prove { hash, groups, .. }) = (&engine.tended, &request) {
+        if let Some(answer) = transfer::bucket::prove(&engine, tended, *hash, groups).await {
+            reply.send(answer.encode().into());
+        }
+        return;
+    }
     match errands::answer(&engine, &request).await {
         Some(answer) => reply.send(Response::encode(answer).into()),
         None => {

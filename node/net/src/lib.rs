@@ -43,6 +43,7 @@ mod silence;
 mod task;
 #[cfg(test)]
 mod tests;
+pub mod tls;
 mod transport;
 
 use tokio::sync::mpsc;

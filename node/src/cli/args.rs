@@ -11,10 +11,11 @@ use safelight_common::Failure;
 
 use super::output::Shown;
 use super::{
-    config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite, invite_answer,
-    join, kit, landing, links, lost, manual, naming, nodes, notify, open, people, phrase_check, plan,
-    previews, recover, rekey, remove, restore, retire, rule, run, salvage, service, setup, shoot, shoots,
-    status, support_bundle, takeover, thin, trash, tray, values, verify, volume, volumes, watch, working,
+    bucket, config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite,
+    invite_answer, join, kit, landing, links, lost, manual, naming, nodes, notify, open, people,
+    phrase_check, plan, previews, recover, rekey, remove, restore, retire, rule, run, salvage, service,
+    setup, shoot, shoots, status, support_bundle, takeover, thin, trash, tray, values, verify, volume,
+    volumes, watch, working,
 };
 
 /// Keeps a photographer's work safe: every shoot survives the loss of any single place, and you can prove it.
@@ -152,6 +153,9 @@ pub enum Verb {
     /// Add a drive to this computer, unplug one, or let one go
     #[command(subcommand, visible_alias = "drive")]
     Volume(volume::VolumeVerb),
+    /// Use a storage bucket at a cloud provider as a place
+    #[command(subcommand)]
+    Bucket(bucket::BucketVerb),
     /// Let a computer leave: its drives are emptied first
     Retire(retire::NodeArg),
     /// Shut out a stolen computer, for good
@@ -239,6 +243,7 @@ impl Verb {
             Self::Inbox(args) => args.inbox(global),
             Self::Undelete(args) => trash::undelete(args, global),
             Self::Lost(args) => lost::lost(args, global),
+            Self::Bucket(verb) => bucket::bucket(verb, global),
             Self::Volume(verb) => volume::volume(verb, global),
             Self::Retire(args) => retire::retire(args, global),
             Self::Remove(args) => remove::remove(args, global),

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use reqwest::blocking::{self, Response};
-use safelight_commands::alerts::send::tls;
 use safelight_commands::{Command, Request};
 use safelight_common::{Failure, NodeError, Outcome, Report};
+use safelight_net::tls;
 use safelight_platform::secrets::SecretBytes;
 use safelight_store::home::{Home, start_it};
 use safelight_web::api::server::HEARTBEAT;

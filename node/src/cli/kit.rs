@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
-use safelight_commands::kit::{self, Block, INSTRUCTIONS, KitDoc, ONLY_LOCAL, WARNING};
+use safelight_commands::kit::{
+    self, BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, KitDoc, ONLY_LOCAL, WARNING,
+};
+use safelight_commands::overview::buckets::BucketDoc;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::status::Status;
@@ -53,7 +56,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         ))
         .next("take the phrase that was written down when this library was created; for the other one, name its folder with --home"));
     }
-    let text = written(&phrase, &library, &known.map(|known| known.nodes).unwrap_or_default());
+    let text = written(&phrase, &known.unwrap_or_else(|| Known::of(library.clone())));
     let Some(out) = args.out else {
         return Ok(Shown::done(KitDoc { library, text: Some(text.to_string()), out: None }, page));
     };
@@ -76,6 +79,13 @@ struct Known {
     library: String,
     /// The nodes of the library, where its own node runs.
     nodes: Vec<NodeDoc>,
+    buckets: Vec<BucketDoc>,
+}
+
+impl Known {
+    fn of(library: String) -> Self {
+        Self { library, nodes: Vec::new(), buckets: Vec::new() }
+    }
 }
 
 /// What the home in `dir` tells; nothing where there is none. The page is worth having without addresses, so a node that does
@@ -85,13 +95,15 @@ fn known(dir: &Path, timeout: Duration) -> Option<Known> {
     let asked = Client::find(dir, timeout)
         .and_then(|client| read::<StatusDoc>(client.perform(Status { shoot: None }.into(), |_| ())?));
     match asked {
-        Ok(status) => Some(Known { library: status.library, nodes: status.nodes }),
+        Ok(status) => {
+            Some(Known { nodes: kit::computers(&status), library: status.library, buckets: status.buckets })
+        }
         Err(failure) => {
             tracing::info!(%failure, "the page has no addresses");
             // Nobody else may use the database meanwhile.
             let _lock = home.lock().ok()?;
             let library = Store::open(&home.database()).and_then(|store| store.library()).ok()?;
-            Some(Known { library: library.to_string(), nodes: Vec::new() })
+            Some(Known::of(library.to_string()))
         }
     }
 }
@@ -100,12 +112,12 @@ fn short(library: &str) -> &str {
     library.get(..8).unwrap_or(library)
 }
 
-fn written(phrase: &PhraseText, library: &str, nodes: &[NodeDoc]) -> Zeroizing<String> {
+fn written(phrase: &PhraseText, Known { library, nodes, buckets }: &Known) -> Zeroizing<String> {
     let words = phrase::page(phrase);
     let words = words.as_str();
     let for_a_phone = Zeroizing::new(qr::on_paper(phrase.as_str()).unwrap_or_default());
     let for_a_phone = for_a_phone.as_str();
-    let nodes = addresses(nodes);
+    let nodes = addresses(nodes) + &about_buckets(buckets);
     // Room for all of it, so that no copy stays behind. Then there is nothing that could fail.
     let mut page =
         Zeroizing::new(String::with_capacity(PAGE + words.len() + for_a_phone.len() + nodes.len()));
@@ -130,14 +142,29 @@ YOUR COMPUTERS when this page was made
 
 {nodes}"
     );
-    for block in INSTRUCTIONS {
-        let _ = match block {
-            Block::Heading(text) => writeln!(page, "\n{}", text.to_uppercase()),
-            Block::Text(text) => writeln!(page, "\n{text}"),
-            Block::Command(text) => writeln!(page, "\n   {}", text.replace('\n', "\n   ")),
-        };
-    }
+    page.extend(INSTRUCTIONS.map(as_text));
     page
+}
+
+fn as_text(block: Block) -> String {
+    match block {
+        Block::Heading(text) => format!("\n{}\n", text.to_uppercase()),
+        Block::Text(text) => format!("\n{text}\n"),
+        Block::Command(text) => format!("\n   {}\n", text.replace('\n', "\n   ")),
+    }
+}
+
+fn about_buckets(buckets: &[BucketDoc]) -> String {
+    let one = |bucket: &BucketDoc| {
+        format!(
+            "\n   {}\n   {}\n\n   {}\n",
+            plain(&bucket.address),
+            bucket.about_alone(),
+            BUCKET_BLANKS.join("\n\n   ")
+        )
+    };
+    let all: String = buckets.iter().map(one).chain(BUCKET_INSTRUCTIONS.map(as_text)).collect();
+    if buckets.is_empty() { String::new() } else { format!("\nYOUR BUCKETS when this page was made\n{all}") }
 }
 
 fn addresses(nodes: &[NodeDoc]) -> String {
@@ -202,7 +229,7 @@ mod tests {
             way: None,
             version: None,
         };
-        let page = written(&phrase(), "1122", &[node]);
+        let page = written(&phrase(), &Known { nodes: vec![node], ..Known::of("1122".into()) });
         let page = page.as_str();
         for needed in [
             "Library 1122",
@@ -222,7 +249,7 @@ mod tests {
 
     #[test]
     fn without_a_node_there_is_room_for_a_pen() {
-        assert!(written(&phrase(), "1122", &[]).contains("____"));
+        assert!(written(&phrase(), &Known::of("1122".into())).contains("____"));
         assert!(known(Path::new("/nowhere/at/all"), Duration::ZERO).is_none());
     }
 }

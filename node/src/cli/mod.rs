@@ -5,6 +5,7 @@
 //! none, `question` asks people, `output`, `table` and `progress` show things.
 
 mod args;
+mod bucket;
 mod client;
 mod complete;
 mod config;

@@ -5,13 +5,15 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
 use safelight_commands::phrase::parse_phrase;
-use safelight_commands::recover::{RecoverDoc, Recovery, recover as bring_back};
+use safelight_commands::recover::{FromBucket, RecoverDoc, Recovery, recover as bring_back};
 use safelight_common::units::moment;
 use safelight_common::{Failure, Outcome};
 use safelight_core::shown::last_word;
+use safelight_library::listing::as_of::AsOf;
 use safelight_library::naming::template::Template;
 
 use super::args::GlobalArgs;
+use super::bucket::AccessArgs;
 use super::here::{attend, block_on};
 use super::new_node::NewNodeArgs;
 use super::nodes::nodes_table;
@@ -42,6 +44,14 @@ pub struct RecoverArgs {
     /// The name or address of a surviving computer; may be given several times. Without it, computers near by are asked
     #[arg(long = "peer", value_name = "HOST[:PORT]", value_parser = values::peer)]
     peers: Vec<String>,
+    /// A bucket of the library, for when no computer is left. This computer takes it over
+    #[arg(long = "bucket", value_name = "https://HOST/BUCKET")]
+    address: Option<String>,
+    #[command(flatten)]
+    access: AccessArgs,
+    /// Ignore what was written into the bucket after this time, such as a theft: "2026-11-21 14:30" or "2d ago"
+    #[arg(long, value_name = "TIME", requires = "address")]
+    as_of: Option<AsOf>,
     /// The new node.
     #[command(flatten)]
     node: NewNodeArgs,
@@ -57,7 +67,8 @@ pub struct RecoverArgs {
 }
 
 pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let RecoverArgs { phrase_file, mut peers, node, to, name_template, stolen } = args;
+    let RecoverArgs { phrase_file, mut peers, address, access, as_of, node, to, name_template, stolen } =
+        args;
     if phrase_file.is_none() && !global.asks() {
         return Err(Failure::usage("this needs the recovery phrase; nothing was made")
             .next("safelight recover --phrase-file FILE --peer HOST"));
@@ -70,14 +81,19 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         }
     };
     let phrase = parse_phrase(&phrase)?;
-    if peers.is_empty() && global.asks() {
+    let bucket = address
+        .map(|address| access.read(&address, global))
+        .transpose()?
+        .map(|access| FromBucket { access, as_of });
+    if bucket.is_none() && peers.is_empty() && global.asks() {
         let address = |typed: &str| if typed.is_empty() { Ok(None) } else { values::peer(typed).map(Some) };
         let question = "What is the name or address of a computer that survived? It is on your recovery kit. \
                         If one is in this home or office, press Enter:";
         peers.extend(ask_for(question, None, address)?);
     }
     let plan = node.plan(global)?;
-    let recovery = Recovery { home: global.home()?, plan, peers, to: to.clone(), name_template, stolen };
+    let recovery =
+        Recovery { home: global.home()?, plan, peers, bucket, to: to.clone(), name_template, stolen };
     let outcome = attend(global.timeout, |reporter| {
         block_on(async {
             let recovered = bring_back(recovery, &phrase, reporter).await?;

@@ -74,6 +74,12 @@ impl Catalogs {
         Ok(durable::replace(&self.path(hash), blob)?)
     }
 
+    /// Links all blobs into `other`, where the file system can. The node of `other` fetches the rest.
+    pub fn share_with(&self, other: &Self) -> io::Result<()> {
+        self.all()?.iter().for_each(|hash| drop(std::fs::hard_link(self.path(hash), other.path(hash))));
+        Ok(())
+    }
+
     /// Removes a blob, durably. One that is not here is no error.
     pub fn remove(&self, hash: &Hash) -> io::Result<()> {
         match file::remove(self.path(hash)) {

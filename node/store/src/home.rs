@@ -43,6 +43,9 @@ const GATHERED: &str = "gathered";
 /// The catalog blobs of every roll.
 const CATALOGS: &str = "catalogs";
 
+/// A home for the node of each bucket that this computer tends.
+const BUCKETS: &str = "buckets";
+
 /// What a home that was begun and never finished may hold.
 const LEFTOVERS: [&str; 5] = [API, LOCK, CACHE, CATALOGS, place::FOLDER];
 
@@ -247,6 +250,11 @@ impl Home {
     /// The folder of catalog blobs.
     pub fn catalogs(&self) -> PathBuf {
         self.dir.join(CATALOGS)
+    }
+
+    /// The folder with the homes of the buckets' nodes.
+    pub fn buckets(&self) -> PathBuf {
+        self.dir.join(BUCKETS)
     }
 
     /// Whether no node lives here yet; an error when something else does.

@@ -25,6 +25,8 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | Retire => ("See your places", "/places"),
         Volumes | RetireVolume | EjectVolume | LostVolume { .. } => ("See your drives", "/places"),
         AddVolume | PlanAdd => ("Add a drive", "/places#drive"),
+        Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
+        AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
         Doctor => ("Check the connections", "/places#connections"),
         Invite | InviteStudio => ("Add a place", "/places/add"),
         AnswerInvite => ("Answer it", "/places/add"),

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
-use safelight_common::{PhraseText, RawPath};
+use safelight_bucket::access::{Access, Keys};
+use safelight_common::{Failure, PhraseText, RawPath};
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
@@ -89,6 +90,15 @@ impl Fields {
         let options =
             ["media", "capacity"].into_iter().filter_map(|key| Some(format!(",{key}={}", self.text(key)?)));
         options.collect()
+    }
+
+    pub fn bucket_keys(&self) -> Result<Keys, Refusal> {
+        Keys::new(self.exact("key_id"), self.exact("secret_key")).map_err(|error| wrong("keys", error))
+    }
+
+    pub fn bucket_access(&self) -> Result<Access, Refusal> {
+        let address = self.exact("bucket").parse().map_err(Failure::from)?;
+        Ok(Access { address, keys: self.bucket_keys()?, region: self.text("region"), certificate: None })
     }
 
     /// A link to the same page with one field changed.

@@ -117,3 +117,17 @@ pub fn drive_options(typed: &Fields) -> Markup {
         }
     }
 }
+
+/// The keys of a bucket; read by [`Fields::bucket_keys`]. They are never filled in again.
+pub fn bucket_keys(is_optional: bool) -> Markup {
+    html! {
+        (Input { is_optional, ..input("Key id", "key_id") })
+        (Input { is_optional, ..input("Secret key", "secret_key").kind("password") })
+    }
+}
+
+/// The address and keys of a bucket; read by [`Fields::bucket_access`].
+pub fn bucket_access(typed: &Fields, is_optional: bool) -> Markup {
+    let hint = "The provider's S3 endpoint, a slash and the bucket's name, such as s3.eu-central-003.backblazeb2.com/my-photos";
+    html! { (Input { is_optional, ..input("Address of the bucket", "bucket").typed(typed).hint(hint) }) (bucket_keys(is_optional)) }
+}

@@ -166,7 +166,7 @@ fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
         refuses: b.refuses,
         inbox: b.inbox,
         waits: b.waits,
-        bucket: b.bucket.as_ref().map(super::bucket::to_schema),
+        bucket: b.bucket.as_ref().map(bucket::to_schema),
     }
 }
 
@@ -187,7 +187,7 @@ fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
         refuses: b.refuses,
         inbox: b.inbox,
         waits: b.waits,
-        bucket: b.bucket.map(super::bucket::from_schema).transpose()?,
+        bucket: b.bucket.map(bucket::from_schema).transpose()?,
     })
 }
 

@@ -16,6 +16,7 @@ use super::cards::Card;
 use super::event::{EventId, Kind, Marker};
 use super::message::Line;
 use super::pace::Pace;
+use crate::overview::buckets::BucketDoc;
 use crate::overview::document::{SilentKind, StatusDoc};
 use crate::overview::nodes::NodeState;
 use crate::overview::volumes::{VolumeDoc, VolumeState};
@@ -45,7 +46,9 @@ impl Picture<'_> {
         let mut all = self.silent_places();
         let drives = self.status.volumes.iter().filter(|drive| self.is_ours(drive));
         for drive in drives {
-            let failing = self.failing.contains(&drive.id) || self.is_missed(drive, pace);
+            let failing = self.failing.contains(&drive.id)
+                || self.is_missed(drive, pace)
+                || self.bucket(drive).is_some_and(|bucket| bucket.needs_owner || bucket.lock_overdue);
             let kinds = [
                 (Kind::DriveFailing, failing),
                 (Kind::DriveFull, drive.state == VolumeState::Full),
@@ -73,7 +76,14 @@ impl Picture<'_> {
 
     fn is_ours(&self, drive: &VolumeDoc) -> bool {
         let counts = !matches!(drive.state, VolumeState::Lost | VolumeState::Leaving | VolumeState::Retired);
-        counts && (self.is_studio || drive.node == self.me)
+        counts
+            && (self.is_studio
+                || drive.node == self.me
+                || self.bucket(drive).is_some_and(|bucket| bucket.tended_here))
+    }
+
+    fn bucket(&self, drive: &VolumeDoc) -> Option<&BucketDoc> {
+        self.status.buckets.iter().find(|bucket| bucket.volume == drive.id)
     }
 
     /// Whether a drive was not found for as long as a place may be silent. One that is made to travel may be away for months.
@@ -186,6 +196,9 @@ impl Picture<'_> {
                 format!("Drive {id} does not belong to the library any more. {}", self.photos()),
             );
         };
+        if let Some(bucket) = self.bucket(drive) {
+            return (id, format!("{} {}", of_bucket(bucket, due), self.photos()));
+        }
         let name = format!("{} drive {id} at {}", plain(&drive.media), plain(&drive.site));
         let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
         let text = match (due.id.kind, due.phase == Phase::Over) {
@@ -278,6 +291,22 @@ impl Picture<'_> {
             Verdict::AtRisk if unreadable => "No photo is lost, but some cannot be read right now.",
             Verdict::AtRisk => "No photo is lost, but some are less protected than you want.",
             Verdict::Lost => "Some photos are on no known drive.",
+        }
+    }
+}
+
+fn of_bucket(bucket: &BucketDoc, due: &Due) -> String {
+    let name = plain(&bucket.name);
+    match (due.id.kind, due.phase, bucket.trouble()) {
+        (Kind::DriveFull, Phase::Over, _) => format!("The bucket {name} has room again."),
+        (Kind::DriveFull, ..) => format!(
+            "The bucket {name} has reached its capacity; `{}` allows more.",
+            Step::GrowBucket { bucket: name.clone() }
+        ),
+        (_, Phase::Over, _) => format!("The bucket {name} works again."),
+        (.., Some(trouble)) => sentence(&trouble),
+        (.., None) => {
+            format!("The bucket {name} cannot show some of its photos; `{}` says more.", Step::CheckBucket)
         }
     }
 }

@@ -11,8 +11,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use zeroize::Zeroizing;
 
-use super::send::tls;
-
 /// Most ways of one node.
 pub(crate) const MAX_WAYS: usize = safelight_proto::limit::WAYS;
 /// Longest text of a setting or secret, in bytes; a certificate may be longer.
@@ -152,7 +150,7 @@ impl How {
     pub fn check(&self) -> Result<(), String> {
         if let Some(certificate) = self.certificate() {
             let fits = certificate.len() <= MAX_CERTIFICATE;
-            let read = tls::certificates(certificate).is_ok_and(|found| !found.is_empty());
+            let read = safelight_net::tls::certificates(certificate).is_ok_and(|found| !found.is_empty());
             (fits && read).then_some(()).ok_or("the certificate is no PEM file of certificates")?;
         }
         match self {

@@ -10,17 +10,19 @@ use std::time::Duration;
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Reporter, Step, wall_millis};
+use safelight_common::{Failure, Reporter, Step, blocking, wall_millis};
 use safelight_engine::provision::folders::{Reusable, check};
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::{MemberDoc, key, node_id};
 use safelight_net::{Channel, NetEvent, NetHandle};
+use safelight_proto::id::LibraryId;
 use safelight_proto::invite::{Invite, ShortCode};
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
 use safelight_proto::record::{Body, Hlc, Record, Seeding};
 use safelight_proto::vocabulary::{Role, Site};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use tokio::runtime::Handle;
 use tokio::sync::mpsc::Receiver;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -164,17 +166,51 @@ impl Joining {
     }
 
     async fn call(&self, comparison: Comparison, reporter: &Reporter) -> Result<JoinReply, Failure> {
-        let request = JoinRequest {
-            library: self.invite.library,
-            proof: Proof::Invite(self.invite.secret),
-            site: self.plan.site.clone(),
-            name: self.plan.name.clone(),
-            comparison,
-            records: Vec::new(),
-        };
-        converse(&self.net, &usable(&self.invite.addresses)?, Some(self.invite.inviter), &request, reporter)
-            .await
+        call(&self.net, &self.invite, &self.plan, comparison, reporter).await
     }
+}
+
+/// Has the vault with the key `secret` let into `library`, and returns the records that prove it. Nothing is used
+/// up if `code` invites a studio, or into another library.
+pub(crate) async fn admit_vault(
+    library: LibraryId,
+    secret: [u8; 32],
+    plan: &NodePlan,
+    code: &str,
+    reporter: &Reporter,
+) -> Result<Option<Vec<Record>>, Failure> {
+    let (code, plan, reporter) = (Code::read(code)?, plan.clone(), reporter.clone());
+    // The compiler cannot show that the async closures of joining are `Send`, so they stay on one thread.
+    blocking(move || Handle::current().block_on(redeem(library, secret, &plan, code, &reporter))).await
+}
+
+async fn redeem(
+    library: LibraryId,
+    secret: [u8; 32],
+    plan: &NodePlan,
+    code: Code,
+    reporter: &Reporter,
+) -> Result<Option<Vec<Record>>, Failure> {
+    let (net, _events) = network(secret, UNKNOWN_LIBRARY, false).await?;
+    let invite = code.open(&net, reporter).await?;
+    if invite.role != Role::Vault || invite.library != library {
+        return Ok(None);
+    }
+    let reply = call(&net, &invite, plan, Comparison::Equal, reporter).await;
+    net.shutdown().await;
+    Ok(Some(welcomed(invite.library, reply?)?.0))
+}
+
+async fn call(
+    net: &NetHandle,
+    invite: &Invite,
+    plan: &NodePlan,
+    comparison: Comparison,
+    reporter: &Reporter,
+) -> Result<JoinReply, Failure> {
+    let (proof, site, name) = (Proof::Invite(invite.secret), plan.site.clone(), plan.name.clone());
+    let request = JoinRequest { library: invite.library, proof, site, name, comparison, records: Vec::new() };
+    converse(net, &usable(&invite.addresses)?, Some(invite.inviter), &request, reporter).await
 }
 
 /// Keeps the connection to the inviter in use while a person here compares the short code.

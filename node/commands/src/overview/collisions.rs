@@ -1,11 +1,13 @@
 //! What looks like several drives or sites and counts as one, in sentences.
 
 use safelight_common::{Advice, Step, advice};
+use safelight_core::node::Node;
 use safelight_core::place::{Collision, Topology};
 use safelight_proto::id::VolumeId;
+use safelight_proto::vocabulary::Site;
 
 /// What `status` says of it.
-pub fn sentence(topology: &Topology, collision: &Collision) -> Advice {
+pub fn sentence(node: &Node, topology: &Topology, collision: &Collision) -> Advice {
     match collision {
         Collision::Drive(volumes) => {
             Step::Volumes.after(format!("{} are on one drive, and count as one", names(topology, volumes)))
@@ -18,7 +20,14 @@ pub fn sentence(topology: &Topology, collision: &Collision) -> Advice {
         ),
         Collision::Host(sites) => {
             let names: Vec<&str> = sites.iter().map(|site| site.name()).collect();
-            Step::Nodes.after(format!("{} are on one computer, and count as one place", names.join(" and ")))
+            let is_bucket = |site: &Site| {
+                topology
+                    .volumes()
+                    .iter()
+                    .any(|volume| volume.site == *site && node.bucket(&volume.id).is_some())
+            };
+            let shared = if sites.iter().all(is_bucket) { "at one provider" } else { "on one computer" };
+            Step::Nodes.after(format!("{} are {shared}, and count as one place", names.join(" and ")))
         }
     }
 }

@@ -32,6 +32,11 @@ fn held_back(node: &Node) -> Option<Advice> {
 fn elsewhere(node: &Node) -> impl Iterator<Item = Advice> {
     let others = node.manifest().each_volume().filter(|(host, info)| *host != node.id() && info.waits > 0);
     others.map(|(host, info)| {
+        if let Some(bucket) = &info.bucket {
+            let step = if bucket.tender == node.id() { Step::ReleaseBrake } else { Step::ReleaseBrake.there() };
+            let (name, waits, tender) = (node.name_of(&host), bytes(info.waits), node.name_of(&bucket.tender));
+            return advice!("The bucket {name} still keeps {waits} that were deleted or are not needed there. To let them go, on {tender}: {}", step);
+        }
         advice!("{} still keeps {} that were deleted or are not needed there any more. They go when its owner says, \
              on that computer: {}", node.name_of(&host), bytes(info.waits), Step::ReleaseBrake.there())
     })

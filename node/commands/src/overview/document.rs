@@ -11,6 +11,7 @@ use safelight_library::shoots::ShootDoc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::buckets::BucketDoc;
 use super::links::LinkDoc;
 use super::nodes::NodeDoc;
 use super::volumes::VolumeDoc;
@@ -33,6 +34,9 @@ pub struct StatusDoc {
     pub nodes: Vec<NodeDoc>,
     /// The volumes.
     pub volumes: Vec<VolumeDoc>,
+    /// The storage buckets among them.
+    #[serde(default)]
+    pub buckets: Vec<BucketDoc>,
     /// What moves now.
     pub transfers: Vec<TransferDoc>,
     /// What care has to do, on its way or not: what goes where, and why.
@@ -72,6 +76,13 @@ pub struct StatusDoc {
     /// Folders in which many photos were damaged, and from which nothing is taken in until people decide.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub damaged_folders: Vec<Alarm>,
+}
+
+impl StatusDoc {
+    /// The bucket that `node` stands for, if it is no computer.
+    pub fn bucket_of(&self, node: &NodeDoc) -> Option<&BucketDoc> {
+        self.buckets.iter().find(|bucket| bucket.node == node.id)
+    }
 }
 
 /// A computer or a drive that does not answer.

@@ -78,6 +78,7 @@ pub fn status(
         last_answer: silence::last_answer(node, chosen.iter().filter(|row| row.was_safe).count() as u64),
         // The shell knows these.
         not_backed_up: BacklogDoc::default(),
+        buckets: Vec::new(),
         home: None,
         phrase: None,
         damaged_folders: Vec::new(),

@@ -1,5 +1,6 @@
 //! The state of the library as documents: shoots, computers, drives, transfers and warnings. `status` and other commands show them.
 
+pub mod buckets;
 mod certificates;
 mod collisions;
 mod consent;

@@ -92,7 +92,14 @@ pub fn nodes(node: &Node, local: &Local) -> Vec<NodeDoc> {
             },
         }
     };
-    manifest.members().iter().chain(own).map(document).collect()
+    let replaced = node.replaced_bucket_nodes();
+    manifest
+        .members()
+        .iter()
+        .filter(|(id, _)| !replaced.contains(id) || node.is_near(id))
+        .chain(own)
+        .map(document)
+        .collect()
 }
 
 fn way(way: Way) -> WayDoc {

@@ -74,6 +74,9 @@ pub struct VolumeDoc {
     /// Its folder, known on its own node only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
+    /// Its address, if it is a storage bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bucket: Option<String>,
 }
 
 const DAY_SECONDS: u64 = 86_400;
@@ -92,6 +95,9 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
             () if unavailable || info.absent > 0 => VolumeState::Unavailable,
             () if node.is_leaving(&id) && node.is_missed(&id) => VolumeState::Leaving,
             () if node.is_leaving(&id) => VolumeState::Retired,
+            () if info.bucket.as_ref().is_some_and(|bucket| bucket.problem.is_some()) => {
+                VolumeState::ReadOnly
+            }
             () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
             () => VolumeState::Ok,
         };
@@ -109,7 +115,8 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
             state,
             since: age.map(|_| rfc3339(info.since)),
             age_days: age.map(|age| age.as_secs() / DAY_SECONDS),
-            replace: old && stays,
+            replace: old && stays && info.bucket.is_none(),
+            bucket: info.bucket.as_ref().map(|bucket| bucket.address.clone()),
             scrubbed: scrubbed.map(|(at, _)| rfc3339(at.millis())),
             scrubbed_bad: scrubbed.map_or(0, |(_, scrubbed)| scrubbed.bad),
             surplus_bytes: here.map(|_| node.surplus_on(&id)),

@@ -20,8 +20,11 @@ use super::{collisions, consent, members, newcomers, parcels};
 const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
 
 pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
-    let mut warnings: Vec<Advice> =
-        topology.collisions().iter().map(|collision| collisions::sentence(topology, collision)).collect();
+    let mut warnings: Vec<Advice> = topology
+        .collisions()
+        .iter()
+        .map(|collision| collisions::sentence(node, topology, collision))
+        .collect();
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(newcomers::waiting(node));
@@ -94,11 +97,14 @@ pub fn aged(volumes: &[VolumeDoc]) -> Option<Advice> {
     Some(advice!("{which}: plan its replacement. `{}` says how", Step::Volumes))
 }
 
-/// Volumes that count and that nobody has read through for long.
+/// Volumes that count and that nobody has read through for long. Buckets are only sampled.
 fn scrubs(node: &Node, now: u64) -> Vec<Advice> {
     let manifest = node.manifest();
     let most = node.settings().scrub_period.saturating_mul(2);
-    let counting = manifest.volumes().into_iter().filter(|(volume, _)| node.volume_counts(volume));
+    let counting = manifest
+        .volumes()
+        .into_iter()
+        .filter(|(volume, (_, info))| node.volume_counts(volume) && info.bucket.is_none());
     let old = counting.filter_map(|(volume, (host, info))| {
         let last = manifest.scrubbed(&volume).map(|(at, _)| at.millis());
         let age = now.saturating_sub(last.unwrap_or(info.since).max(info.since));
@@ -154,6 +160,14 @@ pub fn full(node: &Node) -> Vec<Advice> {
         let (host, info) = node.manifest().volume(&id)?;
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
         let shards = units::counted(waits.shards, "piece", "pieces");
+        if let Some(bucket) = &info.bucket {
+            let grow = Step::GrowBucket { bucket: name.clone() };
+            let full = advice!(
+                "The bucket {name} has reached its capacity, so {shards} ({bytes}) wait elsewhere. Nothing is lost. To allow more: {}",
+                grow
+            );
+            return bucket.problem.is_none().then_some(full);
+        }
         Some(advice!(
             "{name}'s {} drive {} is full, so {shards} ({bytes}) wait elsewhere, and some shoots are less \
              protected than you asked for. Nothing is lost. Free {bytes} on that drive, or add another: \

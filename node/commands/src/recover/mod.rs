@@ -1,7 +1,9 @@
-//! `recover`: back into a library with the recovery phrase. One surviving node lets this one in; shards come from all.
+//! `recover`: back into a library with the recovery phrase. One surviving node or a bucket is the way in; shards come from all.
 
+mod bucket;
 mod error;
 mod survivor;
+mod theft;
 
 use crate::accounts::People;
 use crate::alerts::event::Marker;
@@ -11,11 +13,10 @@ use safelight_library::journal::read_new;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
-use safelight_common::units::counted;
+use safelight_common::units::rfc3339;
 use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, random};
-use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
@@ -24,22 +25,25 @@ use safelight_engine::provision::init::studio_records;
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::node_id;
 use safelight_engine::startup::{Loaded, Running, StartError};
+use safelight_engine::tending::Tending;
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{self, Restore};
 use safelight_library::{Library, workers};
-use safelight_proto::id::{NodeId, RollId};
-use safelight_proto::record::{Admit, Body};
-use safelight_proto::vocabulary::Role;
+use safelight_proto::id::NodeId;
 use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::bucket::FromBucket;
+use self::bucket::Opened;
 use self::error::RecoverError;
 use self::survivor::{knock, survivors};
+pub use self::theft::much_deleted;
+use self::theft::{BEFORE_THE_THEFT, after_a_thief, bring_back};
+use crate::overview::buckets;
 use crate::overview::local::Local;
 use crate::overview::nodes::{NodeDoc, NodeState, nodes};
-use crate::trash::moved::moved;
 
 /// `recover`: a new studio node, and the files where `--to` was given.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -68,9 +72,6 @@ const LOOK: Duration = Duration::from_millis(200);
 /// Catalogs that have not come within this time of the last news are read from shards instead.
 const CATALOGS: Duration = Duration::from_secs(10);
 
-/// Who had been shut out and is let in again is waited for so long.
-const RETURN: Duration = Duration::from_secs(30);
-
 /// Members that can be reached are reached within this time of the first.
 const GATHER: Duration = Duration::from_secs(5);
 
@@ -82,6 +83,8 @@ pub struct Recovery {
     pub plan: NodePlan,
     /// Addresses of one surviving node or several: multiaddrs, or `HOST[:PORT]`. Without any, nodes near by are asked.
     pub peers: Vec<String>,
+    /// With a bucket, no node has to survive.
+    pub bucket: Option<FromBucket>,
     /// Where the files go, if they are to come back now.
     pub to: Option<PathBuf>,
     /// How they are named there, if not as on their cards.
@@ -105,36 +108,65 @@ pub async fn recover(
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let Recovery { home, plan, peers, to, name_template, stolen } = recovery;
+    let Recovery { home, plan, peers, bucket, to, name_template, stolen } = recovery;
     // An attempt that broke off made the home first, then its volumes.
     check(&home, &plan, &Reusable::Joined(phrase.library()))?;
     to.as_deref().map_or(Ok(()), check_target)?;
     let secret = random()?;
     let me = node_id(&secret);
     let mut records = studio_records(phrase, me, &plan.site);
-    let peers = survivors(secret, &peers, phrase, reporter).await?;
-    let (peer, proofs) = knock(secret, &peers, phrase, &plan, &records, reporter).await?;
-    records.extend(proofs);
+    let peers = if bucket.is_some() && peers.is_empty() {
+        Vec::new()
+    } else {
+        survivors(secret, &peers, phrase, reporter).await?
+    };
+    let (way, found) = match bucket {
+        Some(bucket) => bucket
+            .open(phrase, &home, reporter)
+            .await
+            .map(|(opened, found)| (WayIn::Bucket(Box::new(opened)), found))?,
+        None => knock(secret, &peers, phrase, &plan, &records, reporter)
+            .await
+            .map(|(peer, proofs)| (WayIn::Survivor(peer), proofs))?,
+    };
+    records.extend(found);
     let reading_key = *phrase.reading_key().to_secret();
     let keys = Keys { secret, library: phrase.library(), reading_key: Some(reading_key) };
     let made = make(&home, &plan, keys, &records, peers.iter().map(ToString::to_string).collect()).await?;
+    drop(records);
     let _lock = made.lock()?;
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
-    let is_rehearsal = peers.iter().all(|peer| peer.is_loopback());
+    let is_rehearsal =
+        peers.iter().all(|peer| peer.is_loopback()) && way.bucket().is_none_or(Opened::is_loopback);
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
     let started = start(&made, listen).await;
-    let (running, opened) =
+    let (mut running, opened) =
         started.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+    let tending = Tending::start(&running.engine, &made).await;
+    running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
     let outcome = async {
-        let gathered =
-            gather_and_restore(&running.engine, peer, phrase, to.as_deref(), name_template, reporter).await?;
-        Ok::<_, Failure>((gathered, take_over(&opened, &made, stolen, reporter).await))
+        let met = gather(&running.engine, &tending, &way, phrase, reporter).await?;
+        let restored =
+            restore_and_tell(&running.engine, &way, met, to.as_deref(), name_template, reporter).await?;
+        Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
     };
     let outcome = outcome.await;
+    tending.stop().await;
     running.stop(move || drop(opened)).await;
     let ((restored, complete, silent, as_of), takeover) = outcome?;
     let (library, node) = (phrase.library().to_string(), me.to_string());
     Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
+}
+
+enum WayIn {
+    Survivor(NodeId),
+    Bucket(Box<Opened>),
+}
+
+impl WayIn {
+    fn bucket(&self) -> Option<&Opened> {
+        if let Self::Bucket(opened) = self { Some(opened) } else { None }
+    }
 }
 
 /// Starts the new node without alerts and pages, of which it has none yet.
@@ -168,23 +200,50 @@ async fn take_over(
 
 type Gathered = (RestoreDoc, bool, Vec<NodeDoc>, Option<String>);
 
-async fn gather_and_restore(
+/// Learns what the others know. Returns since when they could have been reached.
+async fn gather(
     engine: &Arc<Engine>,
-    peer: NodeId,
+    tending: &Tending,
+    way: &WayIn,
     phrase: &RecoveryPhrase,
-    to: Option<&Path>,
-    name_template: Option<Template>,
     reporter: &Reporter,
-) -> Result<Gathered, Failure> {
+) -> Result<Instant, Failure> {
+    let peer = match way {
+        WayIn::Survivor(peer) => *peer,
+        WayIn::Bucket(opened) => opened.take_over(engine, tending, reporter).await?,
+    };
     hear(engine, peer, reporter).await?;
     if bring_back(engine, phrase, reporter).await? {
         // They are known again, and have things to tell.
         hear(engine, peer, reporter).await?;
     }
     let met = Instant::now();
+    if way.bucket().is_some() {
+        // Computers that survive may know more than the bucket, and cost nothing to read from.
+        silent(engine, met + GATHER).await?;
+        while !engine.core.ask(|node| node.has_synced_with_all()).await?
+            && met.elapsed() < reporter.patience()
+        {
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+    Ok(met)
+}
+
+async fn restore_and_tell(
+    engine: &Arc<Engine>,
+    way: &WayIn,
+    met: Instant,
+    to: Option<&Path>,
+    name_template: Option<Template>,
+    reporter: &Reporter,
+) -> Result<Gathered, Failure> {
     // It has the names of shoots.
     read_new(engine).await?;
-    let as_of = as_of(engine).await?;
+    let as_of = match way.bucket() {
+        Some(opened) => Some(rfc3339(opened.written)),
+        None => as_of(engine).await?,
+    };
     let (restored, complete) = match to {
         Some(to) => {
             let restored = restore_all(engine, to, name_template, reporter).await?;
@@ -192,12 +251,18 @@ async fn gather_and_restore(
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
                 reporter.notice(after_a_thief(deleted));
+                way.bucket().inspect(|_| reporter.notice(BEFORE_THE_THEFT));
             }
             (restored, complete)
         }
         None => (RestoreDoc::default(), true),
     };
-    let silent = silent(engine, met + GATHER).await?;
+    let mut silent = silent(engine, met + GATHER).await?;
+    // A bucket is not lost with the computer that looked after it.
+    for bucket in buckets::all(engine).await?.into_iter().filter(|bucket| !bucket.tender_answers) {
+        silent.retain(|node| node.id != bucket.node);
+        bucket.trouble().inspect(|trouble| reporter.notice(&trouble.text));
+    }
     for node in &silent {
         reporter.notice(format!(
             "{} at {} does not answer. If it is gone for good, run next: {}",
@@ -206,85 +271,7 @@ async fn gather_and_restore(
             Step::LostNode { node: node.name.clone() }
         ));
     }
-    Ok((restored, complete, silent, as_of))
-}
-
-/// Counts the deleted files that can still be rebuilt, if they are a large part of the library.
-pub async fn much_deleted(engine: &Arc<Engine>) -> Result<Option<u64>, Failure> {
-    let moved = moved(engine).await?;
-    let count = move |roll: &RollId| moved.get(roll).map_or(0, |places| places.len() as u64);
-    Ok(engine.core.ask(move |node| deleted(node, count)).await?)
-}
-
-/// Files that were deleted and can still be rebuilt, where that is much of the library. Those `moved` to another shoot are not.
-fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
-    let manifest = node.manifest();
-    let (mut all, mut deleted) = (0u64, 0u64);
-    for (roll, _) in manifest.rolls().filter(|(roll, _)| manifest.is_held(&roll.roll)) {
-        let files = roll.files.saturating_sub(moved(&roll.roll));
-        all = all.saturating_add(files);
-        deleted = deleted.saturating_add(if manifest.is_trashed(roll) { files } else { 0 });
-    }
-    (deleted > 0 && deleted.saturating_mul(3) >= all).then_some(deleted)
-}
-
-/// What brings back the rest, where somebody else has deleted or changed it.
-fn after_a_thief(deleted: Option<u64>) -> String {
-    let what = match deleted {
-        Some(files) => format!("{} had been deleted, and did not come back", counted(files, "file", "files")),
-        None => "Not all files came back".to_owned(),
-    };
-    format!(
-        "{what}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
-         `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
-         `{}`",
-        Step::Run,
-        Step::RemoveStudio,
-        Step::RestoreAll
-    )
-}
-
-/// Lets in again the vaults that studios had removed, by the authority's word: photos may lie there alone, and a thief may have
-/// removed them. Whether there were any.
-async fn bring_back(
-    engine: &Arc<Engine>,
-    phrase: &RecoveryPhrase,
-    reporter: &Reporter,
-) -> Result<bool, Failure> {
-    let removed = engine.core.ask(|node| {
-        let members = node.manifest().members();
-        let by_studio =
-            |node: &&NodeId| members.removed_by(node).is_some_and(|by| !members.is_authority(&by));
-        let removed = members.removed().filter(by_studio);
-        removed.filter_map(|node| Some((*node, members.ever(node)?.site.clone()))).collect::<Vec<_>>()
-    });
-    let removed = removed.await?;
-    for (node, site) in &removed {
-        reporter.notice(format!(
-            "A studio had removed the computer {0} at {site}. It belongs to your library again, because some \
-             photos may be there alone. If it was stolen, shut it out next: {1}",
-            node.short(),
-            Step::RemoveStolen { id: node.short() }
-        ));
-    }
-    if removed.is_empty() {
-        return Ok(false);
-    }
-    let nodes: Vec<NodeId> = removed.iter().map(|(node, _)| *node).collect();
-    let admit = |(node, site)| Body::Admit(Admit { node, role: Role::Vault, site });
-    let admissions = removed.into_iter().map(admit).collect();
-    engine.core.settle(Event::SayAs(Box::new(phrase.authority()), admissions)).await?;
-    let deadline = Instant::now() + RETURN.min(reporter.patience());
-    while Instant::now() < deadline && !reporter.is_cancelled() {
-        let nodes = nodes.clone();
-        if engine.core.ask(move |node| nodes.iter().all(|id| node.has_synced_with(id))).await? {
-            break;
-        }
-        let phase = "calling the computers that had been shut out".into();
-        reporter.progress(Progress { phase, ..Progress::default() });
-        tokio::time::sleep(LOOK).await;
-    }
-    Ok(true)
+    Ok((restored, complete && way.bucket().is_none_or(|opened| opened.is_complete), silent, as_of))
 }
 
 /// When the others last said how much they know: the picture is no older than that.
@@ -293,9 +280,7 @@ async fn as_of(engine: &Arc<Engine>) -> Result<Option<String>, Failure> {
         let others = node.manifest().heads().filter(|(member, ..)| *member != node.id());
         others.map(|(_, hlc, _)| hlc.millis()).max()
     });
-    let text =
-        |millis| humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(millis)).to_string();
-    Ok(said.await?.map(text))
+    Ok(said.await?.map(rfc3339))
 }
 
 async fn restore_all(

@@ -54,11 +54,16 @@ pub fn describe(
             !confirmed.deletions && node.can_be_undone(&record.body, id, &confirmed.strangers)
         });
     let members = manifest.members();
-    let stay = |id: &&NodeId| members.get(id).is_some() && !confirmed.strangers.contains(id);
+    let buckets = node.tended_by(id);
+    let stay = |id: &&NodeId| {
+        members.get(id).is_some() && !buckets.contains(id) && !confirmed.strangers.contains(id)
+    };
     let (shards, bytes) = on_volumes_of(node, id);
     let studios =
         members.iter().filter(|(other, member)| member.role == Role::Studio && *other != id).count();
-    let (can, cannot) = plainly(role, shards, bytes);
+    let (mut can, cannot) = plainly(role, shards, bytes);
+    let names: BTreeSet<String> = buckets.iter().map(|bucket| node.name_of(bucket)).collect();
+    can.extend(names.iter().map(|name| format!("erase what is not locked in the bucket {name}, until you delete its keys at the provider. Make new ones, and add the bucket again with those")));
     Ok(RemovalDoc {
         removed,
         needs_phrase: false,

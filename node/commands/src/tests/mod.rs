@@ -101,6 +101,7 @@ fn node() -> NodeDoc {
 
 fn volume() -> VolumeDoc {
     VolumeDoc {
+        bucket: None,
         id: "0b".into(),
         node: "0a".into(),
         node_name: None,
@@ -141,6 +142,7 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        buckets: vec![],
         damaged_folders: Vec::new(),
         library: "11".into(),
         rule: "3-2-1".into(),

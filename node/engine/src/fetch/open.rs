@@ -27,9 +27,9 @@ pub async fn open(
     bytes: u64,
     manners: ReadPriority,
 ) -> Result<Feed, Fault> {
-    if !source.here {
+    if !source.here || source.is_bucket {
         let (shard, groups) = ((source.hash, bytes), spans.groups());
-        let stream = open_shard(&engine.net, source.node, shard, &groups, manners.urgent).await;
+        let stream = open_shard(engine, source.node, shard, &groups, manners.urgent).await;
         // Whatever it was, the node may do better the next time it is asked.
         let stream = stream.map_err(|error| match error {
             CarryError::Refused(why) => Fault::Refused(why),

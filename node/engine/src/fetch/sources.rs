@@ -25,6 +25,8 @@ pub struct Source {
     pub here: bool,
     /// At this node's site.
     pub near: bool,
+    /// Reading it may cost money.
+    pub is_bucket: bool,
     /// It can be read now.
     pub within_reach: bool,
     /// Its holder's word is believed.
@@ -112,7 +114,9 @@ fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -
     let site = travels.unwrap_or_else(|| member.site.clone());
     let here = host == node.id();
     let own_site = manifest.members().ever(&node.id()).map(|member| &member.site);
+    let is_bucket = node.bucket(&volume).is_some();
     Some(Source {
+        is_bucket,
         index,
         hash,
         volume,
@@ -123,6 +127,7 @@ fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -
         here,
         within_reach: match here {
             true => node.ledger().get(&volume).is_some_and(|shards| shards.contains_key(&hash)),
+            false if is_bucket => node.answers(&volume),
             false => node.connected().contains(&host),
         },
         believed: manifest.believed(roll, &volume),
@@ -135,6 +140,8 @@ impl Source {
     /// What reading from here costs, as far as it can be told beforehand: less is better.
     fn cost(&self, k: u8) -> u32 {
         let distance = match (self.here, self.near) {
+            // More than all shards of a coding from elsewhere.
+            _ if self.is_bucket => 3_000,
             (true, _) => 0,
             (false, true) => 100,
             (false, false) => 200,
@@ -240,6 +247,7 @@ mod tests {
             within_reach: true,
             believed: true,
             lost: false,
+            is_bucket: false,
             claim: None,
         }
     }

@@ -50,9 +50,16 @@ pub(crate) async fn tell_grace(engine: &Engine) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Puts all settings to work.
+/// Puts all settings to work. Those of a computer hold for the buckets that it tends, too.
 pub async fn apply(engine: &Engine) {
-    let set = |key| engine.store.setting(key);
+    apply_to(engine).await;
+    for (node, _) in engine.buckets() {
+        apply_to(&node).await;
+    }
+}
+
+async fn apply_to(engine: &Engine) {
+    let set = |key| engine.computer().store.setting(key);
     let rate_of = |key| set(key).and_then(|value| parse_rate(&value).ok()).flatten();
     engine.pace.down.set(rate_of("limit.down"));
     engine.pace.up.set(rate_of("limit.up"));

@@ -21,9 +21,10 @@ use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::record::{Body, Coding, Layout, Roll};
 use safelight_proto::shard::Geometry;
 
+use super::bucket::Parts;
 use crate::context::Engine;
 use crate::fetch::{Fault, Feed, ReadPriority, Source, Spans, open, roll_sources};
-use crate::transfer::set_aside;
+use crate::transfer::{CarryError, set_aside};
 use crate::writer::{Draft, Drafts, make_durable, remove_shards};
 
 /// Sources that fail are left out of the next attempt; so many attempts are made.
@@ -54,7 +55,16 @@ async fn try_remake(engine: &Arc<Engine>, remake: &Remake) -> Result<Made, Strin
         let (geometry, chosen) = (from.geometry, chosen.into_iter().cloned().collect::<Vec<Source>>());
         let (rooms, library) = (engine.volumes.rooms().await, engine.library_id);
         let (what, of) = (remake.clone(), known.roll.clone());
-        let job = blocking(move || Job::new(library, rooms, &what, &of, geometry)).await?;
+        let mut job = blocking(move || Job::new(library, rooms, &what, &of, geometry)).await?;
+        if let Some(tended) = &engine.tended {
+            job.parts = Some(
+                Parts::begin(engine, tended, remake, job.shard_bytes)
+                    .await
+                    .map_err(|error| error.to_string())?,
+            );
+        } else if job.drafts.is_empty() && !remake.lists_new_shards() {
+            return Err("no volume of this node has room for the shards to be made".into());
+        }
         let spans = Spans::new(geometry, std::iter::once(0..geometry.stripes()));
         let (length, manners) = (geometry.shard_len(), ReadPriority { urgent: remake.urgent, paced: true });
         let opened = chosen.iter().map(|source| open(engine, source, spans.clone(), length, manners));
@@ -106,13 +116,17 @@ type Rooms = BTreeMap<VolumeId, (Arc<FsVolume>, u64)>;
 struct Job {
     plan: CodingPlan,
     rebuilder: Rebuilder,
+    shard_bytes: u64,
     drafts: Drafts,
+    /// In place of drafts, on the node of a bucket.
+    parts: Option<Parts>,
 }
 
 /// New shards in drafts that are not durable yet.
 struct Finished {
     plan: CodingPlan,
     drafts: Drafts,
+    parts: Option<Parts>,
     shards: Vec<FinishedShard>,
 }
 
@@ -138,63 +152,62 @@ impl Job {
         };
         let bytes = Geometry { shape: from.shape, k: remake.k, unit }.shard_len();
         let rebuilder = Rebuilder::new(from, roll.sealed_hash, &plan).map_err(|error| error.to_string())?;
-        let targets = targets(&rooms, remake, bytes)?;
         let mut drafts = Drafts::new();
-        for (index, header) in rebuilder.headers() {
-            let Some(volume) = targets.get(&index) else { continue };
+        for (index, volume) in targets(&rooms, remake, bytes) {
             let draft = volume.draft(bytes).map_err(|error| error.to_string())?;
-            let mut draft = Draft { volume: Arc::clone(volume), draft };
-            draft.write(&header).map_err(|fault| fault.error.to_string())?;
-            drafts.insert(index, draft);
+            drafts.insert(index, Draft { volume, draft });
         }
-        Ok(Self { plan, rebuilder, drafts })
+        Ok(Self { plan, rebuilder, shard_bytes: bytes, drafts, parts: None })
     }
 
     /// Reads, decodes, codes and writes every stripe.
     fn run(self, mut feeds: Vec<Feed>) -> Result<Finished, Trouble> {
-        let Self { plan, mut rebuilder, mut drafts } = self;
-        let other = |why: String| Trouble::Other(why);
+        let Self { plan, mut rebuilder, mut drafts, mut parts, .. } = self;
+        let mut write = |index: u8, bytes: &[u8]| match (drafts.get_mut(&index), &mut parts) {
+            (Some(draft), _) => draft.write(bytes).map_err(|fault| CarryError::Volume(fault.error)),
+            (_, Some(parts)) => Ok(parts.write(index, bytes)?),
+            _ => Ok(()),
+        };
+        for (index, header) in rebuilder.headers() {
+            write(index, &header).map_err(other)?;
+        }
         while let Some(stripe) = rebuilder.wants() {
             for (number, feed) in feeds.iter_mut().enumerate() {
                 feed.advance(stripe, &|| false).map_err(|fault| Trouble::Source(number, fault))?;
             }
             let units: Vec<(u8, &[u8])> = feeds.iter().map(|feed| (feed.index, feed.unit(stripe))).collect();
-            let mut write = |index: u8, unit: &[u8]| match drafts.get_mut(&index) {
-                Some(draft) => draft.write(unit).map_err(|fault| fault.error),
-                None => Ok(()),
-            };
-            rebuilder.stripe(&units, &mut write).map_err(|error| other(error.to_string()))?;
+            rebuilder.stripe(&units, &mut write).map_err(other)?;
         }
-        let shards =
-            rebuilder.finish::<std::convert::Infallible>().map_err(|error| other(error.to_string()))?;
+        let shards = rebuilder.finish::<std::convert::Infallible>().map_err(other)?;
         for shard in &shards {
-            if let Some(draft) = drafts.get_mut(&shard.id.index) {
-                draft.write(&shard.trailer).map_err(|fault| other(fault.error.to_string()))?;
-            }
+            write(shard.id.index, &shard.trailer).map_err(other)?;
         }
-        Ok(Finished { plan, drafts, shards })
+        Ok(Finished { plan, drafts, parts, shards })
     }
 }
 
+fn other(why: impl ToString) -> Trouble {
+    Trouble::Other(why.to_string())
+}
+
 /// Where each shard is written. Those that find no room are made in a later round, or by another node.
-fn targets(rooms: &Rooms, remake: &Remake, bytes: u64) -> Result<BTreeMap<u8, Arc<FsVolume>>, String> {
+fn targets(rooms: &Rooms, remake: &Remake, bytes: u64) -> BTreeMap<u8, Arc<FsVolume>> {
     let (indexes, wanted): (Vec<u8>, Vec<VolumeId>) = remake.make.iter().copied().unzip();
     let staged = stage(&wanted, bytes, rooms.iter().map(|(id, (_, room))| (*id, *room)), 0, 0);
-    let targets: BTreeMap<_, _> = indexes
+    indexes
         .into_iter()
         .zip(staged)
         .filter_map(|(index, on)| Some((index, Arc::clone(&rooms[&on?].0))))
-        .collect();
-    match targets.is_empty() && !remake.lists_new_shards() {
-        true => Err("no volume of this node has room for the shards to be made".into()),
-        false => Ok(targets),
-    }
+        .collect()
 }
 
 /// Makes the new shards durable, and says what they are. One that differs from what the coding's record promises is
 /// kept from ever counting.
 async fn settle(remake: &Remake, roll: &Roll, finished: Finished) -> Result<Made, String> {
-    let Finished { plan, drafts, shards } = finished;
+    let Finished { plan, drafts, parts, shards } = finished;
+    if let Some(parts) = parts {
+        return parts.finish().await.map_err(|error| error.to_string());
+    }
     let hash = |index: u8| shards.iter().find(|shard| shard.id.index == index).map(|shard| shard.tree.hash());
     let differs = |(index, known): &(u8, &Hash)| hash(*index).is_some_and(|made| made != **known);
     if let Some((index, _)) = (0u8..).zip(&remake.known).find(differs) {

@@ -27,6 +27,7 @@ use safelight_core::event::Event;
 use safelight_core::manifest::Standing;
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_engine::archive::rehearse_recovery;
 use safelight_engine::resolve::unknown_place;
 use safelight_engine::rights::RightsError;
 use safelight_proto::id::RollId;
@@ -37,7 +38,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::course::DrillRun;
-use self::document::DrillDoc;
+use self::document::{DrillDoc, DrillFailureDoc};
 use self::error::DrillError;
 use crate::shoots::{self, ShootView, all_shoots};
 
@@ -180,6 +181,17 @@ async fn hold(
     let worker = Arc::clone(engine);
     let verdict = move |node: &Node| shoots::overall_verdict(node, &worker.names);
     let mut document = course.finish().await?;
+    for (node, tended) in engine
+        .buckets()
+        .into_iter()
+        .filter(|(node, _)| node.site != request.without && engine.site == request.without)
+    {
+        if let Err(error) = rehearse_recovery(&node, &tended, reporter).await {
+            let error = format!("the bucket {} would be no way back into the library: {error}", node.name);
+            document.failed.push(DrillFailureDoc { error, ..DrillFailureDoc::default() });
+            document.passed = false;
+        }
+    }
     document.files = scope.standing.files;
     document.all |= document.files_tested >= document.files;
     document.verdict = engine.core.ask(verdict).await?;

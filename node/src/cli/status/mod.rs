@@ -15,7 +15,7 @@ use safelight_library::shoots::ShootDoc;
 use super::args::GlobalArgs;
 use super::output::Shown;
 use super::shoots::{name_or_sealed, verdict_words};
-use super::{complete, drill, values};
+use super::{bucket, complete, drill, values};
 
 /// Shoots in trouble that are told in full.
 const MAX_TOLD: usize = 20;
@@ -57,6 +57,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     if troubled.len() > MAX_TOLD {
         text.push_str(&format!("  and {} more: safelight shoots\n", troubled.len() - MAX_TOLD));
     }
+    text.extend(document.buckets.iter().map(bucket::in_short));
     text.push_str(&drill::alarms(document));
     document.warnings.iter().for_each(|warning| text.push_str(&format!("- {}\n", plain(warning))));
     text.extend(backlog::left_out(&document.not_backed_up));

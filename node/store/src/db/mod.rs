@@ -9,6 +9,7 @@ pub(crate) mod identity;
 mod journal;
 pub mod landing;
 pub mod links;
+mod objects;
 mod rows;
 pub mod scrubs;
 #[cfg(test)]

@@ -17,6 +17,7 @@ pub async fn check(visitor: &Visitor, command: &Command) -> Result<(), Refusal> 
         | Command::Find(_)
         | Command::Nodes(_)
         | Command::Volumes(_)
+        | Command::BucketList(_)
         | Command::RuleShow(_) => Role::Viewer,
         Command::Cards(_) | Command::CardEject(_) | Command::LandingList(_) => Role::Assistant,
         Command::Ingest(ingest) if visitor.role == Role::Assistant && is_of_cards(ingest).await => {

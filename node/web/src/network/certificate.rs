@@ -11,8 +11,8 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use safelight_commands::alerts::send::tls::certificates;
 use safelight_common::wall_millis;
+use safelight_net::tls::certificates;
 use safelight_platform::secrets::decode_text;
 use zeroize::Zeroizing;
 

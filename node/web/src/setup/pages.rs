@@ -11,7 +11,7 @@ use safelight_common::{Step, container};
 use super::{RELOAD_SECONDS, Setup, WORKING, drives};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
-use crate::forms::{checkbox, form, input, phrase};
+use crate::forms::{bucket_access, checkbox, form, input, phrase};
 use crate::frame::{Refusal, failure_page, plain, plain_with};
 use crate::widgets::{self, heading, how_far, reloading};
 
@@ -106,12 +106,21 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         (phrase(typed.exact("phrase")))
         (input("Address of a computer that is left", "address").typed(&typed).optional()
             .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
+        details #bucket open[typed.has("bucket")] {
+            summary { "No computer is left, but a storage bucket is" }
+            div.stack {
+                (bucket_access(&typed, true))
+                (input("Region, if it is asked for", "region").typed(&typed).optional())
+                (input("After a theft: a time just before it", "time").typed(&typed).optional()
+                    .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
+            }
+        }
         (this_computer(&setup, caller, "studio").await)
         (checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
         button.button.main { "Find my library" }
         small { "No computer is left, but drives are? " code { (Step::Salvage.to_string()) " --help" } " shows the way." }
     };
-    let about = "Your words and one computer's address are the way in. The photos come from all places that survive, so have \
+    let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
                  those switched on. Next you choose what comes back first.";
     step("Recover a library", about, form(&setup.csrf(), "/setup/recover", fields))
 }

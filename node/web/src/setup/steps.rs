@@ -10,7 +10,7 @@ use safelight_commands::accounts::{Person, Role};
 use safelight_commands::join::Joining;
 use safelight_commands::people::PeopleAdd;
 use safelight_commands::phrase::{new_phrase, parse_phrase, places_to_ask};
-use safelight_commands::recover::{self, Recovery};
+use safelight_commands::recover::{self, FromBucket, Recovery};
 use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, PhraseText, Reporter, blocking};
 use safelight_engine::provision::init::{check_founding, found_library};
 use safelight_engine::provision::make::NodePlan;
@@ -143,10 +143,15 @@ pub async fn recover(
 ) -> Next {
     let (plan, wishes) = read(&setup, &fields, caller).await?;
     let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
+    let bucket = match fields.has("bucket") {
+        true => Some(FromBucket { access: fields.bucket_access()?, as_of: fields.optional("time")? }),
+        false => None,
+    };
     let recovery = Recovery {
         home: setup.dir.clone(),
         plan,
         peers,
+        bucket,
         to: None,
         name_template: None,
         stolen: fields.has("stolen"),

@@ -1,7 +1,6 @@
 //! Carries one message in one way. Each attempt ends within [`PATIENCE`], whatever the other side does.
 
 mod mail;
-pub mod tls;
 pub mod web;
 
 use std::time::Duration;

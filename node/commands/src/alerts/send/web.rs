@@ -9,9 +9,9 @@ use data_encoding::HEXLOWER;
 use reqwest::redirect::Policy;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use ring::hmac;
+use safelight_net::tls;
 use serde_json::json;
 
-use super::tls;
 use crate::alerts::message::Message;
 use crate::alerts::ways::{How, Secret};
 

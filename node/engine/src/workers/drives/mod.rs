@@ -28,6 +28,7 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 
 pub use self::open::{Claim, eject, open, user_elsewhere};
+pub(crate) use self::tell::publish;
 pub use self::tell::trust_declared;
 
 /// Volumes are looked at this often.

@@ -56,12 +56,6 @@ pub(super) async fn volume(
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
     let capacity = marker.capacity.unwrap_or(used + usage.room);
-    let id = marker.volume;
-    let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
-    let asked = engine.core.ask(move |node| {
-        (node.refuses(&id), node.bytes_awaiting_consent(&id), told(node), node.initial_acceptances())
-    });
-    let (refuses, waits, told, opening) = asked.await?;
     let info = VolumeInfo {
         volume: marker.volume,
         media: marker.media,
@@ -73,11 +67,24 @@ pub(super) async fn volume(
         trust_declared,
         since: marker.made,
         absent: 0,
-        refuses,
-        inbox: opening.as_ref().map_or(0, |_| inbox::taken_by(&engine.store, capacity, told)),
-        waits,
+        refuses: 0,
+        inbox: 0,
+        waits: 0,
         bucket: None,
     };
+    publish(engine, info).await
+}
+
+/// Fills in what the core knows of a volume, and publishes its record if that is news.
+pub(crate) async fn publish(engine: &Engine, info: VolumeInfo) -> Result<(), Stopped> {
+    let (id, capacity) = (info.volume, info.capacity);
+    let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
+    let asked = engine.core.ask(move |node| {
+        (node.refuses(&id), node.bytes_awaiting_consent(&id), told(node), node.initial_acceptances())
+    });
+    let (refuses, waits, told, opening) = asked.await?;
+    let inbox = opening.as_ref().map_or(0, |_| inbox::taken_by(&engine.computer().store, capacity, told));
+    let info = VolumeInfo { refuses, inbox, waits, ..info };
     let me = engine.me;
     let body = Body::from(info.clone());
     let key = body.key(me);
@@ -87,7 +94,9 @@ pub(super) async fn volume(
             let moved = |before: u64, now: u64| {
                 before.abs_diff(now) > capacity / ROOM_CHANGE || (before == 0) != (now == 0)
             };
-            let room_moved = moved(said.free, info.free) || moved(said.waits, info.waits);
+            let room_moved = moved(said.free, info.free)
+                || moved(said.waits, info.waits)
+                || info.bucket.is_some() && said.capacity != capacity;
             let VolumeInfo { free, capacity, waits, .. } = *said;
             room_moved || VolumeInfo { free, capacity, waits, ..info } != *said
         }

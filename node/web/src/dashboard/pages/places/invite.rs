@@ -65,13 +65,14 @@ async fn used_by(page: &Page, made: &InviteDoc) -> Result<Option<String>, Failur
 
 fn choice(page: &Page) -> Markup {
     html! {
-        (heading("Add a place", "Any computer with room will do: a friend's NAS, one at home, a cloud server."))
+        (heading("Add a place", "A friend's NAS, a computer at home, a cloud server or a storage bucket: any will do."))
         section.cards {
             div.card { (page.form("/places/add", html! {
                 h2 { "A vault" }
                 p.soft { "It keeps sealed pieces and cannot see your photos. The right choice for friends and the cloud." }
                 button.button.main { "Invite a vault" }
             })) }
+            (super::bucket::offer())
             div.card { (page.form("/places/add", html! {
                 h2 { "Another studio" }
                 p.soft { "It can see and restore every photo. Only for computers of your own." }

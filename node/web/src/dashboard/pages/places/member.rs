@@ -36,11 +36,11 @@ pub fn by_id(id: String) -> VolumeName {
     VolumeName { path: std::path::Path::new("/").join(&id).into(), text: id }
 }
 
-fn case(path: String, title: &str, about: &str) -> Markup {
+pub(super) fn case(path: String, title: &str, about: &str) -> Markup {
     html! { a.card.stack href=(path) { h2 { (title) } small { (about) } } }
 }
 
-fn retire(query: &str) -> Markup {
+pub(super) fn retire(query: &str) -> Markup {
     let about = "Its pieces move elsewhere first. You see the plan before anything happens.";
     case(format!("/places/plan?retire=yes&{query}"), "Retire it", about)
 }

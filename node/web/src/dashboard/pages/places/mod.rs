@@ -1,5 +1,6 @@
 //! Places: their computers and drives.
 
+mod bucket;
 mod invite;
 mod leaving;
 mod member;
@@ -39,6 +40,7 @@ pub fn routes() -> Routes {
         .route("/places/drives", act(add_drive))
         .route("/places/verify", verify)
         .route("/places/doctor", doctor)
+        .merge(bucket::routes())
         .merge(invite::routes())
         .merge(member::routes())
         .merge(leaving::routes())
@@ -46,7 +48,7 @@ pub fn routes() -> Routes {
 
 fn computers_in_use(status: &StatusDoc) -> impl Iterator<Item = &NodeDoc> {
     let is_in_use = |state| matches!(state, NodeState::Online | NodeState::Away | NodeState::Unseen);
-    status.nodes.iter().filter(move |node| is_in_use(node.state))
+    status.nodes.iter().filter(move |node| is_in_use(node.state) && status.bucket_of(node).is_none())
 }
 
 pub fn drives_in_use(status: &StatusDoc) -> impl Iterator<Item = &VolumeDoc> {
@@ -65,6 +67,9 @@ pub fn names(status: &StatusDoc) -> Vec<&str> {
 }
 
 pub fn drive_name(drive: &VolumeDoc) -> String {
+    if let (Some(name), Some(_)) = (&drive.node_name, &drive.bucket) {
+        return format!("Bucket {name}");
+    }
     let kind = match drive.media.as_str() {
         "ssd" => "SSD",
         "hdd" => "Hard disk",
@@ -153,16 +158,23 @@ pub fn cards(status: &StatusDoc) -> Markup {
 
 async fn places(page: Page) -> Shown {
     let status = &page.glance().await?.status;
-    let computers =
-        status.nodes.iter().map(|node| (node.name.clone(), computer_state(node), "computer", &node.id));
+    let computers = status
+        .nodes
+        .iter()
+        .filter(|node| status.bucket_of(node).is_none())
+        .map(|node| (node.name.clone(), computer_state(node), "computer", &node.id));
+    let kind = |drive: &VolumeDoc| {
+        if status.buckets.iter().any(|bucket| bucket.volume == drive.id) { "bucket" } else { "drive" }
+    };
     let drives =
-        status.volumes.iter().map(|drive| (drive_name(drive), drive_state(drive), "drive", &drive.id));
+        status.volumes.iter().map(|drive| (drive_name(drive), drive_state(drive), kind(drive), &drive.id));
     let gone: Vec<_> = computers.chain(drives).filter(|(_, (tone, _), ..)| *tone == Tone::Quiet).collect();
     let body = html! {
         section.verdict {
             h1 { "Places" }
             p { "A place is all that one fire or one burglar could take." }
             @if page.may_decide() { a.button.main href="/places/add" { "Add a place" } }
+            @else if page.is_owner() { a.button href="/places/bucket" { "Add a bucket" } }
         }
         div #places .stack data-live {
             @for name in names(status) { (place(&page, status, name)) }
@@ -194,7 +206,11 @@ fn place(page: &Page, status: &StatusDoc, name: &str) -> Markup {
                     }
                 }
                 @for drive in drives_in_use(status).filter(|drive| drive.site == name) {
-                    li { (room(drive, html! { small { (about_drive(drive)) } })) (manage(page, "drive", &drive.id)) }
+                    @if let Some(bucket) = status.buckets.iter().find(|bucket| bucket.volume == drive.id) {
+                        li { (room(drive, html! { small { (bucket.about_alone()) " " (bucket.about_lock()) } })) (manage(page, "bucket", &drive.id)) }
+                    } @else {
+                        li { (room(drive, html! { small { (about_drive(drive)) } })) (manage(page, "drive", &drive.id)) }
+                    }
                 }
             }
         }

@@ -3,10 +3,12 @@
 use axum::Router;
 use axum::routing::{get, post};
 use maud::html;
-use safelight_commands::kit::{Block, INSTRUCTIONS, ONLY_LOCAL, WARNING, addresses};
-use safelight_commands::nodes::Nodes;
+use safelight_commands::kit::{
+    BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, ONLY_LOCAL, WARNING, addresses, computers,
+};
 use safelight_commands::phrase::phrase_of;
 use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion};
+use safelight_commands::status::{Shoots, snapshot};
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -47,17 +49,20 @@ async fn phrase(page: Page) -> Shown {
 /// It is no job, so that the words are remembered nowhere.
 async fn kit(page: Page, fields: Fields) -> Shown {
     phrase_of(&fields.secret("phrase"), page.app())?;
-    let computers = page.ask(Nodes {}).await?.nodes;
+    let status = snapshot(page.app(), Shoots::None).await?;
     let body = html! {
         (heading("Safelight recovery kit", WARNING))
         section.card.stack { (words(&fields.secret("phrase"))) }
-        (list("Your computers", &computers, |node| item(format!("{} at {}", node.name, node.site), html! {
+        (list("Your computers", &computers(&status), |node| item(format!("{} at {}", node.name, node.site), html! {
             @for (address, is_near) in addresses(node) {
                 (address) @if is_near { " " (ONLY_LOCAL) } br;
             }
         })))
+        (list("Your buckets", &status.buckets, |bucket| item(&bucket.address, html! {
+            (bucket.about_alone()) @for blank in BUCKET_BLANKS { br; br; (blank) }
+        })))
         section.stack {
-            @for block in INSTRUCTIONS { @match block {
+            @for block in BUCKET_INSTRUCTIONS.into_iter().filter(|_| !status.buckets.is_empty()).chain(INSTRUCTIONS) { @match block {
                 Block::Heading(text) => h2 { (text) },
                 Block::Text(text) => p { (text) },
                 Block::Command(text) => p { code { (text.replace("\\\n", "")) } },

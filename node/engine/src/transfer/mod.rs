@@ -3,20 +3,23 @@
 //! On a shard stream the asker sends a [`ShardRequest`], the other answers a [`ShardReply`](message::ShardReply), both
 //! with their length before them (u32, little-endian), and then the bao bytes of the groups follow.
 
+pub(crate) mod bucket;
+
 use std::io;
 use std::sync::Arc;
 
+use safelight_bucket::BucketError;
 use safelight_common::{Flow, Note};
 use safelight_core::event::{Event, PullError, Want};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
 use safelight_net::pace::lines::Transfer;
-use safelight_net::{NetHandle, ShardStream};
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::message::{self, ShardRequest};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
+use tokio_util::either::Either;
 
-use crate::context::Engine;
+use crate::context::{Engine, Tended};
 use crate::driver::Unsettled;
 
 /// Longest request or reply on a shard stream, in bytes.
@@ -41,6 +44,8 @@ pub enum CarryError {
     /// The volume here failed.
     #[error(transparent)]
     Volume(#[from] DriveError),
+    #[error(transparent)]
+    Bucket(#[from] BucketError),
 }
 
 type Result<T> = std::result::Result<T, CarryError>;
@@ -53,6 +58,10 @@ impl CarryError {
             }
             Self::Volume(error) if error.is_full() => PullError::Full,
             Self::Volume(_) => PullError::Volume,
+            Self::Bucket(BucketError::Interrupted { .. }) => PullError::Source,
+            Self::Bucket(error) if error.is_transient() => PullError::Volume,
+            // Other volumes are to take what a bucket refuses, for whatever reason.
+            Self::Bucket(_) => PullError::Full,
             _ => PullError::Source,
         }
     }
@@ -88,6 +97,16 @@ async fn try_pull(
     from: NodeId,
     urgent: bool,
 ) -> Result<()> {
+    if let Some(tended) = &engine.tended {
+        let open = |groups| async move {
+            pull_stream(engine, from, (hash, bytes), &groups, urgent).await.map_err(BucketError::interrupted)
+        };
+        engine.home.take_shard(urgent)?;
+        return match bucket::begin(engine, tended, want.roll, (hash, bytes)).await? {
+            Some(upload) => Ok(upload.receive(open).await?),
+            None => Ok(()),
+        };
+    }
     let volume = engine.volumes.get(&want.volume).ok_or(DriveError::Refused("the drive is not there"))?;
     // It may lie here already, from before a crash that came between the disk and the ledger.
     if volume.adopt(hash).await.is_ok() {
@@ -105,11 +124,7 @@ async fn try_pull(
         let received = if from == engine.me {
             copy(engine, &volume, hash, bytes, &missing).await?
         } else {
-            let stream = open_shard(&engine.net, from, (hash, bytes), &missing, urgent).await?;
-            let mut stream = Flow::new(stream, |bytes| {
-                engine.meter.taken(from, bytes);
-                engine.pace.down.pass(bytes)
-            });
+            let mut stream = pull_stream(engine, from, (hash, bytes), &missing, urgent).await?;
             volume.receive(hash, bytes, &missing, &mut stream).await?
         };
         if let Received::Complete(_) = received {
@@ -117,6 +132,21 @@ async fn try_pull(
         }
     }
     Err(CarryError::Peer("the shard does not become complete".into()))
+}
+
+/// Opens a stream that is metered, and obeys `limit.down` unless it comes from a drive of this computer.
+async fn pull_stream<'a>(
+    engine: &'a Engine,
+    from: NodeId,
+    shard: (Hash, u64),
+    groups: &Groups,
+    urgent: bool,
+) -> Result<impl AsyncRead + Send + Unpin + use<'a>> {
+    let stream = open_shard(engine, from, shard, groups, urgent).await?;
+    Ok(Flow::new(stream, move |bytes| {
+        engine.meter.taken(from, bytes);
+        if from == engine.computer().me { None } else { engine.pace.down.pass(bytes) }
+    }))
 }
 
 /// From one volume of this node to another.
@@ -138,14 +168,24 @@ async fn copy(engine: &Engine, to: &FsVolume, hash: Hash, bytes: u64, groups: &G
 /// Asks `node` for groups of a shard of so many bytes; what can be read from the result is their bao stream, unverified.
 /// What is `urgent` does not wait for the node's hours.
 pub async fn open_shard(
-    net: &NetHandle,
+    engine: &Engine,
     node: NodeId,
     (hash, bytes): (Hash, u64),
     groups: &Groups,
     urgent: bool,
 ) -> Result<impl AsyncRead + Send + Unpin + use<>> {
-    let stream = net.open_stream(node).await.map_err(|error| CarryError::Peer(error.to_string()))?;
-    let mut stream = stream.with_progress_timeout();
+    let mut stream = match engine.in_process(&node) {
+        Some(holder) => {
+            let (ours, theirs) = tokio::io::duplex(PIPE);
+            tokio::spawn(serve(holder, engine.me, theirs));
+            Either::Left(ours)
+        }
+        None => {
+            let stream =
+                engine.net.open_stream(node).await.map_err(|error| CarryError::Peer(error.to_string()))?;
+            Either::Right(stream.with_progress_timeout())
+        }
+    };
     let request = ShardRequest { hash, groups: groups.ranges().to_vec(), urgent };
     write_frame(&mut stream, &request.encode()).await?;
     stream.flush().await?;
@@ -160,9 +200,12 @@ pub async fn open_shard(
 }
 
 /// Serves one shard stream that a member opened.
-pub async fn serve(engine: Arc<Engine>, from: NodeId, stream: ShardStream) {
+pub async fn serve(
+    engine: Arc<Engine>,
+    from: NodeId,
+    mut stream: impl AsyncRead + AsyncWrite + Send + Unpin,
+) {
     let _busy = engine.scrubs.busy();
-    let mut stream = stream.with_progress_timeout();
     if let Err(error) = try_serve(&engine, from, &mut stream).await {
         tracing::debug!(%from, "a shard stream ended early: {error}");
     }
@@ -197,7 +240,7 @@ async fn send(
     request: ShardRequest,
 ) -> Result<()> {
     let hash = request.hash;
-    let Some((volume, bytes)) = held(engine, &hash).await else {
+    let Some((holder, bytes)) = held(engine, &hash).await else {
         write_frame(stream, &message::encode_shard_reply(&Err("it is not here".into()))).await?;
         return Ok(stream.flush().await?);
     };
@@ -208,13 +251,21 @@ async fn send(
         Groups::from_ranges(request.groups).within(bytes)
     };
     let line = engine.pace.lines.begin(&engine.net, from);
-    let mut paced = Flow::new(&mut *stream, Upload { engine, to: from, hash, line });
-    let sent = volume.send(hash, &groups, &mut paced).await;
-    if let Err(DriveError::Damaged(damage)) = &sent {
-        tracing::warn!("{damage}; it is moved aside");
-        set_aside(engine, &volume, hash).await;
+    let leaves = engine.in_process(&from).is_none();
+    let mut paced = Flow::new(&mut *stream, Upload { engine, to: from, hash, leaves, line });
+    match holder {
+        Holder::Bucket(tended) => {
+            bucket::heed(engine, tended, hash, tended.bucket.send(hash, &groups, &mut paced).await).await?
+        }
+        Holder::Folder(volume) => {
+            let sent = volume.send(hash, &groups, &mut paced).await;
+            if let Err(DriveError::Damaged(damage)) = &sent {
+                tracing::warn!("{damage}; it is moved aside");
+                set_aside(engine, &volume, hash).await;
+            }
+            sent?;
+        }
     }
-    sent?;
     stream.flush().await?;
     Ok(stream.shutdown().await?)
 }
@@ -224,13 +275,15 @@ struct Upload<'a> {
     engine: &'a Engine,
     to: NodeId,
     hash: Hash,
+    /// They leave this computer here. Those for a bucket that it tends are held back when they are uploaded.
+    leaves: bool,
     line: Option<Transfer>,
 }
 
 impl Note for Upload<'_> {
     fn passed(&mut self, bytes: u64) -> Option<Instant> {
         self.engine.meter.sent(self.to, self.hash, bytes);
-        let limit = self.engine.pace.up.pass(bytes);
+        let limit = if self.leaves { self.engine.pace.up.pass(bytes) } else { None };
         limit.max(self.line.as_ref().and_then(|line| line.pass(bytes)))
     }
 
@@ -266,14 +319,22 @@ pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
     true
 }
 
-/// The open volume that the ledger says holds `hash`, with the shard's length.
-async fn held(engine: &Engine, hash: &Hash) -> Option<(Arc<FsVolume>, u64)> {
+enum Holder<'a> {
+    Folder(Arc<FsVolume>),
+    Bucket(&'a Tended),
+}
+
+/// The volume that holds `hash`, with the shard's length. A bucket serves before its first listing is over.
+async fn held<'a>(engine: &'a Engine, hash: &Hash) -> Option<(Holder<'a>, u64)> {
     let hash = *hash;
+    if let Some(tended) = &engine.tended {
+        return Some((Holder::Bucket(tended), tended.bucket.held(hash)?));
+    }
     let held = engine.core.ask(move |node| {
         node.ledger().iter().find_map(|(volume, shards)| Some((*volume, shards.get(&hash)?.bytes)))
     });
     let (volume, bytes) = held.await.ok()??;
-    Some((engine.volumes.get(&volume)?, bytes))
+    Some((Holder::Folder(engine.volumes.get(&volume)?), bytes))
 }
 
 /// An open volume that has the file, whatever the ledger says.

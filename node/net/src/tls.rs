@@ -1,4 +1,4 @@
-//! Whom encrypted connections trust: the certificates that browsers trust, and one that the owner names.
+//! Whom connections to web servers trust: the certificates that browsers trust, and one that the owner names.
 
 use std::sync::Arc;
 

@@ -1,0 +1,136 @@
+//! What can go wrong with a bucket, in words for its owner. No error holds a key.
+
+use safelight_common::{Advice, Exit, Explain};
+use safelight_store::StoreError;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub type Result<T, E = BucketError> = std::result::Result<T, E>;
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum BucketError {
+    #[error("that is not the address of a bucket: {reason}")]
+    NotABucketAddress { reason: &'static str },
+    #[error("these are not the keys of a bucket: {reason}")]
+    NotBucketKeys { reason: &'static str },
+    #[error("the provider does not accept the keys")]
+    WrongKeys,
+    #[error("the bucket is in another region{}", region.as_ref().map_or_else(String::new, |region| format!(": {region}")))]
+    WrongRegion { region: Option<String> },
+    #[error("the clocks of this computer and of the provider differ by {by}")]
+    WrongClock { by: String },
+    #[error("the provider has no bucket of that name")]
+    NoSuchBucket,
+    #[error("the provider does not let these keys {action} ({said})")]
+    Denied { action: &'static str, said: String },
+    #[error("a spending cap or quota at the provider has been reached ({said})")]
+    SpendingCap { said: String },
+    #[error("the provider is overloaded or has a fault ({said})")]
+    ProviderBusy { said: String },
+    #[error("the provider cannot be reached ({reason})")]
+    Unreachable { reason: String },
+    #[error("the provider refuses to {action} ({said})")]
+    Refused { action: &'static str, said: String },
+    #[error("the provider cannot {action}")]
+    NotOffered { action: &'static str },
+    #[error("the server at that address does not answer like a bucket")]
+    NotS3,
+    #[error("the provider keeps the files in an archive class, from which they cannot be read at once")]
+    ArchiveClass,
+    #[error("the provider sends back other bytes than were stored")]
+    WrongBytes,
+    #[error("the bucket belongs to another library")]
+    OtherLibrary,
+    #[error("the bucket holds nothing of the library that these 24 words open")]
+    NoLibrary,
+    #[error("another computer has taken the bucket over")]
+    TakenOver,
+    #[error("the bucket cannot lock files: {reason}")]
+    CannotLock { reason: String },
+    #[error("the bucket has more than {most} files")]
+    TooManyObjects { most: usize },
+    #[error("the bucket has reached the capacity that you gave it")]
+    BucketFull,
+    #[error("a file is missing from the bucket")]
+    ObjectMissing,
+    #[error("a file in the bucket is damaged")]
+    ObjectDamaged,
+    /// This computer or another member failed, and not the bucket.
+    #[error("{reason}")]
+    Interrupted { reason: String },
+}
+
+impl BucketError {
+    pub fn interrupted(reason: impl ToString) -> Self {
+        Self::Interrupted { reason: reason.to_string() }
+    }
+
+    /// Whether the same request may succeed in a moment.
+    pub fn is_transient(&self) -> bool {
+        matches!(self, Self::ProviderBusy { .. } | Self::Unreachable { .. })
+    }
+
+    /// Whether it proves that one object is lost.
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::ObjectMissing | Self::ObjectDamaged)
+    }
+
+    /// Whether it proves that the bucket brings no photos back. After any other error they may well be there.
+    pub fn is_total_loss(&self) -> bool {
+        matches!(self, Self::NoSuchBucket | Self::OtherLibrary | Self::ArchiveClass | Self::WrongBytes)
+    }
+}
+
+impl From<StoreError> for BucketError {
+    fn from(error: StoreError) -> Self {
+        Self::interrupted(error)
+    }
+}
+
+impl Explain for BucketError {
+    fn next(&self) -> Option<Advice> {
+        let next = match self {
+            Self::NotABucketAddress { .. } | Self::NotS3 => {
+                "give the provider's S3 endpoint and the bucket's name, such as https://s3.eu-central-003.backblazeb2.com/my-photos"
+            }
+            Self::NotBucketKeys { .. } => {
+                "give the key id and the secret on two lines, or an AWS credentials file"
+            }
+            Self::WrongKeys => {
+                "check the key id, the secret and the address, or make new keys at the provider"
+            }
+            Self::WrongRegion { .. } => "use the endpoint and region that the provider shows for this bucket",
+            Self::WrongClock { .. } => "set this computer's date, time and time zone",
+            Self::NoSuchBucket => "check the name, or create the bucket at the provider",
+            Self::Denied { .. } => {
+                "check that the account is paid, and that the keys may list, read, write and delete"
+            }
+            Self::SpendingCap { .. } => "raise the cap at the provider",
+            Self::ProviderBusy { .. } | Self::WrongBytes => "if it lasts, ask the provider",
+            Self::Unreachable { .. } => "check the address and the internet connection",
+            Self::ArchiveClass => {
+                "at the provider, remove the rule that archives files, and restore them to the standard class"
+            }
+            Self::OtherLibrary | Self::TooManyObjects { .. } => {
+                "use an empty bucket, or add the name of a new folder to the address"
+            }
+            Self::NoLibrary => "check the words and the address",
+            Self::TakenOver => {
+                "to take it back, add the bucket again. If that was not you, replace its keys first"
+            }
+            Self::CannotLock { .. } => {
+                "turn on Object Lock at the provider and let the keys set retention, or do without the lock"
+            }
+            _ => return None,
+        };
+        Some(next.into())
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::NotABucketAddress { .. } | Self::NotBucketKeys { .. } => Exit::Usage,
+            _ => Exit::Failed,
+        }
+    }
+}

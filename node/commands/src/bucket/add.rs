@@ -1,0 +1,218 @@
+//! `bucket add`: a new bucket, one that this computer takes over, or new keys and terms for its own.
+
+use std::sync::Arc;
+
+use ed25519_dalek::SigningKey;
+use safelight_bucket::access::Access;
+use safelight_bucket::marker::{FORMAT, Marker, Terms};
+use safelight_bucket::probe::probe;
+use safelight_bucket::s3::Client;
+use safelight_common::{Failure, Outcome, PhraseText, Progress, Reporter, random, wall_millis};
+use safelight_core::node::Node;
+use safelight_engine::Engine;
+use safelight_engine::provision::make::NodePlan;
+use safelight_engine::provision::node_id;
+use safelight_engine::resolve::nodes_named;
+use safelight_engine::tending::{MAX_BUCKETS, Tending};
+use safelight_library::store::with_store;
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::{Admit, Body, Hlc, Record};
+use safelight_proto::vocabulary::{Role, Site};
+use safelight_store::{Identity, Store};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::error::TendingError;
+use super::{BucketsDoc, NewTerms, open};
+use crate::action::Action;
+use crate::app::App;
+use crate::join;
+use crate::overview::buckets;
+
+/// Has this computer look after a bucket. What is not given stays as it was for a bucket of this library.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BucketAdd {
+    #[serde(flatten)]
+    pub access: Box<Access>,
+    /// Its place.
+    #[serde(default)]
+    pub site: Option<String>,
+    /// What lists call it, if not by the name in its address.
+    #[serde(default)]
+    pub name: Option<String>,
+    /// A studio's invite for a vault, where this computer is no studio.
+    #[serde(default)]
+    pub invite: Option<PhraseText>,
+    #[serde(flatten)]
+    pub terms: NewTerms,
+}
+
+impl Action for BucketAdd {
+    type Document = BucketsDoc;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
+        reporter.progress(Progress {
+            phase: "trying to list, write, read and lock".into(),
+            ..Progress::default()
+        });
+        let client = Client::new((*self.access).clone(), Arc::clone(&app.pace))?;
+        let probed = probe(&client, app.library_id).await?;
+        let address = self.access.address.to_string();
+        let known = app.core.ask(move |node| recorded_marker(node, &address)).await?;
+        // Anybody with the keys can write a marker, so what the library knows goes first. It only has to say whom to replace.
+        let old = match (known, probed.marker) {
+            (Some(known), Some(found)) => Some(Marker {
+                node: found.node,
+                terms: Terms { checks_percent: found.terms.checks_percent, ..known.terms },
+                ..known
+            }),
+            (known, found) => known.or(found),
+        };
+        let marker = self.marker(app, old.clone()).await?;
+        match probed.lock {
+            Err(error) if marker.terms.lock_ms > 0 => return Err(error.into()),
+            Err(error) if old.is_none() => reporter.notice(format!("Note that {error}.")),
+            Ok(()) if old.is_none() && marker.terms.lock_ms == 0 => {
+                reporter.notice("This bucket can lock its files against a thief, if you turn that on.")
+            }
+            _ => {}
+        }
+        let is_same = |node: &Engine| {
+            node.me == marker.node && node.name == marker.name && node.site.name() == marker.site
+        };
+        let node = match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
+            Some((node, tended)) => {
+                app.tending.change(&tended, client, marker).await?;
+                open(app, &node, &tended, reporter).await.map(|()| node.me)?
+            }
+            None => {
+                if self.access.address.is_private() {
+                    reporter.notice(format!("This server is in your own network. It counts as the place {}, which is right only if it stands there.", marker.site));
+                }
+                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?
+            }
+        };
+        let buckets = buckets::all(app).await?.into_iter().filter(|bucket| bucket.node == node.to_string());
+        Ok(Outcome::done(BucketsDoc { buckets: buckets.collect() }))
+    }
+}
+
+impl BucketAdd {
+    /// The marker that the request makes of the `old` one.
+    async fn marker(&self, engine: &Engine, old: Option<Marker>) -> Result<Marker, Failure> {
+        let old = match (old, &self.site, self.terms.capacity) {
+            (Some(old), ..) => old,
+            (None, Some(site), Some(capacity)) => new_marker(engine, &self.access, site, capacity)?,
+            _ => return Err(TendingError::PlaceOrCapacityMissing.into()),
+        };
+        let marker = Marker {
+            name: self.name.clone().unwrap_or(old.name),
+            site: self.site.clone().unwrap_or(old.site),
+            terms: self.terms.applied_to(old.terms)?,
+            ..old
+        };
+        let (NodePlan { name, site, .. }, volume) = (plan(&marker)?, marker.volume);
+        if self.site.is_some() && site == engine.site && !self.access.address.is_private() {
+            return Err(TendingError::SamePlace { site: marker.site }.into());
+        }
+        if engine.buckets().iter().filter(|(_, tended)| tended.volume != volume).count() >= MAX_BUCKETS {
+            return Err(TendingError::TooManyBuckets { most: MAX_BUCKETS }.into());
+        }
+        let is_taken = move |node: &Node| {
+            let ran_it = |id: &NodeId| {
+                node.manifest().claimed_volumes().any(|(by, info)| by == *id && info.volume == volume)
+            };
+            !nodes_named(node, &name).iter().all(ran_it)
+        };
+        if engine.core.ask(is_taken).await? {
+            Err(TendingError::NameTaken { name: marker.name }.into())
+        } else {
+            Ok(marker)
+        }
+    }
+}
+
+fn plan(marker: &Marker) -> Result<NodePlan, Failure> {
+    let site = Site::new(&marker.site).ok_or(TendingError::BadTerms {
+        reason: "the name of a place has 1 to 64 bytes, and no control characters",
+    })?;
+    NodePlan::parse(&marker.name, &site, &[])
+}
+
+/// The marker of a bucket that no member has run yet.
+pub(crate) fn new_marker(
+    engine: &Engine,
+    access: &Access,
+    site: &str,
+    capacity: u64,
+) -> Result<Marker, Failure> {
+    let (library, volume, nobody) = (engine.library_id, VolumeId(random()?), NodeId([0; 32]));
+    let (name, site) = (access.address.bucket().to_owned(), site.to_owned());
+    Ok(Marker {
+        format: FORMAT,
+        library,
+        volume,
+        node: nobody,
+        replaces: nobody,
+        name,
+        site,
+        terms: Terms::new(capacity),
+    })
+}
+
+/// What the manifest knows of the bucket at `address`.
+pub(crate) fn recorded_marker(node: &Node, address: &str) -> Option<Marker> {
+    node.manifest().each_volume().find_map(|(host, info)| {
+        let bucket = info.bucket.as_ref().filter(|bucket| bucket.address == address)?;
+        Some(Marker {
+            format: FORMAT,
+            library: node.manifest().library(),
+            volume: info.volume,
+            node: host,
+            replaces: host,
+            name: node.name_of(&host),
+            site: node.manifest().members().get(&host)?.site.name().to_owned(),
+            terms: Terms { lock_ms: bucket.lock_ms, whole: bucket.whole, ..Terms::new(info.capacity) },
+        })
+    })
+}
+
+/// Lets in and starts a new member, which takes the bucket over from the one that `old` names.
+pub(crate) async fn enrol(
+    engine: &Engine,
+    tending: &Tending,
+    client: Client,
+    old: Marker,
+    invite: Option<&PhraseText>,
+    reporter: &Reporter,
+) -> Result<NodeId, Failure> {
+    let (secret, plan, library) = (random()?, plan(&old)?, engine.library_id);
+    let node = node_id(&secret);
+    let admission = if engine.core.ask(|node| node.may_invite(Role::Vault)).await? {
+        let key = SigningKey::from_bytes(&with_store(engine, Store::identity).await?.secret);
+        vec![Record::sign(
+            library,
+            Hlc::at(wall_millis()),
+            Body::Admit(Admit { node, role: Role::Vault, site: plan.site.clone() }),
+            &key,
+        )]
+    } else {
+        let code = invite.ok_or(TendingError::NeedsInvite)?.as_str();
+        join::admit_vault(library, secret, &plan, code, reporter).await?.ok_or(TendingError::NeedsInvite)?
+    };
+    let identity = Identity {
+        secret,
+        library,
+        reading_key: None,
+        name: plan.name,
+        site: plan.site,
+        hints: with_store(engine, Store::hints).await?,
+    };
+    tending.add(client, Marker { node, replaces: old.node, ..old }, identity, admission).await?;
+    let (started, tended) = engine
+        .buckets()
+        .into_iter()
+        .find(|(started, _)| started.me == node)
+        .ok_or(TendingError::NotTendedHere)?;
+    open(engine, &started, &tended, reporter).await.map(|()| node)
+}

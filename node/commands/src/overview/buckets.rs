@@ -1,0 +1,178 @@
+//! The buckets of the library: what each brings back alone, whether a thief can erase it, and what it costs.
+
+use std::collections::BTreeMap;
+
+use safelight_common::units::{bytes, counted, moment, rfc3339};
+use safelight_common::{Advice, Failure, Step, advice, wall_millis};
+use safelight_core::node::Node;
+use safelight_engine::Engine;
+use safelight_engine::workers::bucket::describe;
+use safelight_proto::id::NodeId;
+use safelight_proto::record::{BucketInfo, VolumeInfo};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// One bucket, in `status` and `bucket list`. It is among the nodes and the volumes, too.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BucketDoc {
+    pub name: String,
+    pub site: String,
+    pub address: String,
+    /// Id of its node.
+    pub node: String,
+    /// Id of its volume.
+    pub volume: String,
+    /// Name of the computer that looks after it.
+    pub tender: String,
+    /// That is this one.
+    pub tended_here: bool,
+    /// That one answers.
+    pub tender_answers: bool,
+    /// It was retired, and nothing in it is needed.
+    pub retired: bool,
+    /// Why it cannot be read or written.
+    pub problem: Option<String>,
+    /// That is no outage, which would pass by itself.
+    pub needs_owner: bool,
+    /// It has proven to hold enough to bring everything back alone.
+    pub enough_alone: bool,
+    /// The owner has asked for that.
+    pub whole: bool,
+    /// For how long its files are locked; 0 if they are not.
+    pub lock_seconds: u64,
+    /// Nobody can erase it before then: RFC 3339, UTC; null if whoever has its keys can.
+    pub locked_until: Option<String>,
+    /// Half of a lock has run out without being renewed.
+    pub lock_overdue: bool,
+    pub capacity_bytes: u64,
+    /// With what is deleted and still locked.
+    pub stored_bytes: u64,
+    /// The month of the figures below: `2026-12`.
+    pub month: String,
+    pub downloaded_bytes: u64,
+    /// The part of that for proofs and samples.
+    pub checked_bytes: u64,
+    /// What proofs and samples may download in a month.
+    pub check_budget_bytes: u64,
+    /// Requests that get a file.
+    pub read_requests: u64,
+    /// All other requests.
+    pub write_requests: u64,
+}
+
+impl BucketDoc {
+    /// Whether the bucket alone brings everything back, in a sentence.
+    pub fn about_alone(&self) -> &'static str {
+        match (self.enough_alone, self.whole) {
+            _ if self.retired => "It is retired. Remove it from the library, and delete it at the provider.",
+            (true, _) => "It alone brings everything back.",
+            (false, true) => "It does not bring everything back alone yet.",
+            (false, false) => "It does not bring everything back alone.",
+        }
+    }
+
+    /// Whether a thief can erase it, in a sentence.
+    pub fn about_lock(&self) -> String {
+        match (&self.locked_until, self.lock_seconds) {
+            (Some(until), _) => format!("It cannot be erased before {}.", moment(until)),
+            (None, 0) => "It is not locked: whoever has its keys can erase it.".into(),
+            (None, _) => "Not all of it is locked now: whoever has its keys can erase that.".into(),
+        }
+    }
+
+    /// What the provider charges for, as labels and figures.
+    pub fn figures(&self) -> [(String, String); 4] {
+        let requests = format!(
+            "{}, {}",
+            counted(self.read_requests, "read", "reads"),
+            counted(self.write_requests, "write or listing", "writes and listings")
+        );
+        [
+            ("Stored".into(), format!("{} of {}", bytes(self.stored_bytes), bytes(self.capacity_bytes))),
+            (format!("Downloaded in {}", self.month), bytes(self.downloaded_bytes)),
+            (
+                "Of that, for checks".into(),
+                format!("{} of a budget of {}", bytes(self.checked_bytes), bytes(self.check_budget_bytes)),
+            ),
+            (format!("Requests in {}", self.month), requests),
+        ]
+    }
+
+    /// What its owner has to act on.
+    pub fn trouble(&self) -> Option<Advice> {
+        let (Self { name, tender, .. }, take) = (self, Step::TakeBucket { address: self.address.clone() });
+        let check = if self.tended_here { Step::CheckBucket } else { Step::CheckBucket.there() };
+        match &self.problem {
+            _ if self.retired => None,
+            _ if !self.tender_answers && !self.tended_here => {
+                let locks = if self.lock_overdue { ", and ITS LOCKS ARE RUNNING OUT" } else { "" };
+                Some(advice!(
+                    "The bucket {name} is out of reach while {tender} does not answer{locks}. To look after it from this computer: {}",
+                    take
+                ))
+            }
+            Some(problem) => Some(advice!(
+                "The bucket {name} has a problem: {problem}. It is tried again by itself, or at once by `{}`",
+                check
+            )),
+            None if self.lock_overdue => Some(advice!(
+                "The locks of the bucket {name} were not renewed in time. Keep {tender} on; to try at once: {}",
+                check
+            )),
+            None => None,
+        }
+    }
+}
+
+/// All buckets. Those that this computer tends are as they are this moment, others as their records say.
+pub async fn all(engine: &Engine) -> Result<Vec<BucketDoc>, Failure> {
+    let mut live = BTreeMap::new();
+    for (node, tended) in engine.buckets() {
+        live.extend(describe(&node, &tended).await.map(|bucket| (node.me, bucket)));
+    }
+    let documents = move |node: &Node| {
+        let volumes = node.manifest().each_volume().filter(|(host, info)| {
+            !node.manifest().is_lost(host) && info.bucket.is_some() && !node.drive_has_left(&info.volume)
+        });
+        volumes
+            .filter_map(|(host, info)| {
+                Some(document(node, host, info, live.get(&host).or(info.bucket.as_ref())?))
+            })
+            .collect()
+    };
+    Ok(engine.core.ask(documents).await?)
+}
+
+fn document(node: &Node, host: NodeId, info: &VolumeInfo, bucket: &BucketInfo) -> BucketDoc {
+    let (volume, usage, now) = (&info.volume, bucket.usage, wall_millis());
+    BucketDoc {
+        name: node.name_of(&host),
+        site: node.manifest().stands_at(&host).map(|site| site.name().to_owned()).unwrap_or_default(),
+        address: bucket.address.clone(),
+        node: host.to_string(),
+        volume: volume.to_string(),
+        tender: node.name_of(&bucket.tender),
+        tended_here: bucket.tender == node.id(),
+        tender_answers: node.is_near(&bucket.tender),
+        retired: node.is_leaving(volume) && !node.is_missed(volume),
+        problem: bucket.problem.clone(),
+        // Through an outage a bucket goes on offering its room.
+        needs_owner: bucket.problem.is_some() && info.free == 0,
+        enough_alone: info.absent == 0
+            && node.volume_counts(volume)
+            && node.rolls_lacking_on(volume).next().is_none(),
+        whole: bucket.whole,
+        lock_seconds: bucket.lock_ms / 1000,
+        locked_until: (bucket.locked_until > now && !node.is_given_up(volume))
+            .then(|| rfc3339(bucket.locked_until)),
+        lock_overdue: bucket.lock_ms > 0 && (1..now + bucket.lock_ms / 2).contains(&bucket.locked_until),
+        capacity_bytes: info.capacity,
+        stored_bytes: usage.stored_bytes,
+        month: format!("{}-{:02}", 1970 + usage.month / 12, usage.month % 12 + 1),
+        downloaded_bytes: usage.downloaded_bytes,
+        checked_bytes: usage.checked_bytes,
+        check_budget_bytes: usage.budget_bytes,
+        read_requests: usage.reads,
+        write_requests: usage.writes,
+    }
+}

@@ -1,0 +1,117 @@
+//! A bucket as the way back in: its records stand in for a surviving computer, and the new studio takes it over.
+
+use std::path::Path;
+
+use safelight_bucket::access::Access;
+use safelight_bucket::marker::Marker;
+use safelight_bucket::s3::Client;
+use safelight_bucket::{BucketError, records};
+use safelight_common::units::counted;
+use safelight_common::{Failure, Progress, Reporter, Step};
+use safelight_core::seal::RecoveryPhrase;
+use safelight_engine::Engine;
+use safelight_engine::tending::Tending;
+use safelight_library::listing::as_of::AsOf;
+use safelight_proto::id::NodeId;
+use safelight_proto::record::Record;
+use safelight_store::catalogs::Catalogs;
+use safelight_store::home::Home;
+
+use crate::bucket::add::{enrol, new_marker, recorded_marker};
+
+/// The bucket to recover from.
+pub struct FromBucket {
+    pub access: Access,
+    /// What was written there later is ignored: a thief may have signed it with stolen keys.
+    pub as_of: Option<AsOf>,
+}
+
+/// A bucket whose records were read.
+pub(super) struct Opened {
+    client: Client,
+    marker: Option<Marker>,
+    /// The member that the newest marker names.
+    last_node: Option<NodeId>,
+    stored_bytes: u64,
+    /// When its records were last written, milliseconds since 1970.
+    pub written: u64,
+    /// No photos are known to be missing from its records.
+    pub is_complete: bool,
+}
+
+impl FromBucket {
+    /// Reads the records, and the catalogs into the home that is to be made.
+    pub(super) async fn open(
+        self,
+        phrase: &RecoveryPhrase,
+        home: &Path,
+        reporter: &Reporter,
+    ) -> Result<(Opened, Vec<Record>), Failure> {
+        reporter.progress(Progress { phase: "listing what is in the bucket".into(), ..Progress::default() });
+        let (client, library) = (Client::new(self.access, Default::default())?, phrase.library());
+        let mut listed = client.list("").await?;
+        let stored_bytes = listed.iter().fold(0u64, |sum, object| sum.saturating_add(object.bytes));
+        let mut marker = Marker::find(&client, &listed, library).await.map_err(|error| {
+            if error == BucketError::OtherLibrary { BucketError::NoLibrary } else { error }
+        })?;
+        let last_node = marker.as_ref().map(|marker| marker.node);
+        if let Some(AsOf(time)) = self.as_of {
+            listed.retain(|object| object.written <= time);
+            marker = Marker::find(&client, &listed, library).await?;
+        }
+        let found = records::read(&client, &listed, library, &phrase.reading_key(), reporter).await?;
+        let catalogs = Catalogs::open(&Home::create(home)?.catalogs()).map_err(BucketError::interrupted)?;
+        records::read_catalogs(&client, &listed, &found.manifest, &catalogs, reporter).await?;
+        if found.skipped_batches > 0 {
+            reporter.notice(format!(
+                "Left out: {} in the bucket that cannot be read.",
+                counted(found.skipped_batches as u64, "file of records", "files of records")
+            ));
+        }
+        if found.unknown_shards > 0 {
+            reporter.notice(format!(
+                "No record names {} in the bucket. That is usual after photos were erased. If you miss any, download the bucket with rclone and run: {}",
+                counted(found.unknown_shards as u64, "piece", "pieces"),
+                Step::SalvageDrives
+            ));
+        }
+        let is_complete = found.skipped_batches == 0 || found.unknown_shards == 0;
+        Ok((
+            Opened { client, marker, last_node, stored_bytes, written: found.written, is_complete },
+            found.records,
+        ))
+    }
+}
+
+impl Opened {
+    pub(super) fn is_loopback(&self) -> bool {
+        self.client.access().address.is_loopback()
+    }
+
+    /// Starts a node for the bucket on the new studio, and returns its id.
+    pub(super) async fn take_over(
+        &self,
+        engine: &Engine,
+        tending: &Tending,
+        reporter: &Reporter,
+    ) -> Result<NodeId, Failure> {
+        let access = self.client.access();
+        let address = access.address.to_string();
+        let known = engine.core.ask(move |node| recorded_marker(node, &address)).await?;
+        let marker = match self.marker.clone().or(known) {
+            Some(marker) => marker,
+            None => new_marker(engine, &access, "cloud", self.stored_bytes.saturating_mul(2))?,
+        };
+        let client = Client::new(access, engine.pace.clone())?;
+        client.add_usage(self.client.count(|usage| *usage));
+        enrol(
+            engine,
+            tending,
+            client,
+            Marker { node: self.last_node.unwrap_or(marker.node), ..marker },
+            None,
+            reporter,
+        )
+        .await
+    }
+}

@@ -1,0 +1,100 @@
+//! What a thief at a studio may have done, and what a recovery does about it.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::units::counted;
+use safelight_common::{Failure, Progress, Reporter, Step};
+use safelight_core::event::Event;
+use safelight_core::node::Node;
+use safelight_core::seal::RecoveryPhrase;
+use safelight_engine::Engine;
+use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::record::{Admit, Body};
+use safelight_proto::vocabulary::Role;
+
+use super::LOOK;
+use crate::trash::moved::moved;
+
+/// Who had been shut out and is let in again is waited for so long.
+const RETURN: Duration = Duration::from_secs(30);
+
+pub(super) const BEFORE_THE_THEFT: &str = "A locked bucket also has the library as it was before a theft: recover again, with a new data folder and --as-of TIME.";
+
+/// Counts the deleted files that can still be rebuilt, if they are a large part of the library.
+pub async fn much_deleted(engine: &Arc<Engine>) -> Result<Option<u64>, Failure> {
+    let moved = moved(engine).await?;
+    let count = move |roll: &RollId| moved.get(roll).map_or(0, |places| places.len() as u64);
+    Ok(engine.core.ask(move |node| deleted(node, count)).await?)
+}
+
+/// Files that were deleted and can still be rebuilt, where that is much of the library. Those `moved` to another shoot are not.
+fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
+    let manifest = node.manifest();
+    let (mut all, mut deleted) = (0u64, 0u64);
+    for (roll, _) in manifest.rolls().filter(|(roll, _)| manifest.is_held(&roll.roll)) {
+        let files = roll.files.saturating_sub(moved(&roll.roll));
+        all = all.saturating_add(files);
+        deleted = deleted.saturating_add(if manifest.is_trashed(roll) { files } else { 0 });
+    }
+    (deleted > 0 && deleted.saturating_mul(3) >= all).then_some(deleted)
+}
+
+/// What brings back the rest, where somebody else has deleted or changed it.
+pub(super) fn after_a_thief(deleted: Option<u64>) -> String {
+    let what = match deleted {
+        Some(files) => format!("{} had been deleted, and did not come back", counted(files, "file", "files")),
+        None => "Not all files came back".to_owned(),
+    };
+    format!(
+        "{what}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
+         `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
+         `{}`",
+        Step::Run,
+        Step::RemoveStudio,
+        Step::RestoreAll
+    )
+}
+
+/// Lets in again the vaults that studios had removed, by the authority's word: photos may lie there alone, and a thief may have
+/// removed them. Whether there were any.
+pub(super) async fn bring_back(
+    engine: &Arc<Engine>,
+    phrase: &RecoveryPhrase,
+    reporter: &Reporter,
+) -> Result<bool, Failure> {
+    let removed = engine.core.ask(|node| {
+        let members = node.manifest().members();
+        let by_studio =
+            |node: &&NodeId| members.removed_by(node).is_some_and(|by| !members.is_authority(&by));
+        let removed = members.removed().filter(by_studio);
+        removed.filter_map(|node| Some((*node, members.ever(node)?.site.clone()))).collect::<Vec<_>>()
+    });
+    let removed = removed.await?;
+    for (node, site) in &removed {
+        reporter.notice(format!(
+            "A studio had removed the computer {0} at {site}. It belongs to your library again, because some \
+             photos may be there alone. If it was stolen, shut it out next: {1}",
+            node.short(),
+            Step::RemoveStolen { id: node.short() }
+        ));
+    }
+    if removed.is_empty() {
+        return Ok(false);
+    }
+    let nodes: Vec<NodeId> = removed.iter().map(|(node, _)| *node).collect();
+    let admit = |(node, site)| Body::Admit(Admit { node, role: Role::Vault, site });
+    let admissions = removed.into_iter().map(admit).collect();
+    engine.core.settle(Event::SayAs(Box::new(phrase.authority()), admissions)).await?;
+    let deadline = Instant::now() + RETURN.min(reporter.patience());
+    while Instant::now() < deadline && !reporter.is_cancelled() {
+        let nodes = nodes.clone();
+        if engine.core.ask(move |node| nodes.iter().all(|id| node.has_synced_with(id))).await? {
+            break;
+        }
+        let phase = "calling the computers that had been shut out".into();
+        reporter.progress(Progress { phase, ..Progress::default() });
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(true)
+}

@@ -1,0 +1,120 @@
+//! The volume record of a bucket. It also carries the month's counters over restarts and takeovers.
+
+use data_encoding::HEXLOWER;
+use safelight_common::{Explain, wall_millis};
+use safelight_core::event::Event;
+use safelight_proto::limit::PROBLEM_BYTES;
+use safelight_proto::record::{Body, BucketInfo, BucketUsage, Leaver, Retired, VolumeInfo};
+use safelight_proto::vocabulary::Media;
+
+use crate::context::{Engine, Tended};
+use crate::driver::Stopped;
+use crate::workers::drives;
+
+/// Counters are published when they have moved by so much. A crash loses no more.
+const NEWS_BYTES: u64 = 100_000_000;
+const NEWS_REQUESTS: u64 = 200;
+
+/// The bucket as it is this moment.
+pub async fn describe(engine: &Engine, tended: &Tended) -> Result<BucketInfo, Stopped> {
+    let (bucket, terms) = (&tended.bucket, tended.bucket.terms());
+    let budget_bytes = bucket.check_budget(engine.core.ask(|node| node.settings().audit_period).await?);
+    let problem = tended.problem().map(|error| {
+        let text = error
+            .next()
+            .map_or_else(|| error.to_string(), |next| format!("{error}. What to do: {}", next.text));
+        text[..text.floor_char_boundary(PROBLEM_BYTES)].to_owned()
+    });
+    Ok(BucketInfo {
+        address: bucket.client.access().address.to_string(),
+        tender: tended.tender.me,
+        whole: terms.whole,
+        lock_ms: terms.lock_ms,
+        locked_until: bucket.locked_until(),
+        problem,
+        usage: BucketUsage {
+            stored_bytes: bucket.stored_bytes(),
+            budget_bytes,
+            ..bucket.client.count(|usage| *usage)
+        },
+    })
+}
+
+/// Adds what the record says of this month to the counters.
+pub(crate) async fn recall_usage(engine: &Engine, tended: &Tended) -> Result<(), Stopped> {
+    let volume = tended.volume;
+    if let Some(said) = engine.core.ask(move |node| node.bucket(&volume).map(|bucket| bucket.usage)).await? {
+        tended.bucket.client.add_usage(said);
+    }
+    Ok(())
+}
+
+fn is_news(said: &BucketUsage, now: &BucketUsage) -> bool {
+    said.month != now.month
+        || said.stored_bytes.abs_diff(now.stored_bytes) > now.stored_bytes / 100
+        || said.downloaded_bytes.abs_diff(now.downloaded_bytes) > NEWS_BYTES
+        || said.reads.abs_diff(now.reads).max(said.writes.abs_diff(now.writes)) > NEWS_REQUESTS
+}
+
+fn identity(text: &str) -> String {
+    format!(
+        "bucket {}",
+        HEXLOWER.encode(&blake3::derive_key("safelight bucket identity v1", text.as_bytes())[..8])
+    )
+}
+
+/// Publishes the record if it has news; with `exactly`, any change of a counter is.
+pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Result<(), Stopped> {
+    let (volume, mut bucket) = (tended.volume, describe(engine, tended).await?);
+    let known = engine.core.ask(move |node| {
+        let said = node.manifest().volume(&volume).map(|(host, info)| (host, info.clone()));
+        (said, node.ledger().contains_key(&volume), node.is_given_up(&volume))
+    });
+    let (said, is_open, was_given_up) = known.await?;
+    let (host, said) = said.unzip();
+    let problem = tended.read_problem();
+    // A bucket is claimed from another member only once it is open here.
+    if !is_open && (problem.is_none() || host.is_some_and(|host| host != engine.me)) {
+        return Ok(());
+    }
+    let usage = said.as_ref().and_then(|said| Some(said.bucket.as_ref()?.usage));
+    bucket.usage = usage.filter(|usage| !exactly && !is_news(usage, &bucket.usage)).unwrap_or(bucket.usage);
+    let absent_since =
+        said.as_ref().map(|said| said.absent).filter(|since| *since > 0).unwrap_or_else(wall_millis);
+    let info = VolumeInfo {
+        volume,
+        media: Media::Cloud,
+        capacity: tended.bucket.terms().capacity,
+        free: if tended.problem().is_some_and(|problem| !problem.is_transient()) {
+            0
+        } else {
+            tended.bucket.room()
+        },
+        site: None,
+        device: identity(&bucket.address),
+        // Never the tender's machine, which would make the two one place.
+        host: identity(&tended.bucket.client.access().address.provider()),
+        trust_declared: false,
+        since: said.map_or_else(wall_millis, |said| said.since),
+        absent: if is_open { 0 } else { absent_since },
+        refuses: 0,
+        inbox: 0,
+        waits: 0,
+        bucket: Some(bucket),
+    };
+    drives::publish(engine, info).await?;
+    let then = match problem {
+        Some(problem) if problem.is_total_loss() => {
+            engine.core.ask(move |node| node.dead_volume_record(&volume)).await?
+        }
+        // Whoever adds a bucket again means it to stay.
+        None if was_given_up || host.is_some_and(|host| host != engine.me) => {
+            Some(Body::Retired(Retired { what: Leaver::Volume(volume), retired: false }))
+        }
+        _ => None,
+    };
+    if let Some(body) = then {
+        engine.core.mention(Event::Say(vec![body])).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,179 @@
+//! Storage buckets: adding one, and what it holds and costs.
+
+use axum::Router;
+use axum::extract::Path;
+use axum::routing::get;
+use maud::{Markup, html};
+use safelight_commands::bucket::add::BucketAdd;
+use safelight_commands::bucket::{
+    BucketCheck, BucketCheckDoc, BucketList, BucketSet, BucketsDoc, LOCK_DAYS, NewTerms,
+};
+use safelight_commands::overview::buckets::BucketDoc;
+use safelight_common::units::{bytes, counted};
+use safelight_drive::arg::parse_size;
+use safelight_engine::settings::parse_percent;
+
+use super::member::{case, retire};
+use crate::advice::advised;
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::error::WebError;
+use crate::fields::{Fields, wrong};
+use crate::forms::{bucket_access, bucket_keys, checkbox, hidden, input};
+use crate::frame::Refusal;
+use crate::widgets::{Tone, answer, fold, heading, item, list};
+
+const DAY_SECONDS: u64 = 86_400;
+
+pub fn routes() -> Routes {
+    Router::new()
+        .route("/places/bucket", get(new).merge(act(add)))
+        .route("/places/bucket/{id}", get(one))
+        .route("/places/bucket-terms", act(change))
+        .route(
+            "/places/bucket-check",
+            act(|_| Ok(Task::shown("Checking the buckets", "/places", BucketCheck {}, checked))),
+        )
+}
+
+/// The card on "Add a place".
+pub fn offer() -> Markup {
+    html! {
+        div.card.stack {
+            h2 { "A storage bucket" }
+            p.soft { "Rented room at Backblaze B2, Wasabi, Cloudflare R2, Hetzner or Amazon S3. It needs no second computer." }
+            a.button href="/places/bucket" { "Add a bucket" }
+        }
+    }
+}
+
+fn choices(bucket: &BucketDoc) -> Markup {
+    let seconds = if bucket.lock_seconds > 0 { bucket.lock_seconds } else { LOCK_DAYS * DAY_SECONDS };
+    let days = counted(seconds.div_ceil(DAY_SECONDS), "day", "days");
+    let lock = item(
+        "Lock it against thieves",
+        format!(
+            "Nobody can erase it for {days}, not even you, and the lock is renewed. You pay for deleted photos up to {days} longer. The bucket needs Object Lock."
+        ),
+    );
+    let whole = item(
+        "Keep a whole copy there",
+        "Then the bucket alone brings everything back, however many places you have. It takes as much room as your photos.",
+    );
+    html! { (checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (checkbox(whole, "whole", "yes", bucket.whole)) }
+}
+
+async fn new(page: Page) -> Shown {
+    let fields = html! {
+        (bucket_access(&Fields::default(), false))
+        div.row { (input("Place", "place").value("cloud")) (input("The most to store, such as 2TB", "capacity")) }
+        @if page.is_vault() { (input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a vault”.")) }
+        (choices(&BucketDoc::default()))
+        (fold("more", "Name and region", html! { div.row { (input("Name", "name").optional()) (input("Region", "region").optional()) } }))
+        button.button.main { "Try it and add it" }
+    };
+    let about = "At the provider, create a private bucket and keys for it. The provider keeps sealed pieces and cannot see your photos.";
+    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", fields)) } })
+}
+
+/// What is not ticked is left as it is.
+fn terms(fields: &Fields) -> Result<NewTerms, Refusal> {
+    Ok(NewTerms {
+        capacity: fields
+            .text("capacity")
+            .map(|text| parse_size(&text).map_err(|error| wrong("size", error)))
+            .transpose()?,
+        lock_seconds: fields.optional("lock")?,
+        whole: fields.has("whole").then_some(true),
+        checks_percent: fields
+            .text("checks")
+            .map(|text| parse_percent(&text).map_err(|error| wrong("checks", error)))
+            .transpose()?,
+    })
+}
+
+fn add(fields: &Fields) -> Asked {
+    let (access, invite) =
+        (Box::new(fields.bucket_access()?), fields.has("invite").then(|| fields.secret("invite")));
+    let request = BucketAdd {
+        access,
+        site: fields.text("place"),
+        name: fields.text("name"),
+        invite,
+        terms: terms(fields)?,
+    };
+    Ok(Task::shown("Adding a bucket", "/places", request, |done: &BucketsDoc, page| {
+        html! {
+            @for bucket in &done.buckets {
+                (answer(Tone::Safe, &bucket.name, "is a place now", format!("Photos are copied there while this computer is on. {}", bucket.about_lock())))
+            }
+            section.card.stack.hint {
+                p { "After a fire you need the bucket's address and keys. Keep them with your 24 words, away from this computer." }
+                @if page.may_decide() { a.button.main href="/settings/phrase" { "Make a new recovery kit" } }
+            }
+        }
+    }))
+}
+
+async fn one(page: Page, Path(id): Path<String>) -> Shown {
+    let buckets = page.ask(BucketList {}).await?.buckets;
+    let bucket = buckets.iter().find(|bucket| bucket.volume == id).ok_or(WebError::NoSuchPage)?;
+    let query = format!("computer={}", bucket.node);
+    let body = html! {
+        (heading(&bucket.name, html! { (bucket.about_alone()) " " (bucket.about_lock()) }))
+        @if let Some(trouble) = bucket.trouble() { section.card.stack.hint { (advised(&trouble, page.may_decide(), false)) } }
+        section.card.stack {
+            (item(&bucket.address, format!("At {}. Looked after by {}.", bucket.site, bucket.tender)))
+            @if bucket.tended_here && page.is_owner() { (page.button("Check it now", "/places/bucket-check", &[])) }
+        }
+        (list("What the provider charges for", &bucket.figures(), |(label, figure)| item(figure, label)))
+        @if bucket.tended_here && page.is_owner() {
+            section.card { (page.form("/places/bucket-terms", html! {
+                h2 { "Change it" }
+                (hidden("bucket", &bucket.node))
+                (choices(bucket))
+                div.row { (input("The most to store, such as 2TB", "capacity").optional()) (input("Checked each month, such as 1%", "checks").optional()) }
+                (fold("keys", "New keys", bucket_keys(true)))
+                button.button.main { "Save" }
+            })) }
+        }
+        @if page.may_decide() {
+            section.cards {
+                @if !bucket.tended_here { (case("/places/bucket".into(), "Look after it from here", "Give this computer its address and keys. Nothing is uploaded again.")) }
+                (retire(&query))
+                (case(format!("/places/stolen?{query}"), "Remove it", "It counts no longer, and its keys are forgotten. Nothing in it is deleted."))
+            }
+        }
+    };
+    page.show(&bucket.name, body)
+}
+
+fn change(fields: &Fields) -> Asked {
+    let keys =
+        (fields.has("key_id") || fields.has("secret_key")).then(|| fields.bucket_keys()).transpose()?;
+    let terms = terms(fields)?;
+    let terms = NewTerms {
+        lock_seconds: terms.lock_seconds.or(Some(0)),
+        whole: terms.whole.or(Some(false)),
+        ..terms
+    };
+    Ok(Task::new(
+        "Changing a bucket",
+        "/places",
+        BucketSet { bucket: fields.required("bucket")?, keys, terms },
+    ))
+}
+
+fn checked(done: &BucketCheckDoc, _: &Page) -> Markup {
+    let (tone, state) = if done.bad == 0 && done.failures.is_empty() {
+        (Tone::Safe, "found nothing wrong")
+    } else {
+        (Tone::Risk, "found a problem")
+    };
+    let about = html! {
+        "It read a sample of " (bytes(done.bytes)) "."
+        @if done.bad > 0 { " Damaged or missing: " (counted(done.bad, "piece", "pieces")) ". Repairs have begun." }
+    };
+    html! { (answer(tone, "The check", state, about)) (list("Problems", &done.failures, |failure| html! { p { (failure) } })) }
+}
