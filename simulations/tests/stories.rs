@@ -12,7 +12,7 @@ use simulations::story::{Act, What, play};
 use simulations::{kept, story};
 
 /// Stories that are short enough for a build that is not optimized.
-const SHORT: [&str; 11] = [
+const SHORT: [&str; 13] = [
     "wedding",
     "fire",
     "friend",
@@ -24,6 +24,8 @@ const SHORT: [&str; 11] = [
     "bank-box",
     "tight",
     "editing",
+    "bucket",
+    "bucket-thief",
 ];
 
 fn load(name: &str) -> (PathBuf, Arc<Scenario>) {
@@ -58,6 +60,31 @@ fn the_short_stories_end_well() {
     let jobs = SHORT.map(|name| Job { seed: 1, scenario: Some(load(name)) });
     let failed = failures(&jobs);
     assert!(failed.is_empty(), "{}", failed.join("\n"));
+}
+
+/// The first checker that finds something in `bucket-thief.toml` with these changes to its text.
+fn bucket_thief_with(changes: &[(&str, &str)]) -> Option<&'static str> {
+    let mut text = include_str!("../scenarios/bucket-thief.toml").to_owned();
+    for (old, new) in changes {
+        assert!(text.contains(old), "{old}");
+        text = text.replace(old, new);
+    }
+    play(&parse(&text).story(1), None, false).violations.first().map(|found| found.checker)
+}
+
+#[test]
+fn a_thief_erases_a_bucket_without_locks() {
+    assert_eq!(bucket_thief_with(&[("lock = true", "lock = false")]), Some("loss"));
+}
+
+#[test]
+fn a_thief_erases_a_bucket_whose_locks_ran_out() {
+    assert_eq!(bucket_thief_with(&[("100d", "122d")]), Some("loss"));
+}
+
+#[test]
+fn forged_records_spoil_a_recovery_that_reads_them() {
+    assert_eq!(bucket_thief_with(&[("as_of = \"45d\"", "")]), Some("theft"));
 }
 
 #[test]

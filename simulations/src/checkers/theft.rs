@@ -86,7 +86,8 @@ impl Simulation {
 
     fn held_by_vaults(&self, rolls: &BTreeMap<RollId, Roll>) -> BTreeMap<usize, Pieces> {
         let mut held: BTreeMap<usize, Pieces> = BTreeMap::new();
-        for drive in self.drives.values().filter(|drive| !drive.dead) {
+        // No brake guards a bucket against its tender: it is judged by what comes back.
+        for drive in self.drives.values().filter(|drive| !drive.dead && drive.bucket.is_none()) {
             let Some(at) = drive.at.filter(|at| self.machines[*at].role == Role::Vault) else { continue };
             let files = drive.files().values().filter(|file| file.intact && rolls.contains_key(&file.roll));
             let pieces = files.map(|file| ((file.roll, file.coding, file.index), file.bytes));

@@ -36,7 +36,7 @@ const ACTS: &[(&str, &str)] = &[
     ("vanish", "machine | declared replaced"),
     ("drive-dies", "machine | drive replaced silently"),
     ("thief", "machine for |"),
-    ("recover", "machine |"),
+    ("recover", "machine | as_of"),
 ];
 
 /// Rolls that come in at once, at the most.
@@ -89,7 +89,7 @@ pub(super) fn act(context: &Context, span: Range<usize>, act: ActPart) -> Result
         "thief" => {
             What::Deed(Deed::Thief { machine: one_of(Role::Studio, context, &act, one)?, span: lasts })
         }
-        "recover" => What::Deed(Deed::Recover { machine: one_of(Role::Vault, context, &act, one)? }),
+        "recover" => What::Deed(recover(context, &act, one)?),
         _ => {
             let silently = act.silently.as_ref().is_some_and(|silently| *silently.get_ref());
             What::Deed(Deed::DriveDies { machine: one, drive: drive(context, &act, one)?, silently, after })
@@ -100,7 +100,7 @@ pub(super) fn act(context: &Context, span: Range<usize>, act: ActPart) -> Result
 
 fn check_keys(context: &Context, span: &Range<usize>, act: &ActPart, keys: &str) -> Result<(), BadFile> {
     let (needed, may) = keys.split_once('|').unwrap_or((keys, ""));
-    let said: [(&str, Option<Range<usize>>); 12] = [
+    let said: [(&str, Option<Range<usize>>); 13] = [
         ("machine", act.machine.as_ref().map(Spanned::span)),
         ("site", act.site.as_ref().map(Spanned::span)),
         ("drive", act.drive.as_ref().map(Spanned::span)),
@@ -110,6 +110,7 @@ fn check_keys(context: &Context, span: &Range<usize>, act: &ActPart, keys: &str)
         ("rule", act.rule.as_ref().map(Spanned::span)),
         ("shoot", act.shoot.as_ref().map(Spanned::span)),
         ("silently", act.silently.as_ref().map(Spanned::span)),
+        ("as_of", act.as_of.as_ref().map(Spanned::span)),
         ("for", act.span.as_ref().map(Spanned::span)),
         ("declared", act.declared.as_ref().map(Spanned::span)),
         ("replaced", act.replaced.as_ref().map(Spanned::span)),
@@ -160,6 +161,17 @@ fn ingest(context: &Context, act: &ActPart, machine: Option<usize>) -> Result<Wh
     let shoot =
         act.shoot.as_ref().and_then(|name| named(name).as_bytes().first_chunk().copied().map(ShootId));
     Ok(What::Deed(Deed::Ingest { machine, rolls, load, shoot }))
+}
+
+fn recover(context: &Context, act: &ActPart, machine: usize) -> Result<Deed, BadFile> {
+    if context.places[machine].place.bucket.is_some() {
+        let as_of = act.as_of.as_ref().map(|at| moment(context.file, at, context.span)).transpose()?;
+        return Ok(Deed::RecoverFromBucket { machine, as_of });
+    }
+    match &act.as_of {
+        Some(as_of) => Err(context.file.bad(as_of.span(), "'as_of' is for buckets alone")),
+        None => Ok(Deed::Recover { machine: one_of(Role::Vault, context, act, machine)? }),
+    }
 }
 
 /// A thief has something to say at a studio alone, and what survives him is a vault.

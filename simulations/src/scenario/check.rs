@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use safelight_core::world::{DAY, HOUR};
-use safelight_proto::vocabulary::{Role, Site};
+use safelight_proto::vocabulary::{Media, Role, Site};
 use toml::Spanned;
 
 use super::schema::{self, ExpectPart, File, PlacePart};
@@ -11,7 +11,7 @@ use super::units::{Bytes, Extent, SiteName, Span};
 use super::{Often, Planned, Scenario, Workload, acts};
 use crate::checkers::expect::{Check, Expect};
 use crate::story::script::Deed;
-use crate::story::{Fault, Load, Place, What};
+use crate::story::{Fault, Load, Place, Tended, What};
 use crate::textfile::{BadFile, TextFile};
 
 /// A scenario lasts so many days at the most.
@@ -197,6 +197,7 @@ fn add_place(
         return Err(file.bad(at, format!("more than {PLACES_MOST} places")));
     }
     let joins = part.joins.as_ref().map(|joins| moment(file, joins, span)).transpose()?;
+    let bucket = bucket(file, &part, planned)?;
     for number in 0..count {
         let site = match sites {
             Some(sites) => format!("{}-{}", part.site.0.name(), number % sites),
@@ -220,6 +221,7 @@ fn add_place(
             drives: part.drives.iter().map(|drive| (drive.0, drive.1)).collect(),
             uplink: uplink.unwrap_or(0),
             public: part.public,
+            bucket,
         };
         let seeding_at = part.seeding_at.as_ref().map(|site| site.get_ref().0.clone());
         planned.push(Planned { name, place, uplink_drawn: uplink.is_none(), joins, seeding_at });
@@ -230,6 +232,18 @@ fn add_place(
         return Err(file.bad(site.span(), format!("no place before this one is at '{}'", site.get_ref().0)));
     }
     Ok(())
+}
+
+/// How a place is tended, if it is a bucket.
+fn bucket(file: &TextFile, part: &PlacePart, before: &[Planned]) -> Result<Option<Tended>, BadFile> {
+    let Some(schema::BucketPart { tender: name, lock, whole }) = &part.bucket else { return Ok(None) };
+    if part.role.0 != Role::Vault || !part.drives.iter().map(|drive| drive.0).eq([Media::Cloud]) {
+        return Err(file.bad(name.span(), "a bucket is a vault with one cloud drive"));
+    }
+    match before.iter().position(|other| other.name == *name.get_ref() && other.place.bucket.is_none()) {
+        Some(tender) => Ok(Some(Tended { tender, lock: *lock, whole: *whole })),
+        None => Err(file.bad(name.span(), format!("no computer before this is called '{}'", name.get_ref()))),
+    }
 }
 
 /// A moment that lies within the scenario.

@@ -102,6 +102,22 @@ pub struct PlacePart {
     pub count: Option<Spanned<u64>>,
     /// Spread over so many sites, whose names get a number.
     pub sites: Option<Spanned<u64>>,
+    /// It is a storage bucket.
+    pub bucket: Option<BucketPart>,
+}
+
+/// How a bucket is run.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BucketPart {
+    /// The computer that runs its node.
+    pub tender: Spanned<String>,
+    /// It has Object Lock.
+    #[serde(default)]
+    pub lock: bool,
+    /// It keeps a whole copy.
+    #[serde(default)]
+    pub whole: bool,
 }
 
 /// What people do.
@@ -161,6 +177,8 @@ pub struct ActPart {
     pub declared: Option<Spanned<SpanOrNever>>,
     /// How long after it what is gone is replaced; drawn if not said.
     pub replaced: Option<Spanned<SpanOrNever>>,
+    /// Only the records that were written into the bucket before this moment are used.
+    pub as_of: Option<Spanned<Span>>,
 }
 
 /// Something that must be so at a time.

@@ -140,6 +140,23 @@ fn committed() -> Vec<PathBuf> {
 }
 
 #[test]
+fn a_bucket_is_a_cloud_drive_that_a_computer_tends() {
+    let cloud = VAULT.replace("hdd", "cloud");
+    let table = [
+        (format!("{VAULT}bucket.tender = 'studio'"), "x.toml:12: a bucket is a vault with one cloud drive"),
+        (format!("{cloud}bucket.tender = 'b1'"), "x.toml:12: no computer before this is called 'b1'"),
+        (
+            format!("{cloud}[[act]]\nat = '2d'\nwhat = 'recover'\nmachine = 'b1'\nas_of = '1d'"),
+            "x.toml:16: 'as_of' is for buckets alone",
+        ),
+    ];
+    for (text, expected) in table {
+        let said = complaint(&format!("days = 3\n{STUDIO}{text}"));
+        assert!(said.contains(expected), "{said}");
+    }
+}
+
+#[test]
 fn all_committed_scenarios_make_sense() {
     let files = committed();
     assert!(files.len() >= 9, "{files:?}");

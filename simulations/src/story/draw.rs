@@ -144,6 +144,7 @@ fn draw_places(dice: &mut Dice) -> Vec<Place> {
         uplink: uplink(dice),
         // Someone must be reachable, or nobody ever meets.
         public: true,
+        bucket: None,
     };
     let more = chosen.into_iter().map(|at| {
         let (site, role, media) = others[at];
@@ -154,6 +155,7 @@ fn draw_places(dice: &mut Dice) -> Vec<Place> {
             drives: drives(dice, media, 1),
             uplink: uplink(dice),
             public: site == "cloud" || dice.chance(0.4),
+            bucket: None,
         }
     });
     let mut places = vec![first];

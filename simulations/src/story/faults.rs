@@ -222,7 +222,7 @@ impl Simulation {
             machine.site == *site && !machine.stolen && !matches!(machine.power, Power::Gone)
         };
         let machines: BTreeSet<usize> = (0..self.machines.len()).filter(there).collect();
-        if !self.spared(&machines) {
+        if !self.spared(&machines) && !self.is_outlived_by_a_bucket(&machines) {
             return None;
         }
         self.log(|| format!("fault: site {} burns down", site.name()));

@@ -41,6 +41,7 @@ impl Simulation {
                 && machine.node().is_some_and(|node| !node.is_removed())
                 && !machine.stolen
                 && !machine.lies
+                && machine.tender.is_none()
                 && machine.paused_until <= self.now
         };
         let all: Vec<usize> = (0..self.machines.len()).filter(runs).collect();

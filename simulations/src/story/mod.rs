@@ -1,6 +1,7 @@
 //! What a seed draws: a cluster, what its people do with it, and what befalls it. A story is a list of acts, each with a
 //! time and with randomness of its own, so that one that is left out changes little about the others.
 
+mod buckets;
 mod draw;
 mod drives;
 mod faults;
@@ -69,6 +70,19 @@ pub struct Place {
     pub uplink: u64,
     /// Others can dial it.
     pub public: bool,
+    /// Set if it is a storage bucket.
+    pub bucket: Option<Tended>,
+}
+
+/// How a bucket is run.
+#[derive(Debug, Clone, Copy)]
+pub struct Tended {
+    /// The machine in whose process its node runs.
+    pub tender: usize,
+    /// It has Object Lock.
+    pub lock: bool,
+    /// It keeps a whole copy.
+    pub whole: bool,
 }
 
 /// How much comes in with a roll: each from the least to the most.

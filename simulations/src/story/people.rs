@@ -33,6 +33,9 @@ impl Simulation {
         for (media, capacity) in &place.drives {
             self.add_drive(number, *media, *capacity, dice);
         }
+        if let Some(tended) = place.bucket {
+            self.make_bucket(number, tended);
+        }
         number
     }
 

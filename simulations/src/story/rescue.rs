@@ -29,20 +29,8 @@ impl Simulation {
     pub(super) fn rescue(&mut self, survivor: usize, dice: &mut Dice) -> Option<Sequel> {
         let thief = self.observer.theft.as_ref()?.machine;
         self.machines[survivor].running()?;
-        let place = Place {
-            site: "new studio".into(),
-            role: Role::Studio,
-            drives: vec![(Media::Ssd, 4 << 40), (Media::Hdd, 8 << 40)],
-            uplink: self.machines[thief].uplink,
-            public: true,
-        };
-        let settings = self.machines[thief].settings;
-        let studio = self.set_up(&place, settings, dice);
+        let (studio, own) = self.new_studio(thief, dice);
         self.log(|| format!("machine {studio} recovers by the phrase and machine {survivor}"));
-        let (node, site) = (self.machines[studio].id, self.machines[studio].site.clone());
-        let founding = Body::Founding(Founding { reading_public: [1; 32] });
-        let admit = Body::Admit(Admit { node, role: Role::Studio, site });
-        let own = [founding, admit, Body::Delegate(Delegate { node })].map(|body| self.by_phrase(body));
         let (node, site) = (self.machines[survivor].id, self.machines[survivor].site.clone());
         let again = self.by_phrase(Body::Admit(Admit { node, role: Role::Vault, site }));
         self.stand_at_the_door(studio, survivor, &own[1], &[]);
@@ -51,6 +39,30 @@ impl Simulation {
         let World { machines, shared_records, .. } = &mut self.world;
         machines[studio].home.take_in(known, shared_records);
         self.boot_after(studio, 2 * SECOND);
+        Some(Self::after_theft(studio))
+    }
+
+    /// A studio in the place of `former`, switched off, and the records by which the phrase lets it in.
+    pub(super) fn new_studio(&mut self, former: usize, dice: &mut Dice) -> (usize, [Record; 3]) {
+        let place = Place {
+            site: "new studio".into(),
+            role: Role::Studio,
+            drives: vec![(Media::Ssd, 4 << 40), (Media::Hdd, 8 << 40)],
+            uplink: self.machines[former].uplink,
+            public: true,
+            bucket: None,
+        };
+        let settings = self.machines[former].settings;
+        let studio = self.set_up(&place, settings, dice);
+        let (node, site) = (self.machines[studio].id, self.machines[studio].site.clone());
+        let founding = Body::Founding(Founding { reading_public: [1; 32] });
+        let admit = Body::Admit(Admit { node, role: Role::Studio, site });
+        let own = [founding, admit, Body::Delegate(Delegate { node })].map(|body| self.by_phrase(body));
+        (studio, own)
+    }
+
+    /// What people do at the new studio.
+    pub(super) fn after_theft(studio: usize) -> Sequel {
         // He does not sit still meanwhile.
         let forge = Deed::Forge { tricks: vec![Trick::ShutOut], careful: false, until: 0 };
         let steps = [
@@ -60,10 +72,10 @@ impl Simulation {
             (2 * HOUR, Deed::PutRight { studio }),
             (2 * HOUR + QUIET, Deed::AllBack { studio }),
         ];
-        Some(steps.into_iter().map(|(after, deed)| (after, What::Deed(deed))).collect())
+        steps.into_iter().map(|(after, deed)| (after, What::Deed(deed))).collect()
     }
 
-    fn by_phrase(&self, body: Body) -> Record {
+    pub(super) fn by_phrase(&self, body: Body) -> Record {
         Record::sign(self.library, Hlc::at(EPOCH + self.now), body, &self.authority)
     }
 
@@ -99,12 +111,15 @@ impl Simulation {
         self.stir();
     }
 
-    /// The thief is removed; and with him whom he let in, for nobody knows them.
+    /// The thief is removed; and with him whom he let in, for nobody knows them. People name the nodes of his
+    /// buckets, too: he can make their records say that he never tended them.
     pub(super) fn shut_out_thief(&mut self, studio: usize) -> Option<()> {
-        let thief = self.machines[self.observer.theft.as_ref()?.machine].id;
+        let machine = self.observer.theft.as_ref()?.machine;
+        let thief = self.machines[machine].id;
+        let buckets = self.tended_by(machine).into_iter().map(|bucket| self.machines[bucket].id);
         let members = self.node(studio)?.manifest().members();
         let unknown = members.iter().map(|(id, _)| *id).filter(|id| self.machine_of(id).is_none());
-        let strangers: BTreeSet<NodeId> = unknown.collect();
+        let strangers: BTreeSet<NodeId> = unknown.chain(buckets).collect();
         self.log(|| format!("the thief is shut out, and {} strangers", strangers.len()));
         for node in strangers.iter().copied().chain([thief]) {
             let confirmed = Confirmed { strangers: strangers.clone(), deletions: false };

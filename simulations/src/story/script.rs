@@ -107,6 +107,16 @@ pub enum Deed {
     Recover {
         machine: usize,
     },
+    /// A new studio is made with the phrase and the records in the bucket of this machine: all, or those written before `as_of`.
+    RecoverFromBucket {
+        machine: usize,
+        as_of: Option<u64>,
+    },
+    /// A new member takes a bucket over.
+    TakeOver {
+        machine: usize,
+        volume: VolumeId,
+    },
     /// It lets in again whom the thief had shut out.
     LetInAgain {
         studio: usize,
@@ -223,6 +233,8 @@ impl Simulation {
             }
             Deed::LookAfterFriends => self.check_friends_drives(),
             Deed::Recover { machine } => return self.rescue(*machine, dice),
+            Deed::RecoverFromBucket { machine, as_of } => return self.recover_from(*machine, *as_of, dice),
+            Deed::TakeOver { machine, volume } => self.take_over(*machine, *volume)?,
             Deed::LetInAgain { studio } => self.let_in_again(*studio),
             Deed::ShutOutThief { studio } => self.shut_out_thief(*studio)?,
             Deed::PutRight { studio } => self.put_right(*studio)?,

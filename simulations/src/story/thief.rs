@@ -119,6 +119,7 @@ impl Simulation {
         let drives: Vec<VolumeId> =
             self.drives.values().filter(|drive| drive.at == Some(machine)).map(|drive| drive.id).collect();
         drives.into_iter().for_each(|volume| self.empty_drive(volume));
+        self.plunder_buckets(machine, dice);
         let quarantine = self.machines[machine].settings.quarantine;
         let looks = (1..=span / quarantine.max(DAY))
             .map(|look| (look * quarantine, What::Deed(Deed::LookAfterFriends)));
@@ -126,9 +127,10 @@ impl Simulation {
         Some(looks.chain([first]).collect())
     }
 
-    /// His key signs something, as if it had been said at any time there ever was. His node passes it on like all else.
-    fn forge(&mut self, machine: usize, body: Body, said: Hlc) {
-        let record = Record::sign(self.library, said, body, &self.machines[machine].key);
+    /// The key of machine `by` signs something, as if it had been said at any time there ever was. His node passes it on like
+    /// all else.
+    pub(super) fn forge(&mut self, machine: usize, by: usize, body: Body, said: Hlc) {
+        let record = Record::sign(self.library, said, body, &self.machines[by].key);
         self.tell(machine, Event::Gossip { bytes: record.bytes.to_vec(), token: Token(0) });
         self.stir();
     }
@@ -149,10 +151,11 @@ impl Simulation {
             // A removal is only heard of from who says it.
             let dated = dice.chance(0.2) && trick != Trick::ShutOut;
             match dated.then(|| moment(self.now, dice)) {
-                Some(said) => bodies.into_iter().for_each(|body| self.forge(thief, body, said)),
+                Some(said) => bodies.into_iter().for_each(|body| self.forge(thief, thief, body, said)),
                 None => self.say(thief, bodies),
             }
         }
+        self.plunder_buckets(thief, dice);
         let rest = if careful { dice.between(REST / 4, REST) } else { dice.spread(HOUR, REST) };
         let next = self.now + rest;
         let again = What::Deed(Deed::Forge { tricks: tricks.to_vec(), careful, until });
@@ -201,7 +204,7 @@ impl Simulation {
 }
 
 /// When something was said that is dated falsely.
-fn moment(now: u64, dice: &mut Dice) -> Hlc {
+pub(super) fn moment(now: u64, dice: &mut Dice) -> Hlc {
     let now = EPOCH + now;
     let moments = [Hlc(1), Hlc::at(now - DAY), Hlc::at(now + 3_650 * DAY), Hlc(u64::MAX - 1), Hlc(u64::MAX)];
     dice.pick(&moments).copied().unwrap_or_default()
@@ -281,7 +284,7 @@ fn some_rolls(node: &Node, careful: bool, dice: &mut Dice) -> Vec<Roll> {
     node.manifest().rolls().filter(|_| dice.chance(share)).map(|(roll, _)| roll.clone()).collect()
 }
 
-fn of_roll(node: &Node, trick: Trick, roll: &Roll, dice: &mut Dice) -> Vec<Body> {
+pub(super) fn of_roll(node: &Node, trick: Trick, roll: &Roll, dice: &mut Dice) -> Vec<Body> {
     let manifest = node.manifest();
     let id = roll.roll;
     let his = manifest.each_volume().filter(|(host, _)| *host == node.id()).map(|(_, info)| info.volume);

@@ -121,6 +121,7 @@ impl<O: Observer> World<O> {
                 };
                 // What fails is tried again by the clock, and is no reason for everybody to look up.
                 if outcome.is_ok() {
+                    self.tend_bucket(machine, Some(hash));
                     self.stir();
                 }
                 Event::Pulled { want, outcome }

@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 
+use super::bucket::{Bucket, Object};
+
 /// What lies in a file, as far as it matters: which shard it was made to be, and whether its bytes still are that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct File {
@@ -48,6 +50,8 @@ pub struct Drive {
     pub since: u64,
     /// When its next scrub is due, in virtual time.
     pub scrub_due: u64,
+    /// Set if it is a storage bucket.
+    pub bucket: Option<Bucket>,
     files: BTreeMap<Hash, File>,
     of_roll: BTreeMap<(RollId, Hash), ()>,
     used: u64,
@@ -70,6 +74,7 @@ impl Drive {
             reserved: 0,
             since: 0,
             scrub_due: 0,
+            bucket: None,
             files: BTreeMap::new(),
             of_roll: BTreeMap::new(),
             used: 0,
@@ -79,6 +84,11 @@ impl Drive {
     /// It can be plugged out: one that died looks like one that travels, until its people say so.
     pub fn is_removable(&self) -> bool {
         matches!(self.media, Media::Usb | Media::Tape | Media::Optical)
+    }
+
+    /// Whether a provider refuses to erase this file.
+    pub(super) fn is_locked(&self, hash: Hash, now: u64) -> bool {
+        self.bucket.as_ref().is_some_and(|bucket| bucket.is_locked(Object::Shard(hash), now))
     }
 
     /// Bytes that can be written.

@@ -63,7 +63,9 @@ impl<O: Observer> World<O> {
                         let what = || format!("shard {} on {} is given up", file.index, volume.short());
                         self.trace.tell_of(self.now, &file.roll, what);
                     }
-                    drive.remove(&hash);
+                    if !drive.is_locked(hash, self.now) {
+                        drive.remove(&hash);
+                    }
                     self.book.dropped(volume, hash, self.now);
                 }
             }

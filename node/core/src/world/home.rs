@@ -107,6 +107,10 @@ impl Home {
         self.records.values().map(|bytes| Record::trusted(bytes).expect("a home keeps what was put into it"))
     }
 
+    pub(super) fn record_ids(&self) -> impl Iterator<Item = RecordId> {
+        self.records.keys().copied()
+    }
+
     /// The bytes of those of the named records that are here, up to a limit.
     pub fn bytes_of(&self, ids: &[RecordId], most: usize) -> Vec<Vec<u8>> {
         let (mut found, mut length) = (Vec::new(), 0);

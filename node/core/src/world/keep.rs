@@ -25,7 +25,9 @@ impl<O: Observer> World<O> {
                 (true, true) => self.tell_volume(machine, volume),
                 (false, false) => self.tell_absent(machine, volume),
             }
-            let due = self.drives.get(&volume).is_some_and(|drive| drive.scrub_due <= self.now);
+            // To read a whole bucket again would cost too much.
+            let drive = self.drives.get(&volume).filter(|drive| drive.bucket.is_none());
+            let due = drive.is_some_and(|drive| drive.scrub_due <= self.now);
             // A thief says nothing of what he has thrown away.
             let reads = self.flaw != Some(Flaw::NoScrub) && !self.machines[machine].thief;
             if open && there && due && reads {
@@ -92,7 +94,7 @@ impl<O: Observer> World<O> {
     /// Tells everyone of a volume and its room, when that is news.
     fn tell_volume(&mut self, machine: usize, volume: VolumeId) {
         let (Some(drive), Some(node)) = (self.drives.get(&volume), self.node(machine)) else { return };
-        let info = info_of(drive, node.refuses(&volume));
+        let info = self.describe_bucket(machine, info_of(drive, node.refuses(&volume)));
         let body = Body::from(info.clone());
         let said = node.manifest().get(&body.key(node.id())).map(|entry| &entry.body);
         let news = match said {

@@ -51,6 +51,8 @@ pub struct Machine {
     pub stolen: bool,
     /// He sits at it: it promises what it has not got, and never looks what is there.
     pub thief: bool,
+    /// It is the node of a bucket, and runs in the process of that machine.
+    pub tender: Option<usize>,
     /// How often it was started.
     pub life: u64,
 }
@@ -126,6 +128,7 @@ impl Machine {
             lies: false,
             stolen: false,
             thief: false,
+            tender: None,
             life: 0,
         }
     }

@@ -5,6 +5,7 @@
 //! which shard it was made to be, and whether it still is that.
 
 pub mod book;
+pub mod bucket;
 pub mod dice;
 pub mod drive;
 pub mod home;
@@ -365,6 +366,7 @@ impl<O: Observer> World<O> {
         self.schedule_tick(machine, at.max(self.machines[machine].paused_until));
         self.look_at_volumes(machine);
         self.introduce(machine);
+        self.tend_bucket(machine, None);
         self.hear(machine, Event::Tick);
         true
     }

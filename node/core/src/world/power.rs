@@ -17,6 +17,11 @@ impl<O: Observer> World<O> {
         if !matches!(self.machines[machine].power, Power::Off) {
             return;
         }
+        if let Some(tender) = self.machines[machine].tender {
+            let has_joined = self.machines[machine].home.record_ids().next().is_some();
+            let Some(tender) = self.node(tender).filter(|_| has_joined) else { return };
+            self.machines[machine].settings = *tender.settings();
+        }
         self.lives += 1;
         let seed = self.dice.bytes();
         let host = &mut self.machines[machine];
@@ -40,6 +45,7 @@ impl<O: Observer> World<O> {
         self.look_at_volumes(machine);
         self.introduce(machine);
         self.schedule_tick(machine, self.now + MIN_TICK_GAP_MS);
+        self.tended_by(machine).into_iter().for_each(|bucket| self.boot(bucket));
         self.stir();
     }
 
@@ -53,6 +59,7 @@ impl<O: Observer> World<O> {
         if self.machines[machine].running().is_none() {
             return;
         }
+        self.tended_by(machine).into_iter().for_each(|bucket| self.power_off(bucket, false));
         let mut lost = Vec::new();
         for drive in self.drives.values_mut().filter(|drive| drive.at == Some(machine)) {
             drive.reserved = 0;
@@ -75,10 +82,11 @@ impl<O: Observer> World<O> {
         self.stir();
     }
 
-    /// A machine and what is plugged into it are no more.
+    /// A machine and what is plugged into it are no more. The buckets that it tends lose their nodes, and keep their content.
     pub fn destroy(&mut self, machine: usize, with_drives: bool) {
         self.power_off(machine, true);
         self.machines[machine].power = Power::Gone;
+        self.tended_by(machine).into_iter().for_each(|bucket| self.destroy(bucket, false));
         let drives = self.drives.values().filter(|drive| drive.at == Some(machine)).map(|drive| drive.id);
         for volume in drives.collect::<Vec<_>>() {
             if with_drives {
