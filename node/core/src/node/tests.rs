@@ -19,6 +19,7 @@ use crate::world::{self, Observer};
 mod absent;
 mod admission;
 mod audits;
+mod buckets;
 mod consent;
 mod drill;
 mod economy;
@@ -75,6 +76,8 @@ struct Watch {
     published: usize,
     /// Who made shards out of others.
     made: Vec<NodeId>,
+    /// Who was asked for a shard.
+    sources: Vec<NodeId>,
 }
 
 impl Observer for Watch {
@@ -100,6 +103,7 @@ impl Observer for Watch {
         match effect {
             Effect::Publish(_) => watch.published += 1,
             Effect::Audit { roll, volume, .. } => watch.asked.push((id, *roll, *volume, world.now)),
+            Effect::Pull { from, .. } => watch.sources.push(*from),
             Effect::Remake(_) => watch.made.push(id),
             Effect::Welcome(_, reply) => seen.replies.push(reply.clone()),
             Effect::Tell(text) => seen.told.push(text.clone()),

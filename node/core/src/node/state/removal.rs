@@ -25,8 +25,10 @@ impl Writer<'_> {
         authority: Option<&SigningKey>,
         confirmed: &Confirmed,
     ) {
-        let buckets = self.tended_by(&node);
+        let mut buckets = self.tended_by(&node);
         self.remove(node, authority, confirmed);
+        // Those that it had shut out are back now.
+        buckets.extend(self.tended_by(&node));
         for bucket in buckets {
             self.remove(bucket, authority, &Confirmed::default());
         }
@@ -45,7 +47,7 @@ impl Writer<'_> {
             _ => None,
         });
         let still_deleted: Vec<Body> = still_deleted.collect();
-        let rest = self.restore_witnessed(&node, rest);
+        let rest = self.restore_witnessed(&node, &confirmed.strangers, rest);
         self.say(Adopt::of(rest).into_iter().map(Body::Adopt).chain(still_deleted).collect());
         let said = self.reissued_memberships(&node, &of_members, confirmed);
         let (removals, admissions): (Vec<Body>, Vec<Body>) =
@@ -59,8 +61,9 @@ impl Writer<'_> {
             }
         }
         // A drive that was carried over to it is gone with it, and must not be waited for where it hung before.
-        // One that is open here is here, whatever the other said.
+        // One that is open here is here, whatever the other said; so is a bucket that a node within reach runs.
         let gone = self.manifest.taken_along(&node).into_iter().filter(|v| !self.ledger.is_open(v));
+        let gone = gone.filter(|volume| !self.is_run_by_another(volume, &node));
         let gone = gone.map(|volume| Body::Retired(Retired { what: Leaver::Volume(volume), retired: true }));
         self.say(gone.collect());
         let removal = vec![Body::Remove(Remove { node })];
@@ -71,14 +74,22 @@ impl Writer<'_> {
     }
 
     /// Says in this node's name what witnesses say of rolls that `gone` has changed. What is left is right as it stands.
-    fn restore_witnessed(&mut self, gone: &NodeId, said: Vec<Record>) -> Vec<Record> {
+    fn restore_witnessed(
+        &mut self,
+        gone: &NodeId,
+        strangers: &BTreeSet<NodeId>,
+        said: Vec<Record>,
+    ) -> Vec<Record> {
+        // Whoever has its key has theirs, too, and must not outvote a friend with them.
+        let mut suspects = self.tended_by(gone);
+        suspects.extend(strangers.iter().chain([gone]));
         let roll_of = |record: &Record| match &record.body {
             Body::Roll(roll) => Some(roll.roll),
             Body::Coding(coding) => Some(coding.roll),
             _ => None,
         };
         let rolls: BTreeSet<RollId> = said.iter().filter_map(roll_of).collect();
-        let wrong = rolls.into_iter().filter_map(|roll| Some((roll, self.outvoted(&roll, gone)?)));
+        let wrong = rolls.into_iter().filter_map(|roll| Some((roll, self.outvoted(&roll, &suspects)?)));
         let wrong: BTreeMap<RollId, _> = wrong.collect();
         let right =
             said.into_iter().filter(|record| roll_of(record).is_none_or(|roll| !wrong.contains_key(&roll)));

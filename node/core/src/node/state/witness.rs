@@ -54,10 +54,11 @@ impl Writer<'_> {
     }
 
     /// The version of `roll` that its witnesses give, where they say otherwise than what counts and are more than those who hold
-    /// pieces and say nothing. One vault alone cannot change what others hold.
-    pub(super) fn outvoted(&self, roll: &RollId, gone: &NodeId) -> Option<Words> {
+    /// pieces and say nothing. One vault alone cannot change what others hold, and `suspects` have no vote.
+    pub(super) fn outvoted(&self, roll: &RollId, suspects: &BTreeSet<NodeId>) -> Option<Words> {
         let is_vault = |node: &NodeId| {
-            node != gone && self.manifest.members().get(node).is_some_and(|member| member.role == Role::Vault)
+            !suspects.contains(node)
+                && self.manifest.members().get(node).is_some_and(|member| member.role == Role::Vault)
         };
         let holdings = self.manifest.holdings(roll);
         let hosts =

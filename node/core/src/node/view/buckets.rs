@@ -37,6 +37,12 @@ impl State {
         tended.map(|(node, ..)| node).collect()
     }
 
+    /// Whether a node within reach, other than `gone`, says that it has the bucket `volume` open.
+    pub(crate) fn is_run_by_another(&self, volume: &VolumeId, gone: &NodeId) -> bool {
+        let mut open = self.bucket_nodes().filter(|(_, info, _)| info.volume == *volume && info.absent == 0);
+        open.any(|(node, ..)| node != *gone && self.is_near(&node))
+    }
+
     /// The rolls that cannot be rebuilt from what `volume` has proven to hold.
     pub fn rolls_lacking_on(&self, volume: &VolumeId) -> impl Iterator<Item = RollId> {
         let manifest = self.manifest();
