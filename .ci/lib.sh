@@ -9,7 +9,7 @@ RUST_TEST_THREADS=$((3 * $(nproc)))
 export RUST_TEST_THREADS
 # The scripts look for programs in ./target.
 unset CARGO_TARGET_DIR SAFELIGHT_PROGRAM SAFELIGHT_TEST_PROGRAM
-export PATH=$PWD/target/tools/bin:$PWD/target/promtool/usr/bin:$PATH:/usr/sbin:/sbin
+export PATH=$PWD/target/tools/bin:$PWD/target/minio-server/bin:$PWD/target/promtool/usr/bin:$PATH:/usr/sbin:/sbin
 
 # Data that is not in the repository.
 photos=${SAFELIGHT_PHOTOS:-../shared/photos}
@@ -165,6 +165,11 @@ debian() {
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
 }
 
+# conda PACKAGE: installs it into target/PACKAGE.
+conda() {
+  [[ -d target/$1/bin ]] || micromamba create --yes --quiet --prefix "$PWD/target/$1" --channel conda-forge "$1"
+}
+
 compilers() {
   debian cc:gcc /usr/include/stdio.h:libc6-dev
   cargo --version
@@ -184,6 +189,7 @@ install_tools() {
     pip3 install --quiet --target target/tools --no-deps --only-binary :all: --require-hashes --requirement .ci/tools.txt
     cp .ci/tools.txt target/tools/
   fi
+  if machine_has micromamba; then conda minio-server; fi
   # Debian's package would start a Prometheus server, so promtool is only unpacked from it. Debian 13 has it separately.
   if ! command -v promtool >/dev/null; then
     local package=prometheus

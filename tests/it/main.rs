@@ -34,6 +34,8 @@ mod backlog;
 #[cfg(target_os = "linux")]
 mod badinput;
 #[cfg(target_os = "linux")]
+mod buckets;
+#[cfg(target_os = "linux")]
 mod cables;
 #[cfg(target_os = "linux")]
 mod cards;

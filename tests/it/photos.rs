@@ -13,7 +13,7 @@ use crate::support::{Cluster, Tree, assert_same, camera, column, eventually, tre
 use crate::words;
 
 /// The collection, if it is here.
-fn collection() -> Option<PathBuf> {
+pub fn collection() -> Option<PathBuf> {
     let told = std::env::var_os("SAFELIGHT_PHOTOS").filter(|path| !path.is_empty()).map(PathBuf::from);
     let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/photos");
     let folder = told.unwrap_or_else(beside);

@@ -2,6 +2,7 @@
 
 use super::card;
 use super::driver::{Browser, DESKTOP, PHONE};
+use crate::buckets::server::{KEY_ID, SECRET, Server};
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, assert_same, eventually, tree};
 use crate::web::access::{PASSWORD, between};
@@ -174,4 +175,50 @@ fn a_container_is_set_up_with_the_code_from_its_log() {
         .fill("Password", PASSWORD)
         .click("Sign in")
         .see("No photos yet");
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn a_bucket_is_added_and_recovered_from() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ingest("studio", &card(&cluster, 21), "Smith wedding");
+    let browser = super::opened(&cluster, DESKTOP);
+    let give_bucket = || {
+        browser
+            .fill("Address of the bucket", server.address("photos"))
+            .fill("Key id", KEY_ID)
+            .fill("Secret key", SECRET)
+    };
+    browser.click("Add a place").click("Add a bucket").look("bucket-add");
+    give_bucket().fill("The most to store", "2TB").run("document.querySelector('[name=lock]').click()");
+    browser.click("Try it and add it").see("is a place now").look("bucket-added");
+    cluster.until_safe("studio", "Smith wedding");
+    browser
+        .click("Places")
+        .see("It alone brings everything back. It cannot be erased before")
+        .look("bucket-places");
+    let page = browser.run("return document.querySelector('[href*=\"/bucket/\"]').href");
+    browser.go(page.as_str().unwrap()).see("Downloaded in").see("Requests in").look("bucket");
+    browser.fill("The most to store", "3TB").click("Save").see("of 3");
+    browser
+        .go(page.as_str().unwrap())
+        .see("It cannot be erased before")
+        .click("Check it now")
+        .see("found nothing wrong");
+
+    cluster.burn("studio");
+    let _new = new_computer(&cluster, &browser, "attic");
+    browser
+        .click("Recover a library")
+        .tap("No computer is left, but a storage bucket is")
+        .look("bucket-recover");
+    give_bucket().fill("Your 24 words", std::fs::read_to_string(cluster.phrase()).unwrap());
+    describe(&cluster, &browser, "attic", "SSD");
+    browser.click("Find my library").see("What do you need first?");
+    cluster.until("attic", "the bucket answers", |status| status["shoots"][0]["readable_now"] == true);
+    browser.click("Recover").click("I need my photos back").fill("Into the folder", cluster.place("back"));
+    browser.click("Bring everything back").see("Your photos are back");
+    assert_same(&tree(&card(&cluster, 21)), &cluster.place("back/Smith wedding"));
 }
