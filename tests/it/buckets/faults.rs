@@ -69,7 +69,14 @@ fn a_spending_cap_is_told_and_is_no_loss() {
     let Some(server) = Server::start() else { return };
     let (cluster, hook) = (first_evening(&server, &[]), WebServer::start());
     wedding(&cluster);
-    cluster.ask("studio", &words!["notify", "add", "webhook", hook.url("/hook")]).done();
+    cluster.ask("studio", &words!["config", "notify.repeat", "100s"]).done();
+    std::fs::write(cluster.place("key"), "a key for the webhook, long enough").unwrap();
+    cluster
+        .ask(
+            "studio",
+            &words!["notify", "add", "webhook", hook.url("/hook"), "--secret-file", cluster.place("key")],
+        )
+        .done();
     until_bucket(&cluster, "studio", "enough_alone", true);
     let cap = || Fault::Refuse(403, "AccessDenied", "Cannot upload files, storage cap exceeded.");
     server.proxy.set(move |line| has(line, "PUT").then(cap));

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use safelight_bucket::access::{Access, Keys};
@@ -38,7 +38,7 @@ fn is_weed() -> bool {
 /// Ten ports for one server, below those that the system hands out.
 fn own_ports() -> u16 {
     static SERVERS: AtomicU16 = AtomicU16::new(0);
-    12_000 + (std::process::id() % 20) as u16 * 400 + 10 * SERVERS.fetch_add(1, Ordering::Relaxed)
+    12_000 + (std::process::id() % 20) as u16 * 400 + SERVERS.fetch_add(1, Ordering::Relaxed) % 40 * 10
 }
 
 fn command(folder: &Path, port: u16) -> Command {
@@ -160,7 +160,7 @@ impl Server {
     }
 
     /// Downloads `photos` as its owner would. Reports a skip if rclone is not installed.
-    pub fn rclone(&self, to: &Path) -> Option<()> {
+    pub fn rclone(&self, to: &Path) -> Option<Output> {
         let mut rclone = Command::new("rclone");
         rclone.args([
             "sync",
@@ -171,16 +171,8 @@ impl Server {
             "--s3-access-key-id",
             KEY_ID,
         ]);
-        match rclone
-            .args(["--s3-secret-access-key", SECRET, ":s3:photos"])
-            .arg(to)
-            .env_remove("AWS_CA_BUNDLE")
-            .output()
-        {
-            Ok(output) => assert!(output.status.success(), "{output:?}"),
-            Err(_) => skip(&[], "rclone is not installed"),
-        }
-        to.exists().then_some(())
+        rclone.args(["--s3-secret-access-key", SECRET, ":s3:photos"]).arg(to).env_remove("AWS_CA_BUNDLE");
+        rclone.output().map_err(|_| skip(&[], "rclone is not installed")).ok()
     }
 }
 

@@ -56,9 +56,12 @@ fn folders_and_set_up_come_back_from_the_words_and_the_keys() {
     cluster.burn("studio");
     fs::remove_dir_all(&work).unwrap();
 
-    assert_eq!(column(&recover(&cluster, &server, "new", &[]).done()["silent"], "name"), ["studio"]);
+    let recovered = recover(&cluster, &server, "new", &[]).done();
+    assert_eq!(column(&recovered["silent"], "name"), ["studio"]);
+    assert_eq!(recovered["takeover"]["working_folder"].as_str(), work.to_str());
     assert_same(&shoot, &cluster.place("back-new"));
     cluster.start("new");
+    cluster.ask("new", &words!["config", "working.folder", work]).done();
     cluster.ask("new", &words!["working", "restore"]).done();
     assert_same(&folder, &work);
     cluster.ask("new", &words!["lost", "studio"]).done();
@@ -70,7 +73,8 @@ fn the_provider_sees_no_names_and_a_download_by_rclone_can_be_salvaged() {
     let Some(server) = Server::start() else { return };
     let cluster = first_evening(&server, &[]);
     let (card, copy) = (wedding(&cluster), cluster.place("copy"));
-    let Some(()) = server.rclone(&copy) else { return };
+    let Some(rclone) = server.rclone(&copy) else { return };
+    assert!(rclone.status.success(), "{rclone:?}");
     assert_nowhere(&copy, &["Wedding", "studio", card.keys().next().unwrap().to_str().unwrap(), KEY_ID]);
     cluster
         .homeless(&words!["salvage", copy, "--phrase-file", cluster.phrase(), "--to", cluster.place("back")])

@@ -20,11 +20,11 @@ use std::sync::Mutex;
 use std::{env, panic, thread};
 
 /// The seeds of every test run. Release b70e840 fails the first three: by a refusal in the inbox, by a move on a studio that was away,
-/// and by a split while a card waits. Seed 5 has saves that are joined, thinned out and forgotten.
-const KEPT_SEEDS: &str = "11,76,218,5";
+/// and by a split while a card waits. Seed 5 has saves that are joined, thinned out and forgotten. Seed 3 has a bucket.
+const KEPT_SEEDS: &str = "11,76,218,5,3";
 
 /// Stories that are played side by side; they mostly wait.
-const AT_ONCE: usize = 4;
+const AT_ONCE: usize = 5;
 
 fn seeds() -> Vec<u64> {
     let text = env::var("SAFELIGHT_MODEL_SEEDS").unwrap_or_else(|_| KEPT_SEEDS.into());

@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::story::{Act, Day, NODES, Node, STUDIOS, Step, draw};
 use super::told::SAVED;
 use super::told::{Files, Told};
+use crate::buckets::server::Server;
 use crate::hours::another_hour;
 use crate::support::photos::{noise, write};
 use crate::support::process::{Job, PATIENCE};
@@ -99,6 +100,8 @@ struct Player {
     /// Commands that still run, with their steps.
     waiting: Vec<(usize, Job)>,
     cluster: Cluster,
+    /// In every third story the computer in the cloud also looks after a bucket at its place.
+    bucket: Option<Server>,
     address: Ipv4Addr,
     day: Day,
     told: Told,
@@ -110,7 +113,10 @@ impl Player {
     fn new(seed: u64) -> Self {
         let (cluster, address, begun) = (Cluster::new(), own_address(), Instant::now());
         let (waiting, told, diary) = Default::default();
-        let mut player = Self { seed, waiting, cluster, address, day: Day::Together, told, begun, diary };
+        let bucket = seed.is_multiple_of(3).then(Server::start).flatten();
+        let bucket = bucket.filter(|bucket| bucket.rclone(&cluster.place("download")).is_some());
+        let mut player =
+            Self { seed, waiting, cluster, bucket, address, day: Day::Together, told, begun, diary };
         for node in NODES {
             let cluster = &player.cluster;
             match node {
@@ -122,6 +128,11 @@ impl Player {
         }
         for node in NODES {
             player.cluster.until_online(node, NODES.len());
+        }
+        if let Some(bucket) = &player.bucket {
+            let terms =
+                ["--site", "cloud", "--capacity", "1TB", "--invite", &player.cluster.invite("studio")];
+            player.cluster.ask("cloud", &bucket.add_words("photos", &terms)).done();
         }
         for (key, value) in SETTINGS {
             player.configure(key, value);
@@ -289,7 +300,13 @@ impl Player {
             for node in NODES.into_iter().filter(|node| *node != lost) {
                 salvage.extend(media(node).iter().map(|medium| self.cluster.volume(node, medium).into()));
             }
-            let attempt = || self.brings_all("studio", &salvage, &format!("salvage without {lost}"));
+            let (bucket, download) =
+                (self.bucket.as_ref().filter(|_| lost != "cloud"), self.cluster.place("download"));
+            salvage.extend(bucket.map(|_| download.clone().into()));
+            let attempt = || {
+                bucket.and_then(|bucket| bucket.rclone(&download));
+                self.brings_all("studio", &salvage, &format!("salvage without {lost}"))
+            };
             if let Err(lack) = (1..SALVAGES).fold(attempt(), |before, _| before.or_else(|_| attempt())) {
                 panic!("{lack}");
             }
@@ -306,7 +323,8 @@ impl Player {
         self.morning(Day::Without(place));
         // A restore must not pass only because a studio has not heard yet what the other one did.
         for node in NODES.into_iter().filter(|node| *node != place) {
-            self.cluster.until_online(node, NODES.len() - 1);
+            self.cluster
+                .until_online(node, NODES.len() - 1 + usize::from(self.bucket.is_some() && place != "cloud"));
         }
         thread::sleep(NEWS);
         self.restores_all();

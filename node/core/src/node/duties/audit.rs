@@ -146,7 +146,10 @@ impl Audits {
         let known = self.turns.range((roll, VolumeId([0; 16]))..=(roll, VolumeId([0xff; 16])));
         let known = known.map(|(place, turn)| (*place, (turn.stage, turn.claim), turn.waits));
         for (place, claim, waits) in known.collect::<Vec<_>>() {
-            if claims.get(&place) != Some(&claim) {
+            // The hashes change under a claim when a thief's forged coding falls.
+            let has_other_shards =
+                || shards_on(state, &place).is_some_and(|shards| shards != self.turns[&place].shards);
+            if claims.get(&place) != Some(&claim) || has_other_shards() {
                 self.remove(&place);
                 continue;
             }

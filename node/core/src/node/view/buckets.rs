@@ -37,6 +37,16 @@ impl State {
         tended.map(|(node, ..)| node).collect()
     }
 
+    /// Those of `peers` on other computers, or all if there are none. A tender and its buckets were off together, so they cannot
+    /// tell each other what happened meanwhile.
+    pub(super) fn informants(&self, peers: BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        let own = self.bucket_nodes().find(|(node, ..)| *node == self.id());
+        let computer = own.map_or(self.id(), |(.., bucket)| bucket.tender);
+        let mut elsewhere = &peers - &self.tended_by(&computer);
+        elsewhere.remove(&computer);
+        if elsewhere.is_empty() { peers } else { elsewhere }
+    }
+
     /// Whether a node within reach, other than `gone`, says that it has the bucket `volume` open.
     pub(crate) fn is_run_by_another(&self, volume: &VolumeId, gone: &NodeId) -> bool {
         let mut open = self.bucket_nodes().filter(|(_, info, _)| info.volume == *volume && info.absent == 0);

@@ -154,20 +154,23 @@ impl State {
 
     /// Whether all that some member knew at a moment since the start has been taken in here.
     pub(crate) fn has_heard_anybody(&self) -> bool {
-        !self.presence().synced().is_empty()
+        !self.informants(self.presence().synced() | self.connected()).is_disjoint(self.presence().synced())
     }
 
     /// Whether an undelete that was said while this node was off would be known by now: some member that counts has
     /// told all it knows, or there is nobody to tell anything, or nobody came for as long as a deletion takes.
     pub(crate) fn has_heard_enough(&self) -> bool {
-        let others = || self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
+        let others = self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
         let waited = self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS);
-        waited || !others().any(|id| self.counts(id)) || others().any(|id| self.has_synced_with(id))
+        let asked = others.filter(|id| self.counts(id) || self.has_synced_with(id));
+        let asked = self.informants(asked.copied().collect());
+        waited || asked.is_empty() || !asked.is_disjoint(self.presence().synced())
     }
 
     /// Whether this node is in touch again and has not heard yet what happened meanwhile.
     pub fn is_behind(&self) -> bool {
-        !self.connected().is_empty() && self.connected().is_subset(self.presence().awaited())
+        !self.connected().is_empty()
+            && self.informants(self.connected().clone()).is_subset(self.presence().awaited())
     }
 
     /// Whether every connected member has told what it knew when it connected.
