@@ -12,6 +12,8 @@ mod names;
 pub mod probe;
 pub mod records;
 pub mod s3;
+#[cfg(test)]
+mod tests;
 mod tree;
 mod volume;
 

@@ -174,14 +174,16 @@ pub(super) fn in_short(bucket: &BucketDoc) -> String {
 }
 
 fn in_full(bucket: &BucketDoc) -> String {
-    let offer = |is_off: bool, option: &str| match is_off && bucket.tended_here && !bucket.retired {
-        true => format!(" To change that: safelight bucket set {option} {}", last_word(&bucket.name)),
+    let offer = |is_off: bool, aim: &str, option: &str| match is_off && bucket.tended_here && !bucket.retired
+    {
+        true => format!(" {aim}: safelight bucket set {option} {}", last_word(&bucket.name)),
         false => String::new(),
     };
     let mut lines = vec![
         bucket.address.clone(),
-        bucket.about_alone().to_owned() + &offer(!bucket.whole && !bucket.enough_alone, "--whole"),
-        bucket.about_lock() + &offer(bucket.lock_seconds == 0, "--lock"),
+        bucket.about_alone().to_owned()
+            + &offer(!bucket.whole && !bucket.enough_alone, "To make sure that it will", "--whole"),
+        bucket.about_lock() + &offer(bucket.lock_seconds == 0, "To lock it", "--lock"),
     ];
     lines.extend(bucket.figures().map(|(label, figure)| format!("{label:22} {figure}")));
     lines.extend(bucket.trouble().map(|trouble| trouble.text));
@@ -199,6 +201,9 @@ fn checked(document: &BucketCheckDoc) -> String {
         document.failures.iter().map(|failure| format!("FAILED: {}\n", plain(failure))).collect();
     let found = match document.bad {
         0 if !failures.is_empty() => String::new(),
+        0 if document.bytes == 0 => {
+            "Every piece is listed. No budget for a sample is left this month.\n".into()
+        }
         0 => format!("Every piece is listed, and a sample of {} is right.\n", bytes(document.bytes)),
         bad => format!(
             "DAMAGED or missing: {}. Repairs have begun; `safelight status` says how safe your photos are.\n",

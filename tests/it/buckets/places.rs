@@ -17,8 +17,8 @@ fn beside_a_friend_it_holds_half_and_is_asked_last_until_a_whole_copy_is_wanted(
     cluster.until_online("studio", 3);
     let card = wedding(&cluster);
     assert_eq!(cluster.status("studio")["buckets"][0]["enough_alone"], false);
-    let plan = cluster.ask("studio", &words!["plan", "lose", "--site", "cloud"]).json();
-    eprintln!("PLAN {plan}");
+    let plan = cluster.ask("studio", &words!["plan", "lose", "--site", "friend"]).done();
+    assert_eq!(plan["after"], "safe", "the bucket can stand in for the friend");
 
     let reads = server.proxy.asked("GET .shard");
     for shard in fs::read_dir(cluster.volume("studio", "usb").join("safelight/shards")).unwrap() {

@@ -187,6 +187,7 @@ fn every_step_is_a_command() {
             .to_string()
             .replace("SHORT-CODE", "482913")
             .replace("HOST", "example.org")
+            .replace("SIZE", "2TB")
             .replace("PORT", "3210");
         // A sentence may name a command without its arguments.
         let is_bare =
