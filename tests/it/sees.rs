@@ -19,7 +19,7 @@ const SCHEMAS: [&str; 2] =
     [include_str!("../../proto/schema/record.proto"), include_str!("../../proto/schema/wire.proto")];
 
 /// The rows by the words that they begin with, each with the fields that tell something of it.
-const ROWS: [(&str, &str); 12] = [
+const ROWS: [(&str, &str); 13] = [
     ("photos", "Chunk.total Chunk.bytes"),
     ("sizes", "Roll.data_bytes Roll.catalog_bytes Roll.bytes Coding.shard_bytes ShardReply.bytes"),
     ("numbers", "Roll.files Drill.of_files Drill.rolls"),
@@ -40,6 +40,11 @@ const ROWS: [(&str, &str); 12] = [
         "drives",
         "Volume.media Volume.capacity Volume.free Volume.site Volume.device Volume.host Volume.trust_declared \
          Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Retired.volume Retired.retired",
+    ),
+    (
+        "buckets",
+        "Bucket.address Bucket.tender Bucket.whole Bucket.lock_ms Bucket.locked_until Bucket.problem BucketUsage.month \
+        BucketUsage.stored BucketUsage.downloaded BucketUsage.checked BucketUsage.budget BucketUsage.reads BucketUsage.writes",
     ),
     (
         "pieces",

@@ -248,11 +248,12 @@ fn a_bucket_that_the_thief_claims_for_ever_is_not_retired_with_him() {
 fn a_tender_and_its_bucket_free_nothing_until_they_have_heard_from_another_computer() {
     let (mut world, _) = with_bucket(false);
     let has_heard = |world: &World| [TENDER, BUCKET].map(|n| world.node(n).has_heard_enough());
+    world.part_from_all(FRIEND);
     world.restart(TENDER);
-    world.restart(BUCKET);
     world.meet(TENDER, BUCKET);
     assert!(world.node(TENDER).has_synced_with(&id(BUCKET)));
     assert_eq!(has_heard(&world), [false; 2]);
     world.meet_all(FRIEND);
+    world.pass(10 * SECOND);
     assert_eq!(has_heard(&world), [true; 2]);
 }
