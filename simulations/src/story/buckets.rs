@@ -17,9 +17,6 @@ use super::thief::{Trick, moment, of_roll};
 use super::{Place, Tended, What};
 use crate::checkers::simulation::Simulation;
 
-/// A thief also invents rolls, and forging all of those again each time would take minutes.
-const MAX_FORGED_ROLLS: usize = 24;
-
 impl Simulation {
     /// Makes a bucket of a machine that was just set up.
     pub(super) fn make_bucket(&mut self, machine: usize, Tended { tender, lock, whole }: Tended) {
@@ -104,18 +101,13 @@ impl Simulation {
 
 /// Other keys and hashes for every roll and its shards.
 fn garbled(node: &Node, dice: &mut Dice) -> Vec<Body> {
-    let tricks = node
-        .manifest()
-        .rolls()
-        .take(MAX_FORGED_ROLLS)
-        .flat_map(|(roll, _)| [(Trick::Garble, roll), (Trick::Recode, roll)]);
+    let tricks = node.manifest().rolls().flat_map(|(roll, _)| [(Trick::Garble, roll), (Trick::Recode, roll)]);
     tricks.flat_map(|(trick, roll)| of_roll(node, trick, roll, dice)).collect()
 }
 
 /// Every roll is garbled, deleted and entombed.
 fn as_studio(node: &Node, dice: &mut Dice) -> Vec<Body> {
-    let rolls: Vec<RollId> =
-        node.manifest().rolls().take(MAX_FORGED_ROLLS).map(|(roll, _)| roll.roll).collect();
+    let rolls: Vec<RollId> = node.manifest().rolls().map(|(roll, _)| roll.roll).collect();
     let trash =
         rolls.iter().map(|roll| Body::Trash(Trash { roll: *roll, all: true, hidden: BTreeSet::new() }));
     garbled(node, dice).into_iter().chain(trash).chain(Tombstone::of(&rolls).map(Body::Tombstone)).collect()
@@ -123,7 +115,7 @@ fn as_studio(node: &Node, dice: &mut Dice) -> Vec<Body> {
 
 /// The bucket's node bears false witness, holds nothing, and may deny that it runs a bucket.
 fn as_bucket(node: &Node, volume: VolumeId, dice: &mut Dice) -> Vec<Body> {
-    let rolls = node.manifest().rolls().take(MAX_FORGED_ROLLS);
+    let rolls = node.manifest().rolls();
     let empty = rolls.map(|(roll, _)| Body::Holding(Holding { roll: roll.roll, volume, held: Vec::new() }));
     let said = node.manifest().volume(&volume).filter(|_| dice.chance(0.3));
     let denial = said.map(|(_, info)| Body::from(VolumeInfo { bucket: None, ..info.clone() }));

@@ -108,6 +108,17 @@ impl Server {
         let proxy = Proxy::start(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
         let server =
             Self { process, folder, origin, proxy, client: photos, runtime: Runtime::new().unwrap() };
+        if is_weed() {
+            // It answers before its volume server is known, and a write in that time hangs.
+            let status = format!("http://127.0.0.1:{}/dir/status", port + 1);
+            eventually(|| {
+                let said = Command::new("curl").args(["--silent", &status]).output().unwrap().stdout;
+                String::from_utf8_lossy(&said)
+                    .contains(&format!(":{}", port + 2))
+                    .then_some(())
+                    .ok_or("no volume server".into())
+            });
+        }
         for (client, has_lock) in [(&server.client, true), (&plain, false)] {
             let create = Request::new("create a bucket", Method::PUT, "")
                 .header("x-amz-bucket-object-lock-enabled", has_lock);

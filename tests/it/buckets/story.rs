@@ -97,7 +97,10 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     cluster.until("studio", "all is erased", |status| {
         status["volumes"].as_array().unwrap().iter().all(|volume| volume["used_bytes"] == 0)
     });
-    cluster.ask("studio", &words!["bucket", "set", "photos", "--lock=off"]).done();
+    // The first change writes his deletions into the bucket while it still locks them.
+    for change in ["--checks=0%", "--lock=off"] {
+        cluster.ask("studio", &words!["bucket", "set", "photos", change]).done();
+    }
     cluster.burn("studio");
     server.erase("");
     server.vandalise();

@@ -112,6 +112,7 @@ pub async fn recover(
     // An attempt that broke off made the home first, then its volumes.
     check(&home, &plan, &Reusable::Joined(phrase.library()))?;
     to.as_deref().map_or(Ok(()), check_target)?;
+    let reads_all_records = bucket.as_ref().is_some_and(|bucket| bucket.as_of.is_none());
     let secret = random()?;
     let me = node_id(&secret);
     let mut records = studio_records(phrase, me, &plan.site);
@@ -154,6 +155,9 @@ pub async fn recover(
     tending.stop().await;
     running.stop(move || drop(opened)).await;
     let ((restored, complete, silent, as_of), takeover) = outcome?;
+    if reads_all_records && (stolen || !complete) {
+        reporter.notice(BEFORE_THE_THEFT);
+    }
     let (library, node) = (phrase.library().to_string(), me.to_string());
     Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
 }
@@ -251,7 +255,6 @@ async fn restore_and_tell(
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
                 reporter.notice(after_a_thief(deleted));
-                way.bucket().inspect(|_| reporter.notice(BEFORE_THE_THEFT));
             }
             (restored, complete)
         }

@@ -124,7 +124,8 @@ async fn one(page: Page, Path(id): Path<String>) -> Shown {
         (heading(&bucket.name, html! { (bucket.about_alone()) " " (bucket.about_lock()) }))
         @if let Some(trouble) = bucket.trouble() { section.card.stack.hint { (advised(&trouble, page.may_decide(), false)) } }
         section.card.stack {
-            (item(&bucket.address, format!("At {}. Looked after by {}.", bucket.site, bucket.tender)))
+            p { "Its place is " (bucket.site) ", and " (bucket.tender) " looks after it." }
+            p { code { (bucket.address) } }
             @if bucket.tended_here && page.is_owner() { (page.button("Check it now", "/places/bucket-check", &[])) }
         }
         (list("What the provider charges for", &bucket.figures(), |(label, figure)| item(figure, label)))
