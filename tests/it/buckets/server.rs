@@ -108,21 +108,14 @@ impl Server {
         let proxy = Proxy::start(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
         let server =
             Self { process, folder, origin, proxy, client: photos, runtime: Runtime::new().unwrap() };
-        if is_weed() {
-            // It answers before its volume server is known, and a write in that time hangs.
-            let status = format!("http://127.0.0.1:{}/dir/status", port + 1);
-            eventually(|| {
-                let said = Command::new("curl").args(["--silent", &status]).output().unwrap().stdout;
-                String::from_utf8_lossy(&said)
-                    .contains(&format!(":{}", port + 2))
-                    .then_some(())
-                    .ok_or("no volume server".into())
-            });
-        }
         for (client, has_lock) in [(&server.client, true), (&plain, false)] {
             let create = Request::new("create a bucket", Method::PUT, "")
                 .header("x-amz-bucket-object-lock-enabled", has_lock);
             eventually(|| server.runtime.block_on(client.call(&create)).map_err(|error| error.to_string()));
+        }
+        if is_weed() {
+            // Writes hang while its master warms up, which S3 does not show.
+            std::thread::sleep(std::time::Duration::from_secs(20));
         }
         Some(server)
     }
