@@ -137,7 +137,8 @@ fn bytes_that_stay_wrong_are_replaced_but_not_for_ever() {
     wedding(&cluster);
     let rotten = format!("GET .shard {}", server.list("shards/")[0].version);
     server.proxy.set(move |line| has(line, &rotten).then_some(Fault::Flip));
-    check(&cluster).exit(3);
+    // The day's own sample may have found and mended it first.
+    check(&cluster);
     eventually(|| {
         (server.proxy.done("PUT .shard") == 2).then_some(()).ok_or("it is not uploaded again".into())
     });
@@ -147,6 +148,7 @@ fn bytes_that_stay_wrong_are_replaced_but_not_for_ever() {
     check(&cluster).exit(3);
     cluster
         .until("studio", "it is told", |status| status["verdict"] != "safe" && warns(status, "other bytes"));
+    assert_eq!(check(&cluster).exit(3)["bad"], 1, "damage is told until it is mended");
     server.proxy.heal();
     check(&cluster);
     cluster.until_safe("studio", "Wedding");

@@ -78,6 +78,16 @@ impl Proxy {
     }
 }
 
+impl Drop for Proxy {
+    fn drop(&mut self) {
+        if let Some(state) = self.state.lock().ok().filter(|_| thread::panicking()) {
+            for line in &state.asked[state.asked.len().saturating_sub(20)..] {
+                eprintln!("{} {line}", if state.done.contains(line) { "answered" } else { "NOT ANSWERED" });
+            }
+        }
+    }
+}
+
 pub fn has(line: &str, words: &str) -> bool {
     words.split(' ').all(|word| line.contains(word))
 }

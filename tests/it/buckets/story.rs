@@ -133,6 +133,14 @@ fn locks_are_renewed_and_deleted_photos_go_when_theirs_has_run_out() {
     for (key, value) in [("quarantine", "1s"), ("brake", "0%")] {
         cluster.ask("studio", &words!["config", key, value]).done();
     }
+    let (early, mut refusals) = (format!("DELETE {}", shard.version), 0..1);
+    server.proxy.set(move |line| {
+        (has(line, &early) && refusals.next().is_some()).then_some(Fault::Refuse(
+            403,
+            "AccessDenied",
+            "Locked.",
+        ))
+    });
     cluster.ask("studio", &words!["delete", "Wedding"]).done();
     eventually(|| {
         server.list("shards/").first().map_or(Ok(()), |left| Err(format!("{left:?} is still paid for")))

@@ -77,6 +77,14 @@ impl Bucket {
         there.filter_map(|(name, _)| if let Name::Shard(hash) = name { Some(hash) } else { None }).collect()
     }
 
+    /// The shards that were read wrong and have not been replaced.
+    pub fn damaged_shards(&self) -> BTreeSet<Hash> {
+        let damaged = self.versions_where(|version| matches!(version.role, Role::Damaged(_))).into_iter();
+        let shards =
+            damaged.filter_map(|(name, _)| if let Name::Shard(hash) = name { Some(hash) } else { None });
+        shards.filter(|hash| self.held(*hash).is_none()).collect()
+    }
+
     /// Holds a shard that is there already, and returns whether it does. One that was given up is taken only if it `is_wanted`.
     ///
     /// A single version of the right length is not read: it counts only after an audit anyway.

@@ -14,8 +14,8 @@ use crate::names::Name;
 use crate::tree::{BLOCK_BYTES, stored_len};
 
 const MONTH_DAYS: u64 = 31;
-/// A deletion that was refused is tried again after this.
-const DELETE_AGAIN_MS: u64 = 7 * DAY_MS;
+/// A refused deletion waits as long again as its lock has been over, since the server's clock may be behind; at most this.
+const MAX_DELETE_PAUSE_MS: u64 = 7 * DAY_MS;
 /// A month's samples may take this much however small the library is. It costs less than a cent.
 const MIN_SAMPLE_BYTES: u64 = 100_000_000;
 /// An audit asks for four groups.
@@ -58,7 +58,10 @@ impl Bucket {
         });
         let renew = |(name, id): (Name, String)| async move {
             match self.write(self.extend_lock(name, &id)).await {
-                Ok(until) => self.inventory.lock().change(name, &id, |version| version.locked_until = until),
+                Ok(until) => self
+                    .inventory
+                    .lock()
+                    .change(name, &id, |version| version.locked_until = until.max(version.locked_until)),
                 Err(BucketError::ObjectMissing) => self.inventory.lock().forget(name, &id),
                 Err(error) => return Err(error),
             }
@@ -104,10 +107,10 @@ impl Bucket {
             match self.client.delete(&name.to_string(), &id).await {
                 Ok(()) => self.inventory.lock().forget(name, &id),
                 Err(error) if error.is_transient() => return Err(error),
-                Err(_) => self
-                    .inventory
-                    .lock()
-                    .change(name, &id, |version| version.role = Role::Released(now + DELETE_AGAIN_MS)),
+                Err(_) => self.inventory.lock().change(name, &id, |version| {
+                    let pause = now.saturating_sub(version.locked_until).min(MAX_DELETE_PAUSE_MS);
+                    version.role = Role::Released(now + pause);
+                }),
             }
             Ok(())
         };

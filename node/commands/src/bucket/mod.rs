@@ -11,7 +11,7 @@ use safelight_bucket::marker::{MAX_LOCK_MS, Terms};
 use safelight_common::{Failure, Outcome, Progress, Reporter};
 use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
-use safelight_engine::workers::bucket::{catch_up, sample, survey};
+use safelight_engine::workers::bucket::{catch_up, sample, survey, unmended};
 use safelight_engine::{Engine, Tended};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -131,9 +131,10 @@ impl Action for BucketCheck {
         {
             reporter.progress(Progress { phase: format!("checking {}", node.name), ..Progress::default() });
             let checked = async {
-                bad += survey(&node, &tended).await? as u64;
+                let gone = survey(&node, &tended).await?;
                 let (read, damaged) = sample(&node, &tended, true).await?;
-                (bytes, bad) = (bytes + read, bad + damaged as u64);
+                bytes += read;
+                bad += (gone + damaged).max(unmended(&node, &tended).await?) as u64;
                 tended.problem().map_or(Ok(()), Err)
             };
             failures.extend(checked.await.err().map(|error| format!("{}: {error}", node.name)));

@@ -13,7 +13,7 @@ use safelight_core::node::Node;
 use tokio::time::sleep;
 
 pub(crate) use self::parts::Parts;
-pub use self::survey::survey;
+pub use self::survey::{survey, unmended};
 pub use self::tell::describe;
 pub(crate) use self::tell::{recall_usage, tell};
 use crate::archive;

@@ -74,6 +74,18 @@ pub(super) async fn withdraw_lost(engine: &Engine, tended: &Tended) -> Result<us
     Ok(lost.len())
 }
 
+/// Counts the damaged shards that are still wanted here, whoever found them.
+pub async fn unmended(engine: &Engine, tended: &Tended) -> Result<usize> {
+    let (damaged, volume) = (tended.bucket.damaged_shards(), tended.volume);
+    let count = move |node: &Node| {
+        let live = node.manifest().rolls().filter(|(roll, _)| !node.manifest().is_trashed(roll));
+        let laid_out = live.filter_map(|(roll, _)| node.manifest().laid_out(&roll.roll));
+        let places = laid_out.flat_map(|(layout, coding)| layout.volumes.iter().zip(&coding.shards));
+        places.filter(|(on, hash)| **on == volume && damaged.contains(hash)).count()
+    };
+    Ok(engine.core.ask(count).await?)
+}
+
 /// Those of the shards `there` that a coding lists and the ledger lacks. Deleted rolls count: a thief may have deleted them.
 fn uncounted(node: &Node, volume: VolumeId, mut there: BTreeSet<Hash>) -> Vec<Shard> {
     there.retain(|hash| node.ledger().get(&volume).is_none_or(|shards| !shards.contains_key(hash)));
