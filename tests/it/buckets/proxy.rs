@@ -93,11 +93,11 @@ pub fn has(line: &str, words: &str) -> bool {
 }
 
 /// The lines of a head without `Content-Length`, and that length.
-fn head(reader: &mut impl BufRead) -> (Vec<String>, usize) {
+fn head(reader: &mut impl BufRead) -> (Vec<String>, Option<usize>) {
     let lines = reader.lines().map_while(Result::ok).take_while(|line| !line.is_empty());
     let (length, lines): (Vec<String>, _) =
         lines.partition(|line| line.to_lowercase().starts_with("content-length:"));
-    (lines, length.first().map_or(0, |line| line[15..].trim().parse().unwrap()))
+    (lines, length.first().map(|line| line[15..].trim().parse().unwrap()))
 }
 
 fn write(to: &mut TcpStream, head: &str, length: usize, body: &[u8]) -> io::Result<()> {
@@ -110,6 +110,7 @@ fn write(to: &mut TcpStream, head: &str, length: usize, body: &[u8]) -> io::Resu
 fn pass(mut client: TcpStream, server: SocketAddr, state: &Mutex<State>) -> io::Result<()> {
     let mut reader = BufReader::new(client.try_clone()?);
     let (request, length) = head(&mut reader);
+    let length = length.unwrap_or(0);
     let line = request.first().ok_or(io::ErrorKind::UnexpectedEof)?;
     state.lock().unwrap().asked.push(line.clone());
     let fault = state.lock().unwrap().rule.as_mut().and_then(|rule| rule(line));
@@ -126,8 +127,11 @@ fn pass(mut client: TcpStream, server: SocketAddr, state: &Mutex<State>) -> io::
         return Ok(());
     }
     let mut reader = BufReader::new(server);
-    let (mut answer, mut body) = (head(&mut reader).0.join("\r\n"), Vec::new());
-    reader.read_to_end(&mut body)?;
+    let (answer, length) = head(&mut reader);
+    let (mut answer, mut body) = (answer.join("\r\n"), Vec::new());
+    // SeaweedFS sometimes keeps the connection open after its answer.
+    let length = length.unwrap_or(if answer.contains(" 204 No Content") { 0 } else { usize::MAX });
+    reader.take(length as u64).read_to_end(&mut body)?;
     state.lock().unwrap().done.push(line.clone());
     match fault {
         Some(Fault::Silence) => return Ok(()),
