@@ -166,7 +166,9 @@ pub fn full(node: &Node) -> Vec<Advice> {
                 "The bucket {name} has reached its capacity, so {shards} ({bytes}) wait elsewhere. Nothing is lost. To allow more: {}",
                 grow
             );
-            return bucket.problem.is_none().then_some(full);
+            // It also turns pieces away for a problem, or for its tender's full disk. Those have their own warnings.
+            let lacks_room = bucket.usage.stored_bytes.saturating_add(waits.bytes) > info.capacity;
+            return (bucket.problem.is_none() && lacks_room).then_some(full);
         }
         Some(advice!(
             "{name}'s {} drive {} is full, so {shards} ({bytes}) wait elsewhere, and some shoots are less \
