@@ -37,6 +37,7 @@ impl Note {
     pub(super) async fn read(self) -> Option<(Begun, BTreeMap<u64, Vec<u8>>)> {
         blocking(move || {
             if fs::metadata(&self.0).ok()?.modified().ok()?.elapsed().is_ok_and(|age| age > MAX_AGE) {
+                // If it stays, it is passed over again for its age.
                 let _ = file::remove(&self.0);
                 return None;
             }

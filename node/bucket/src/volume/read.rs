@@ -120,7 +120,7 @@ impl Bucket {
                 version.role = Role::Damaged(block);
             }
         });
-        // What finds no room is saved later.
+        // Rows that cannot be saved now stay marked, and go with the next save.
         let _ = self.save().await;
         error
     }
