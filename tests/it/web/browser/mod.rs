@@ -2,7 +2,9 @@
 
 mod driver;
 mod jobs;
+mod places;
 mod readme;
+mod shoots;
 mod tour;
 
 use std::path::PathBuf;
@@ -18,6 +20,16 @@ fn card(cluster: &Cluster, day: u32) -> PathBuf {
         camera::shoot(&card, &format!("DSC_{n}"), "Nikon Z 9", &format!("2026:11:{day} 14:30:0{n}"))
     });
     card
+}
+
+/// Three places, and two shoots that are safe.
+fn library() -> Cluster {
+    let cluster = Cluster::three_sites();
+    for (day, shoot) in [(18, "Miller family"), (21, "Smith wedding")] {
+        cluster.ingest("studio", &card(&cluster, day), shoot);
+        cluster.until_safe("studio", shoot);
+    }
+    cluster
 }
 
 /// A browser at the studio's dashboard, as `safelight open` leaves it.

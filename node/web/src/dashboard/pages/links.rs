@@ -4,14 +4,18 @@ use axum::Router;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::Reach;
-use safelight_commands::links::{ClientLinkDoc, LinkEnd, LinkList, LinkUpdate};
+use safelight_commands::links::{ClientLinkDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate};
 use safelight_common::units::{counted, moment};
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
-use crate::dashboard::task::{Task, act};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::forms::{input, select};
 use crate::text::qr;
 use crate::widgets::{Tone, answer, files_and_bytes, heading, to_copy};
+
+const DAY_SECONDS: u64 = 86_400;
 
 pub fn routes() -> Routes {
     let end =
@@ -54,7 +58,30 @@ fn terms(link: &ClientLinkDoc) -> Markup {
     }
 }
 
-pub fn made(link: &ClientLinkDoc, _: &Page) -> Markup {
+/// The fields of a new link that do not depend on its files, and the button; read by [`making`].
+pub fn terms_fields(_: &Page) -> Markup {
+    let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
+    html! {
+        (select("The link works for", "days", &times, "30"))
+        (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
+        (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
+        button.button.main { "Make the link" }
+    }
+}
+
+/// Makes a link to these files of a shoot; to all of it without any.
+pub fn making(title: String, back: &str, shoot: &str, files: Vec<String>, fields: &Fields) -> Asked {
+    let request = LinkAdd {
+        shoot: shoot.to_owned(),
+        files,
+        password: fields.has("password").then(|| fields.secret("password")),
+        expires_seconds: DAY_SECONDS.saturating_mul(fields.required("days")?),
+        max_downloads: fields.optional("downloads")?,
+    };
+    Ok(Task::shown(title, back, request, made))
+}
+
+fn made(link: &ClientLinkDoc, _: &Page) -> Markup {
     let only = match link.reach {
         Reach::ThisComputer => Some("on this computer"),
         Reach::ThisNetwork => Some("in this home or office"),

@@ -10,7 +10,6 @@ use axum::extract::Path;
 use axum::routing::{MethodFilter, MethodRouter, on, post};
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
-use safelight_commands::links::LinkAdd;
 use safelight_commands::shoot::{Move, Part, ShootMove};
 use safelight_commands::trash::delete::Delete;
 use safelight_library::cache::albums::AlbumFile;
@@ -23,12 +22,10 @@ use crate::dashboard::pages::{links, recover, settings, shoots};
 use crate::dashboard::task::{Asked, Task};
 use crate::dashboard::{Dashboard, Routes};
 use crate::fields::{Fields, wrong};
-use crate::forms::{checkbox, hidden, input, select};
+use crate::forms::{checkbox, hidden, input};
 use crate::frame::Refusal;
 use crate::text::in_url;
 use crate::widgets::{files_and_bytes, fold, heading};
-
-const DAY_SECONDS: u64 = 86_400;
 
 pub fn routes() -> Routes {
     Router::new()
@@ -116,15 +113,11 @@ fn is_finished(file: &AlbumFile) -> bool {
 }
 
 fn send_form(page: &Page, choice: &Choice) -> Markup {
-    let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
     let body = html! {
         @if choice.files().any(is_finished) && !choice.files().all(is_finished) {
             (checkbox("Leave out RAW files, sidecars and documents", "finished", "yes", true))
         }
-        (select("The link works for", "days", &times, "30"))
-        (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
-        (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
-        button.button.main { "Make the link" }
+        (links::terms_fields(page))
     };
     choice.form(page, "send", body)
 }
@@ -136,14 +129,8 @@ fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
     if files.is_empty() {
         return Err(wrong("choice", "it has no file to send"));
     }
-    let request = LinkAdd {
-        shoot: shoot.name.clone(),
-        files: if choice.is_all() && !fields.has("finished") { Vec::new() } else { files },
-        password: fields.has("password").then(|| fields.secret("password")),
-        expires_seconds: DAY_SECONDS.saturating_mul(fields.required("days")?),
-        max_downloads: fields.optional("downloads")?,
-    };
-    Ok(Task::shown(choice.title("Making a link to"), &shoot.url(), request, links::made))
+    let files = if choice.is_all() && !fields.has("finished") { Vec::new() } else { files };
+    links::making(choice.title("Making a link to"), &shoot.url(), &shoot.name, files, fields)
 }
 
 fn restore_form(page: &Page, choice: &Choice) -> Markup {

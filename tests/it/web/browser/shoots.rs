@@ -1,0 +1,106 @@
+//! Shoots: looking, choosing, sending, restoring, moving and deleting.
+
+use super::driver::{Browser, PHONE};
+use super::{library, opened};
+use crate::support::{photos, tree};
+use crate::web::access::PASSWORD;
+
+fn smith(browser: &Browser) -> &Browser {
+    browser.click("Shoots").click("Smith wedding")
+}
+
+fn choose<'a>(browser: &'a Browser, photo: &str) -> &'a Browser {
+    smith(browser).click("Choose").tap(photo)
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
+    let cluster = library();
+    photos::write(&cluster.place("edit"), "DCIM/DSC_1.xmp", b"brighter");
+    cluster.ingest("studio", &cluster.place("edit"), "Smith wedding");
+    let browser = opened(&cluster, PHONE);
+    browser
+        .see("Every shoot is safe")
+        .click("Recover")
+        .tap("Rehearse")
+        .look("recover")
+        .click("Start the drill")
+        .see("The drill passed");
+    browser
+        .click("Overview")
+        .click("Recover")
+        .click("I need a folder as it was")
+        .see("Go back to")
+        .look("history");
+    browser
+        .click("Overview")
+        .see("Last proven")
+        .tap("studio")
+        .see("Every file comes back from")
+        .look("overview");
+    browser
+        .click("Shoots")
+        .look("shoots")
+        .fill("Shoot or file", "smith 3.nef")
+        .click("Search")
+        .see("Files: 1 of 1");
+    smith(&browser)
+        .tap("Where it is kept")
+        .look("shoot")
+        .click("DSC_1")
+        .see("Earlier versions")
+        .look("photo");
+    choose(&browser, "DSC_2").look("shoot-choose").click("Restore these").look("shoot-restore");
+    browser.fill("Into the folder", cluster.place("back")).click("Restore").see("Your photos are back");
+    assert_eq!(tree(&cluster.place("back")).len(), 3);
+
+    smith(&browser)
+        .click("Send to client")
+        .fill("Password", PASSWORD)
+        .look("shoot-send")
+        .click("Make the link");
+    let (link, dashboard) =
+        (browser.see("The link is ready").look("link").text("code"), browser.run("return origin"));
+    browser
+        .go(&link)
+        .fill("Password", PASSWORD)
+        .look("client-password")
+        .click("Open")
+        .see("7 photos")
+        .look("client");
+    browser.click("DSC_2").look("client-photo").go(dashboard.as_str().unwrap());
+    browser.click("Client links").look("links").click("End this link").see("There is none");
+    organize(&browser);
+}
+
+fn organize(browser: &Browser) {
+    choose(browser, "DSC_3")
+        .click("Move or delete")
+        .tap("Delete")
+        .click("Move to the trash")
+        .see("DSC_3.NEF")
+        .look("trash");
+    browser.click("Take back all").see("3 files are back");
+    choose(browser, "DSC_4")
+        .click("Move or delete")
+        .tap("Move to another")
+        .fill("The other shoot", "Party")
+        .click("Move")
+        .see("3 shoots");
+    browser
+        .click("Party")
+        .click("More")
+        .tap("Rename")
+        .look("shoot-more")
+        .fill("New name", "Dance")
+        .click("Save the name");
+    browser
+        .click("Dance")
+        .click("More")
+        .tap("Merge into")
+        .fill("The other shoot", "Smith wedding")
+        .click("Merge")
+        .see("2 shoots");
+    browser.click("Activity").see("Renaming Party: done").look("activity");
+}
