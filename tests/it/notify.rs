@@ -305,3 +305,42 @@ fn a_ping_comes_only_while_all_is_safe() {
     let listed = cluster.ask("studio", &words!["notify", "list"]).done();
     assert!(!listed.to_string().contains("secret-id"), "{listed}");
 }
+
+#[test]
+fn a_named_certificate_is_trusted_until_it_expires_and_no_other() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd"]);
+    let mut other = MailServer::start(true);
+    other.certificate = MailServer::start(true).certificate;
+    for (name, server, is_trusted) in [
+        ("plain", MailServer::with_certificate(true, |made| made.is_ca = rcgen::IsCa::NoCa), true),
+        ("nameless", MailServer::with_certificate(true, |made| made.subject_alt_names.clear()), true),
+        (
+            "expired",
+            MailServer::with_certificate(true, |made| made.not_after = rcgen::date_time_ymd(2020, 1, 1)),
+            false,
+        ),
+        ("other", other, false),
+    ] {
+        cluster.ask("studio", &mail_words(&cluster, &server, "tls", name, mail::PASSWORD)).done();
+        let tested =
+            cluster.ask("studio", &words!["notify", "test", name]).exit(if is_trusted { 0 } else { 3 });
+        assert_eq!(
+            [tested.to_string().contains("not trusted"), server.mails().is_empty()],
+            [!is_trusted; 2],
+            "{tested}"
+        );
+    }
+}
+
+#[test]
+fn the_port_of_a_mail_server_decides_on_its_encryption() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd"]);
+    let password = secret(&cluster, "password", mail::PASSWORD);
+    let add =
+        words!["notify", "add", "mail", "--to", "a@example.com", "--user", "a", "--secret-file", password];
+    cluster.ask("studio", &[&add[..], &words!["--server", "127.0.0.1:465"]].concat()).done();
+    let kept = fs::read_to_string(cluster.home("studio").join("notify.json")).expect("kept");
+    assert!(kept.contains("\"tls\""), "{kept}");
+}

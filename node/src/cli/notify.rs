@@ -20,9 +20,6 @@ use super::table::Align::{Left, Right};
 use super::table::table;
 use super::{secret, values};
 
-/// Where mail servers listen, with and without encryption from the first byte on.
-const PORTS: [(Encryption, u16); 2] = [(Encryption::Starttls, 587), (Encryption::Tls, 465)];
-
 /// `notify`
 #[derive(Debug, Subcommand)]
 pub enum NotifyVerb {
@@ -127,9 +124,9 @@ pub struct MailArgs {
     /// Your mail server: HOST or HOST:PORT
     #[arg(long, value_name = "SERVER", value_hint = ValueHint::Hostname)]
     server: String,
-    /// How the connection is encrypted: `starttls` (port 587) or `tls` (port 465)
-    #[arg(long, value_enum, default_value_t, hide_possible_values = true)]
-    encryption: Encryption,
+    /// How the connection is encrypted: `starttls` (port 587) or `tls` (port 465) [default: by the port]
+    #[arg(long, value_enum, hide_possible_values = true)]
+    encryption: Option<Encryption>,
     /// Your user name there
     #[arg(long)]
     user: String,
@@ -174,10 +171,9 @@ fn add(verb: AddVerb) -> Result<NotifyAdd, Failure> {
 
 impl MailArgs {
     fn request(self) -> Result<NotifyAdd, Failure> {
-        let standard = PORTS.into_iter().find(|(encryption, _)| *encryption == self.encryption);
         let (server, port) = match self.server.contains(':') {
             true => values::host_port(&self.server).map(|at| (at.host, at.port)).map_err(Failure::usage)?,
-            false => (self.server, standard.map_or(0, |(_, port)| port)),
+            false => (self.server, self.encryption.unwrap_or_default().port()),
         };
         let by_user = Some(&self.user).filter(|user| user.contains('@'));
         let from = self.from.unwrap_or_else(|| by_user.unwrap_or(&self.to).clone());
@@ -186,7 +182,7 @@ impl MailArgs {
             to: self.to,
             server,
             port,
-            encryption: self.encryption,
+            encryption: self.encryption.unwrap_or(Encryption::on_port(port)),
             user: self.user,
             password: one(&self.secret_file, "the password")?,
             certificate: certificate(self.web.certificate)?,

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use data_encoding::BASE64;
-use rcgen::{CertifiedKey, generate_simple_self_signed};
+use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
@@ -29,8 +29,16 @@ pub struct MailServer {
 impl MailServer {
     /// `encrypted`: from the first byte on, else by STARTTLS.
     pub fn start(encrypted: bool) -> Self {
-        let CertifiedKey { cert, signing_key } =
-            generate_simple_self_signed(["127.0.0.1".to_owned()]).expect("a certificate");
+        Self::with_certificate(encrypted, |_| ())
+    }
+
+    /// Its certificate is self-signed and marked as an authority, as `openssl req -x509` makes it, then changed by `edit`.
+    pub fn with_certificate(encrypted: bool, edit: fn(&mut CertificateParams)) -> Self {
+        let mut params = CertificateParams::new(["127.0.0.1".to_owned()]).expect("a name");
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        edit(&mut params);
+        let signing_key = KeyPair::generate().expect("a key");
+        let cert = params.self_signed(&signing_key).expect("a certificate");
         let key = PrivateKeyDer::try_from(signing_key.serialize_der()).expect("a key");
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let tls = ServerConfig::builder_with_provider(provider)
@@ -101,6 +109,9 @@ impl MailServer {
             let mut line = String::new();
             stream.read_line(&mut line).ok().filter(|read| *read > 0)?;
             let answer = match line.split(' ').next()?.trim() {
+                "EHLO" if line.contains('[') || line.contains("localhost") || !line.contains('.') => {
+                    "550 no name\r\n"
+                }
                 "EHLO" => "250-here\r\n250 AUTH PLAIN\r\n",
                 "AUTH" => {
                     known = line.trim_end().ends_with(&expected);

@@ -30,7 +30,7 @@ fn with_cookie(stranger: &Http, signed_in: &Answer) -> Http {
     stranger.with("cookie", between(signed_in.header("set-cookie"), "", ";"))
 }
 
-fn signed_in(cluster: &Cluster, role: &str) -> Http {
+pub fn signed_in(cluster: &Cluster, role: &str) -> Http {
     add_person(cluster, role);
     let stranger = Http::of(cluster, "studio").anonymous();
     let browser =
@@ -155,4 +155,22 @@ fn a_program_begins_a_job_and_follows_its_events() {
     assert_eq!([&last["done"]["document"]["files"], &last["progress"]["files_total"]], [6, 6]);
     assert_eq!(start_job(&program, json!({"command": "dance"})).status, 400);
     assert!(program.anonymous().get("/api/v1/openapi.json").text().contains("/api/v1/jobs/{id}/events"));
+}
+
+#[test]
+fn many_right_passwords_at_once_all_get_in_and_many_wrong_ones_gain_nothing() {
+    let cluster = Cluster::easily_safe();
+    add_person(&cluster, "viewer");
+    let at_once = |password: &str| -> Vec<u16> {
+        let basic = format!("Basic {}", BASE64.encode(format!("viewer:{password}").as_bytes()));
+        let app = Http::of(&cluster, "studio").with("authorization", &basic).with("depth", "0");
+        std::thread::scope(|scope| {
+            let lanes: Vec<_> =
+                (0..24).map(|_| scope.spawn(|| app.send("PROPFIND", "/dav/library", b"").status)).collect();
+            lanes.into_iter().map(|lane| lane.join().unwrap()).collect()
+        })
+    };
+    assert_eq!(at_once(PASSWORD), [207; 24]);
+    let guesses = at_once("a guess");
+    assert_eq!([401, 429].map(|status| guesses.iter().filter(|got| **got == status).count()), [10, 14]);
 }

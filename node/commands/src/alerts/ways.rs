@@ -65,6 +65,21 @@ pub enum Encryption {
     Tls,
 }
 
+impl Encryption {
+    /// The port on which mail servers usually offer it.
+    pub fn port(self) -> u16 {
+        match self {
+            Self::Starttls => 587,
+            Self::Tls => 465,
+        }
+    }
+
+    /// The encryption that mail servers use on `port`.
+    pub fn on_port(port: u16) -> Self {
+        if port == Self::Tls.port() { Self::Tls } else { Self::Starttls }
+    }
+}
+
 /// One way to reach people.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "lowercase")]

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use tokio::sync::OwnedMutexGuard;
 
 use crate::error::WebError;
 use crate::frame::Refusal;
@@ -15,11 +17,32 @@ const PAUSE: Duration = Duration::from_secs(60);
 const MAX_ADDRESSES: usize = 256;
 const OTHERS: IpAddr = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
 
-/// For each address, when all its wrong tries are forgiven.
+type Queue = tokio::sync::Mutex<()>;
+
 #[derive(Default)]
-pub struct Attempts(Mutex<BTreeMap<IpAddr, Instant>>);
+pub struct Attempts {
+    /// For each address, when all its wrong tries are forgiven.
+    forgiven: Mutex<BTreeMap<IpAddr, Instant>>,
+    /// Addresses with a try under way. Each holds a connection, and those are bounded.
+    queues: Mutex<BTreeMap<IpAddr, Weak<Queue>>>,
+}
 
 impl Attempts {
+    /// Waits for the earlier tries from `ip`, then [begins](Self::begin) one; keep the guard until it is decided.
+    /// So right passwords never count against each other, however many come at once.
+    pub async fn begin_in_turn(&self, ip: IpAddr) -> Result<OwnedMutexGuard<()>, Refusal> {
+        let turn = self.queue(network(ip)).lock_owned().await;
+        self.begin(ip).map(|()| turn)
+    }
+
+    fn queue(&self, network: IpAddr) -> Arc<Queue> {
+        let mut queues = self.queues.lock();
+        queues.retain(|_, queue| queue.strong_count() > 0);
+        let queue = queues.get(&network).and_then(Weak::upgrade).unwrap_or_default();
+        queues.insert(network, Arc::downgrade(&queue));
+        queue
+    }
+
     /// Counts a try before it is checked, so that many at once gain nothing.
     pub fn begin(&self, ip: IpAddr) -> Result<(), Refusal> {
         if self.count(ip, Instant::now()) { Ok(()) } else { Err(WebError::TooManyTries.into()) }
@@ -27,13 +50,13 @@ impl Attempts {
 
     /// Takes that one try back.
     pub fn succeeded(&self, ip: IpAddr) {
-        let mut all = self.0.lock();
+        let mut all = self.forgiven.lock();
         let key = if all.contains_key(&network(ip)) { network(ip) } else { OTHERS };
         all.entry(key).and_modify(|forgiven| *forgiven -= PAUSE);
     }
 
     fn count(&self, ip: IpAddr, now: Instant) -> bool {
-        let mut all = self.0.lock();
+        let mut all = self.forgiven.lock();
         all.retain(|_, forgiven| *forgiven > now);
         let is_apart = all.len() < MAX_ADDRESSES || all.contains_key(&network(ip));
         let forgiven = all.entry(if is_apart { network(ip) } else { OTHERS }).or_insert(now);

@@ -134,8 +134,8 @@ impl Access {
         password: &PhraseText,
         caller: Caller,
     ) -> Result<Visitor, Refusal> {
+        let _turn = self.attempts.begin_in_turn(caller.ip).await?;
         let roster = self.app.people.now().await;
-        self.attempts.begin(caller.ip)?;
         let Some(person) = roster.person(name) else {
             // An unknown name takes as long as a known one.
             passwords::verify_dummy(password.as_str().into()).await;

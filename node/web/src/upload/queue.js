@@ -4,7 +4,11 @@ const UPLOADS = "/api/v1/uploads";
 const LOCK = "safelight-upload";
 const LANES = 3;
 // A request should take some seconds: long enough to fill the line, short enough to show progress.
-const SMALLEST_PIECE = 1 << 18, LARGEST_PIECE = 1 << 24, PIECE_MS = 2000;
+const FIRST_PIECE = 1 << 18, LARGEST_PIECE = 1 << 24, PIECE_MS = 2000;
+// A proxy may refuse large requests. Pieces then shrink, but not below this.
+const SMALLEST_PIECE = 1 << 14;
+// After so many pieces in a row have arrived, a size at which the connection broke is tried again.
+const PIECES_UNTIL_RETRY = 64;
 const PATIENCE_MS = 120000, LONGEST_PAUSE_MS = 15000;
 // A file is given up after so many refusals in a row that might have passed.
 const TRIES = 8;
@@ -42,6 +46,8 @@ class Refusal extends Error {
   }
 }
 
+class TooLarge extends Refusal {}
+
 async function ask(job, method, url, { headers, body, signal } = {}) {
   const request = new AbortController(), abort = () => request.abort();
   const timer = setTimeout(abort, PATIENCE_MS);
@@ -53,6 +59,7 @@ async function ask(job, method, url, { headers, body, signal } = {}) {
     if (answer.ok) return answer;
     const isOurs = answer.headers.has("Tus-Resumable"), status = answer.status;
     if (!isOurs && [0, 401, 403].includes(status)) throw new Refusal("reload this page and sign in again", 401);
+    if (!isOurs && status === 413) throw new TooLarge("a proxy on the way refuses even small pieces of it", status);
     const said = await answer.json().catch(() => {});
     throw new Refusal(said?.error?.message ?? `the studio answered with error ${status}`, status);
   } finally {
@@ -63,7 +70,11 @@ async function ask(job, method, url, { headers, body, signal } = {}) {
 
 // Sends the open ones of `jobs` until `signal` ends it. `tell` hears of bytes that arrived, and of what holds things up.
 class Sender {
-  piece = SMALLEST_PIECE;
+  piece = FIRST_PIECE;
+  // Upper limits for pieces, in bytes: one from a proxy's 413, one from broken connections.
+  allowed = LARGEST_PIECE;
+  unbroken = LARGEST_PIECE;
+  arrivedInRow = 0;
   busy = new Set();
 
   constructor(jobs, signal, tell) {
@@ -92,7 +103,7 @@ class Sender {
       if (error instanceof Refusal && (!mayPass || ++refusals >= TRIES)) {
         job.problem = error.message;
       } else {
-        this.piece = SMALLEST_PIECE;
+        this.piece = FIRST_PIECE;
         this.tell(0, error instanceof Refusal ? error.message : "the studio cannot be reached");
         await pause(Math.min(LONGEST_PAUSE_MS, 500 * 2 ** failures++));
       }
@@ -117,18 +128,33 @@ class Sender {
     while (job.offset < job.size) {
       const body = await this.read(job), begun = Date.now();
       const headers = { "Upload-Offset": job.offset, "Content-Type": "application/offset+octet-stream" };
-      job.offset = offsetOf(await ask(job, "PATCH", job.url, { headers, body, signal }));
+      try {
+        job.offset = offsetOf(await ask(job, "PATCH", job.url, { headers, body, signal }));
+      } catch (error) {
+        this.shrink(body.size, error);
+        if (error instanceof TooLarge && body.size > SMALLEST_PIECE) continue;
+        throw error;
+      }
+      if (++this.arrivedInRow % PIECES_UNTIL_RETRY === 0) this.unbroken = Math.min(LARGEST_PIECE, 2 * this.unbroken);
       const fitting = Math.round(body.size * PIECE_MS / Math.max(1, Date.now() - begun));
-      this.piece = Math.max(SMALLEST_PIECE, Math.min(LARGEST_PIECE, 2 * this.piece, fitting));
+      this.piece = Math.max(FIRST_PIECE, Math.min(LARGEST_PIECE, 2 * this.piece, fitting));
       this.tell(body.size);
     }
     job.done = true;
   }
 
+  // A proxy that finds a piece too large may close the connection before the browser has read its 413.
+  shrink(bytes, error) {
+    const half = Math.max(SMALLEST_PIECE, Math.floor(bytes / 2));
+    if (error instanceof TooLarge) this.allowed = Math.min(this.allowed, half);
+    else if (!(error instanceof Refusal) && bytes >= FIRST_PIECE / 2) this.unbroken = Math.min(this.unbroken, half);
+    this.arrivedInRow = 0;
+  }
+
   // Read before it is sent, as `fetch` does not tell a file that is gone from a network that is.
   async read(job) {
     job.file ??= await kept("files", store => store.get(job.id));
-    const piece = job.file?.slice(job.offset, job.offset + this.piece);
+    const piece = job.file?.slice(job.offset, job.offset + Math.min(this.piece, this.allowed, this.unbroken));
     const bytes = await piece?.arrayBuffer().catch(() => {});
     if (!bytes?.byteLength) throw new Refusal("the browser can no longer read it. Choose it again");
     return piece;

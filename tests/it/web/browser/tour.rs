@@ -1,14 +1,18 @@
 //! All other pages and forms.
 
 use std::fs;
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
 
 use serde_json::json;
 
 use super::driver::{Browser, DESKTOP, PHONE};
 use super::{library, opened};
 use crate::support::cluster::shoot_of;
-use crate::support::{Cluster, photos, tree};
-use crate::web::access::PASSWORD;
+use crate::support::http::Http;
+use crate::support::process::Job;
+use crate::support::{Cluster, eventually, photos, tree};
+use crate::web::access::{PASSWORD, add_person};
 use crate::words;
 
 const TAB: &str = "\u{e004}";
@@ -78,6 +82,50 @@ fn an_upload_goes_on_after_a_cut_and_its_only_drive_is_to_be_kept() {
     let drive = cluster.status("studio")["volumes"][0]["id"].take();
     let page = browser.run(&format!("return origin + '/places/drive/' + {drive}"));
     browser.go(page.as_str().unwrap()).click("Get it ready").see("You can unplug it, but keep it");
+}
+
+/// Starts nginx in front of the studio with the directive `limit`; returns it with its address.
+fn nginx(cluster: &Cluster, limit: &str) -> (Job, String) {
+    let (folder, studio) = (cluster.place("nginx"), Http::of(cluster, "studio").base);
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
+        .map(|kind| format!("{kind}_temp_path {kind};"))
+        .concat();
+    let config = format!(
+        "daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {temporary} {limit}
+        server {{ listen {address}; location / {{ proxy_pass {studio}; proxy_set_header Host $http_host; }} }} }}"
+    );
+    photos::write(&folder, "nginx.conf", config.as_bytes());
+    let mut command = Command::new("nginx");
+    command.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(folder);
+    let nginx = Job::spawn(&cluster.place("logs"), command);
+    eventually(|| TcpStream::connect(address).map_err(|_| nginx.said()));
+    (nginx, format!("http://{address}"))
+}
+
+#[test]
+#[ignore = "needs Chromium and nginx"]
+fn an_upload_shrinks_its_pieces_to_the_limit_of_a_proxy() {
+    for limit in ["", "client_max_body_size 100k; lingering_close off;"] {
+        let cluster = Cluster::easily_safe();
+        add_person(&cluster, "assistant");
+        photos::write(&cluster.place("phone"), "film.MOV", &photos::noise(1, 0, 8_000_000));
+        let ((nginx, url), browser) = (nginx(&cluster, limit), Browser::start(&cluster, PHONE, true));
+        browser
+            .go(&format!("{url}/add"))
+            .fill("Name", "assistant")
+            .fill("Password", PASSWORD)
+            .click("Sign in");
+        browser
+            .fill("Shoot", "Phone")
+            .fill("Photos and films", cluster.place("phone/film.MOV"))
+            .tap("Upload");
+        cluster.until("studio", "it is taken in", |status| shoot_of(status, "Phone").is_some());
+        assert!(
+            tree(&cluster.restore_all("studio", "back", &[]).join("Phone")) == tree(&cluster.place("phone"))
+        );
+        assert!((1..8).contains(&nginx.said().matches("too large body").count()), "{}", nginx.said());
+    }
 }
 
 /// Tabs to the control with these words in it, which has to show that it is there.

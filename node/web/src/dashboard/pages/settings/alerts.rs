@@ -15,8 +15,6 @@ use crate::text::sentence;
 use crate::widgets::{Tone, answer, fold, heading, item, list};
 
 const HERE: &str = "/settings/alerts";
-/// Mail servers encrypt from the first byte on this port, and after a greeting on all others.
-const TLS_PORT: u16 = 465;
 
 pub fn routes() -> Routes {
     let remove = act(|fields| {
@@ -50,7 +48,7 @@ pub fn no_alerts(page: &Page) -> Markup {
 async fn alerts(page: Page) -> Shown {
     let ways = page.ask(NotifyList {}).await?.ways;
     let way = |kind, title, fields: Markup| {
-        let form = html! { (hidden("kind", kind)) (fields) button.button.main { "Add this alert" } };
+        let form = html! { (hidden("kind", kind)) (fields) @if kind != "desktop" { (own_certificate(kind)) } button.button.main { "Add this alert" } };
         fold(kind, title, page.form(HERE, form))
     };
     let about = lack(&page)
@@ -58,7 +56,7 @@ async fn alerts(page: Page) -> Shown {
     let body = html! {
         (heading("Alerts", about))
         (list("Your alerts", &ways, |way| html! {
-            (item(&way.name, html! { (way.to) @if let Some(reason) = &way.reason { ". Nothing arrives: " (reason) } }))
+            (item(&way.name, html! { (way.to) @if let Some(reason) = &way.reason { ". Nothing arrives. " (sentence(reason)) } }))
             (page.button("Send a test", "/settings/alerts/test", &[("name", &way.name)]))
             (page.button("Remove", "/settings/alerts/remove", &[("name", &way.name)]))
         }))
@@ -86,8 +84,19 @@ async fn alerts(page: Page) -> Shown {
     page.show("Alerts", body)
 }
 
+fn own_certificate(kind: &str) -> Markup {
+    let field = html! {
+        label.field {
+            "Its certificate"
+            textarea name="certificate" rows="4" spellcheck="false" {}
+            small { "Paste the text that begins with BEGIN CERTIFICATE. Only a server that signed it itself needs this." }
+        }
+    };
+    fold(&format!("{kind}-certificate"), "The server is my own", field)
+}
+
 fn add(fields: &Fields) -> Asked {
-    let (secret, certificate) = (Secret::new(fields.exact("secret").trim()), None);
+    let (secret, certificate) = (Secret::new(fields.exact("secret").trim()), fields.text("certificate"));
     let how = match fields.exact("kind") {
         "desktop" => How::Desktop,
         "ntfy" => {
@@ -99,10 +108,7 @@ fn add(fields: &Fields) -> Asked {
             from: fields.required("from")?,
             server: fields.required("server")?,
             port: fields.required("port")?,
-            encryption: match fields.optional("port")? {
-                Some(TLS_PORT) => Encryption::Tls,
-                _ => Encryption::Starttls,
-            },
+            encryption: Encryption::on_port(fields.required("port")?),
             user: fields.required("user")?,
             password: secret,
             certificate,
