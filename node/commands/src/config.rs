@@ -147,6 +147,7 @@ fn understand(setting: &Setting, value: &str) -> Option<Interpretation> {
     match setting.kind {
         Kind::Rate => Some(Interpretation::rate(value, parse_rate(value).ok()??)),
         Kind::Inbox if value != NONE => inbox::limit(value).ok()?.map(Interpretation::size),
+        Kind::Room => web::room(value).ok().filter(|bytes| *bytes > 0).map(Interpretation::size),
         Kind::Percent => {
             Some(Interpretation { meaning: format!("{} percent", parse_percent(value).ok()?), warning: None })
         }

@@ -73,6 +73,8 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
+    document.certificate_trouble = app.web.certificate_trouble();
+    document.warnings.extend(document.certificate_trouble.clone());
     document.phrase = phrase_quiz::state(&app.engine).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
     Ok(document)

@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use safelight_common::Advice;
+use safelight_common::units::bytes;
+use safelight_proto::id::NodeId;
+use safelight_store::db::links::Link;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,16 +38,114 @@ pub enum Reach {
     Anywhere,
 }
 
+/// A computer of the library that passes clients on.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GatewayOffer {
+    pub node: NodeId,
+    pub name: String,
+    /// Browsers trust it.
+    pub is_secure: bool,
+}
+
+/// How a client gets to a link.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct WayDoc {
+    /// What the client gets.
+    pub url: String,
+    /// From where that address can be opened.
+    pub reach: Reach,
+    /// What keeps the way to the client from being secure.
+    pub caveat: Option<String>,
+    /// This computer has opened the address as a client's browser will, without a warning.
+    #[serde(default)]
+    pub opened: bool,
+    /// Why it could not.
+    #[serde(default)]
+    pub problem: Option<String>,
+    /// A gateway decrypts the connection, and so sees the photos that it passes on or serves.
+    #[serde(default)]
+    pub gateway_sees: bool,
+    /// How far it is left at the gateway; null if that was not asked for.
+    #[serde(default)]
+    pub left: Option<LeftDoc>,
+}
+
+impl WayDoc {
+    /// A client anywhere can open it now.
+    pub fn is_ready(&self) -> bool {
+        self.opened && self.reach == Reach::Anywhere
+    }
+
+    /// All that the owner has to know before passing the link on, in sentences.
+    pub fn told(&self) -> Vec<String> {
+        let mut told = vec![match (self.reach, &self.left) {
+            (Reach::ThisComputer, _) => {
+                "It opens only on this computer: your client cannot open it.".to_owned()
+            }
+            (Reach::ThisNetwork, _) => {
+                "It opens only in this home or office: a client elsewhere cannot open it.".into()
+            }
+            _ if !self.opened && self.problem.is_none() => "It was not tried yet.".into(),
+            _ if !self.opened => "It could not be opened as your client will open it.".into(),
+            (_, Some(LeftDoc::Done)) => "It opens anywhere, also while this computer is off.".into(),
+            _ => "It opens anywhere, while this computer is on.".into(),
+        }];
+        told.extend(self.problem.iter().chain(&self.caveat).cloned());
+        told.extend(match &self.left {
+            Some(LeftDoc::Copying { bytes_done, bytes_total }) => Some(format!(
+                "It is being copied to the gateway, {} of {} so far. Keep this computer on until that is done.",
+                bytes(*bytes_done),
+                bytes(*bytes_total)
+            )),
+            Some(LeftDoc::Waiting { reason }) => Some(format!("It is not left at the gateway yet: {reason}.")),
+            Some(LeftDoc::Done) | None => None,
+        });
+        told.extend(self.gateway_sees.then(|| GATEWAY_SEES.to_owned()));
+        told
+    }
+}
+
+/// Said wherever a gateway decrypts a client's connection.
+pub const GATEWAY_SEES: &str =
+    "The gateway can see these photos while it serves them, and nothing else of your library.";
+
+/// How far a delivery is left at the gateway.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub enum LeftDoc {
+    /// It is tried again by itself.
+    Waiting { reason: String },
+    /// The bytes are those of its files; their pictures follow.
+    Copying { bytes_done: u64, bytes_total: u64 },
+    /// The gateway serves it.
+    Done,
+}
+
 /// The web server, which lives in the layer above.
 pub trait WebServer: Send + Sync {
     /// The addresses of the dashboard.
     fn addresses(&self) -> WebDoc;
 
-    /// The link to `path` that reaches the furthest.
-    fn client_link(&self, path: &str) -> (String, Reach);
+    /// What is wrong, or soon will be, with the certificate that clients are shown.
+    fn certificate_trouble(&self) -> Option<Advice>;
 
-    /// A warning if the connection to such a link is not secure.
-    fn caveat(&self, url: &str, reach: Reach) -> Option<String>;
+    /// The way to a link that reaches the furthest.
+    fn way_to(&self, link: &Link) -> WayDoc;
+
+    /// Opens a link as its client will. [`Self::way_to`] has the result afterwards.
+    fn try_link<'a>(&'a self, link: &'a Link) -> BoxFuture<'a, ()>;
+
+    /// Bytes that are free for deliveries at this studio's gateway; nothing if none can be left there.
+    fn gateway_room(&self) -> Option<u64>;
+
+    /// Removes a delivery from the gateway; whether it confirmed that.
+    fn withdraw<'a>(&'a self, id: &'a str) -> BoxFuture<'a, bool>;
+
+    /// Asks the other computers which of them are gateways, unless this studio has one.
+    fn find_gateways(&self) -> BoxFuture<'_, ()>;
+
+    /// Those that were found last.
+    fn gateway_offers(&self) -> Vec<GatewayOffer>;
 
     /// Applies changed settings.
     fn reload(self: Arc<Self>) -> BoxFuture<'static, ()>;

@@ -36,6 +36,18 @@ pub struct SendArgs {
     /// How often the photos can be downloaded [default: without a limit]
     #[arg(long, value_name = "COUNT")]
     max_downloads: Option<u64>,
+    /// Your studio's name, above the gallery [default: that of the last link]
+    #[arg(long, value_name = "NAME")]
+    from: Option<String>,
+    /// A few words for the client
+    #[arg(long, value_name = "TEXT")]
+    message: Option<String>,
+    /// The picture that heads the gallery, as `files` lists it [default: the first]
+    #[arg(long, value_name = "FILE")]
+    cover: Option<String>,
+    /// Leave the files at your gateway, so that the link works while this computer is off. The gateway can then see them
+    #[arg(long)]
+    leave: bool,
 }
 
 /// `links`
@@ -60,9 +72,29 @@ enum LinksVerb {
 }
 
 pub fn send(args: SendArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let SendArgs { shoot, files, expires: (expires, understood), password_file, max_downloads } = args;
+    let SendArgs {
+        shoot,
+        files,
+        expires: (expires, understood),
+        password_file,
+        max_downloads,
+        from,
+        message,
+        cover,
+        leave,
+    } = args;
     let password = password_file.as_deref().map(secret::password).transpose()?;
-    let request = LinkAdd { shoot, files, password, expires_seconds: expires.as_secs(), max_downloads };
+    let request = LinkAdd {
+        shoot,
+        files,
+        password,
+        expires_seconds: expires.as_secs(),
+        max_downloads,
+        from,
+        message,
+        cover,
+        leave,
+    };
     global.ask(request, sent).inspect(|_| tell(&understood.after("The link works for")))
 }
 
@@ -79,18 +111,17 @@ pub fn links(args: LinksArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 }
 
 fn sent(link: &ClientLinkDoc) -> String {
-    let reach = match link.reach {
-        Reach::ThisComputer => {
-            "It opens on this computer only. For clients, see the `web` settings in `safelight config`."
+    let told: String = link.way.told().iter().map(|sentence| plain(sentence) + "\n").collect();
+    let next = match link.way.reach {
+        Reach::Anywhere => "",
+        Reach::ThisComputer | Reach::ThisNetwork => {
+            "To reach clients, name your gateway or your reverse proxy: safelight config web.gateway, or web.proxy\n"
         }
-        Reach::ThisNetwork => "It opens in this network only, while this computer is on.",
-        Reach::Anywhere => "It opens anywhere, while this computer is on.",
     };
-    let caveat = link.caveat.as_ref().map(|caveat| plain(caveat) + "\n").unwrap_or_default();
     let who = if link.has_password { "this link and its password" } else { "this link" };
     format!(
-        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{reach}\n{caveat}To end it sooner: safelight links end {}\n",
-        plain(&link.url),
+        "{}\n\nWhoever has {who} sees {} ({}) of \"{}\" until {}.\n{told}{next}To end it sooner: safelight links end {}\n",
+        plain(&link.way.url),
         counted(link.files, "file", "files"),
         bytes(link.bytes),
         plain(&link.shoot),
@@ -105,7 +136,7 @@ fn list(document: &ClientLinksDoc) -> String {
     }
     let row = |link: &ClientLinkDoc| {
         let most = link.max_downloads.map(|most| format!(" of {}", number(most))).unwrap_or_default();
-        let url = link.url.clone() + if link.has_password { " (with password)" } else { "" };
+        let url = link.way.url.clone() + if link.has_password { " (with password)" } else { "" };
         let downloads = number(link.downloads) + &most;
         vec![link.id.clone(), link.shoot.clone(), number(link.files), downloads, moment(&link.expires), url]
     };
@@ -124,6 +155,8 @@ fn list(document: &ClientLinksDoc) -> String {
             plain(&link.id)
         )
     };
+    let told = |link: &ClientLinkDoc| format!("{}: {}\n", plain(&link.id), plain(&link.way.told().join(" ")));
     table(&head, document.links.iter().map(row))
+        + &document.links.iter().map(told).collect::<String>()
         + &document.links.iter().filter(|link| link.outdated > 0).map(outdated).collect::<String>()
 }

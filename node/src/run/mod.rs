@@ -41,7 +41,8 @@ pub async fn serve(
         Some(addresses) => addresses,
         None => everywhere(),
     };
-    let started = RunningApp::start(home, listen, name, |engine| Network::new(engine, server.address));
+    let started =
+        RunningApp::start(home, listen, name, |engine| Network::new(engine, server.address, home.deposits()));
     let (mut running, network) = started.await.map_err(explain)?;
     if let Some(notice) = &running.app.notice {
         tracing::warn!("{notice}");
@@ -51,7 +52,7 @@ pub async fn serve(
     }
     let (stop, jobs) = (CancellationToken::new(), TaskTracker::new());
     let operator = Arc::new(NodeOperator(Arc::clone(&running.app)));
-    let pages = safelight_web::routes(&running.app, server.token.clone(), &stop, &jobs);
+    let pages = safelight_web::routes(&running.app, &network, server.token.clone(), &stop, &jobs);
     network::apply(&network).await;
     let others = tokio::spawn(network::serve(network, pages.clone().merge(open_routes()), stop.clone()));
     let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());

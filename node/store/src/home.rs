@@ -219,6 +219,11 @@ impl Home {
         self.dir.join(TOKEN)
     }
 
+    /// Deliveries that studios have left at this gateway.
+    pub fn deposits(&self) -> PathBuf {
+        self.dir.join("deposits")
+    }
+
     /// Whether the node keeps the file at `path` in its home beside its database, whole or half written.
     pub fn has_written(&self, path: &Path) -> bool {
         let mut files = [API, TOKEN, WAYS, NOTES, LOCK].into_iter().map(|name| self.dir.join(name));

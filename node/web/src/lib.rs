@@ -16,6 +16,7 @@ pub mod caller;
 mod dashboard;
 mod dav;
 mod delivery;
+mod deposit;
 mod error;
 mod fields;
 mod files;
@@ -24,6 +25,7 @@ mod frame;
 pub mod http;
 mod job;
 pub mod network;
+mod pass;
 pub mod setup;
 mod text;
 mod upload;
@@ -39,12 +41,19 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::access::shield;
+use crate::network::Network;
 
 /// All routes, for a listener that identifies the caller. Whoever has `token` is the owner.
-pub fn routes(app: &Arc<App>, token: Token, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
+pub fn routes(
+    app: &Arc<App>,
+    network: &Arc<Network>,
+    token: Token,
+    stop: &CancellationToken,
+    jobs: &TaskTracker,
+) -> Router {
     let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
     let private = dashboard::routes(app, stop, jobs).merge(for_phones);
-    let public = assets::routes().merge(setup::afterwards()).merge(delivery::routes(Arc::clone(app)));
+    let public = assets::routes().merge(setup::afterwards()).merge(delivery::start(app, network, stop, jobs));
     access::behind_sign_in(private, app, token)
         .merge(public)
         .layer(from_fn(dav::announce))

@@ -59,6 +59,7 @@ impl Picture<'_> {
         all.extend(self.cards.iter().map(|card| one(Kind::CardSafe, &card.number.to_string())));
         all.extend((self.status.not_backed_up.files > 0).then(|| one(Kind::FilesNotBackedUp, self.me)));
         all.extend(self.status.damaged_folders.first().map(|_| one(Kind::FolderDamaged, self.me)));
+        all.extend(self.status.certificate_trouble.as_ref().map(|_| one(Kind::CertificateFailing, self.me)));
         if self.is_studio {
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
@@ -136,6 +137,10 @@ impl Picture<'_> {
                 None => {
                     (String::new(), format!("Changes in your folders are backed up again. {}", self.photos()))
                 }
+            },
+            Kind::CertificateFailing => match &self.status.certificate_trouble {
+                Some(trouble) => (String::new(), sentence(trouble)),
+                None => (String::new(), "The certificate for your clients is in order again.".into()),
             },
             Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
         };

@@ -30,6 +30,8 @@ pub enum Kind {
     FilesNotBackedUp,
     /// Many photos of a working or watched folder stopped being photos.
     FolderDamaged,
+    /// The certificate that clients are shown has run out, or is not renewed.
+    CertificateFailing,
 }
 
 impl Kind {
@@ -40,7 +42,10 @@ impl Kind {
 
     /// Other computers find out, too.
     pub fn is_shared(self) -> bool {
-        !matches!(self, Self::CardSafe | Self::FilesNotBackedUp | Self::FolderDamaged)
+        !matches!(
+            self,
+            Self::CardSafe | Self::FilesNotBackedUp | Self::FolderDamaged | Self::CertificateFailing
+        )
     }
 
     /// Only studios find out: what a vault says of it is not true.
@@ -65,6 +70,8 @@ impl Kind {
         match self {
             Self::ShootAtRisk | Self::FilesNotBackedUp => pace.at_risk,
             Self::PlaceSilent => pace.silent,
+            // Several orders are tried meanwhile.
+            Self::CertificateFailing => pace.calm(),
             _ => 0,
         }
     }

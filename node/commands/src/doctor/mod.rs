@@ -13,7 +13,7 @@ use safelight_net::{Endpoint, OwnPlace};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use self::document::{DoctorDoc, OwnAddress, Reached, Source};
+use self::document::{DoctorDoc, Finding, OwnAddress, Reached, Severity, Source};
 use self::findings::{Facts, absent, findings};
 use crate::action::Action;
 use crate::app::App;
@@ -42,7 +42,14 @@ impl Action for Doctor {
         let own: Vec<OwnAddress> = app.net.own_places().iter().map(own_address).collect();
         let names_without_address = unresolved(announced(&app.store)).await;
         let facts = Facts { nodes, own, names_without_address, missed, clocks, drives };
-        let findings = findings(&facts);
+        let certificate = app.web.certificate_trouble().map(|trouble| Finding {
+            code: "certificate".into(),
+            severity: Severity::Problem,
+            text: trouble.text,
+            next: None,
+            steps: Vec::new(),
+        });
+        let findings = certificate.into_iter().chain(findings(&facts)).collect();
         Ok(Outcome::done(DoctorDoc { findings, addresses: facts.own, nodes: facts.nodes }))
     }
 }

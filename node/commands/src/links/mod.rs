@@ -3,59 +3,32 @@
 //! A link names the very versions that were chosen, whatever their shoot is called by now. Nothing that comes later joins it, not even
 //! under the same name: the next `001.jpg` may be another client's.
 
+mod add;
 pub mod sent;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use data_encoding::HEXLOWER;
-use safelight_common::units::rfc3339;
-use safelight_common::{
-    Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, blocking, random, wall_millis,
-};
+use safelight_common::units::{self, rfc3339};
+use safelight_common::{Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, wall_millis};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
-use safelight_engine::rights::studio_only;
+use safelight_engine::settings::web::GATEWAY_ROOM;
 use safelight_library::Library;
-use safelight_library::browse::{album, index};
-use safelight_library::cache::albums::{Album, AlbumFile};
-use safelight_library::restore::filter::Pattern;
-use safelight_library::shoots::{shoot_called, shoot_of, title};
+use safelight_library::browse::index;
+use safelight_library::shoots::{shoot_called, title};
 use safelight_library::store::with_store;
 use safelight_store::Store;
-use safelight_store::db::links::{Link, SentFile};
+use safelight_store::db::links::Link;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
-use self::sent::{Sent, sent_file};
-use crate::accounts::passwords;
+pub use self::add::{LinkAdd, MAX_MESSAGE_CHARS};
+use self::sent::Sent;
 use crate::action::Action;
 use crate::app::App;
-use crate::web_server::Reach;
-
-/// Links that work at one time.
-const MAX_LINKS: usize = 1000;
-/// Ten years.
-const MAX_SECONDS: u64 = 3653 * 24 * 3600;
-const MAX_PASSWORD_BYTES: usize = 256;
-
-/// Makes a link for a client.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct LinkAdd {
-    /// The shoot, by its exact name or its id.
-    pub shoot: String,
-    /// Paths or globs as `files` lists them; none for all that the shoot has now.
-    #[serde(default)]
-    pub files: Vec<String>,
-    /// What the client has to type.
-    pub password: Option<PhraseText>,
-    /// How long it works.
-    pub expires_seconds: u64,
-    /// How many downloads it allows.
-    pub max_downloads: Option<u64>,
-}
+use crate::web_server::WayDoc;
 
 /// Lists the links of this computer that work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -82,12 +55,9 @@ pub struct ClientLinkDoc {
     pub id: String,
     /// The name of its shoot.
     pub shoot: String,
-    /// What the client gets.
-    pub url: String,
-    /// From where that address can be opened.
-    pub reach: Reach,
-    /// What keeps the way to the client from being secure.
-    pub caveat: Option<String>,
+    /// How the client gets to it.
+    #[serde(flatten)]
+    pub way: WayDoc,
     /// Files that it shows now.
     pub files: u64,
     /// Their bytes.
@@ -112,72 +82,6 @@ pub struct ClientLinksDoc {
     pub links: Vec<ClientLinkDoc>,
 }
 
-impl Action for LinkAdd {
-    type Document = ClientLinkDoc;
-
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
-        studio_only(app, "send photos to clients")?;
-        let password = self.password.as_ref().map(|typed| normal_password(typed.as_str()));
-        self.check(password.as_deref())?;
-        if working(app).await?.len() >= MAX_LINKS {
-            return Err(LinkError::TooManyLinks.into());
-        }
-        // The name is not guessed: a wrong guess would show photos to the wrong person.
-        let shoot = title(&shoot_of(&app.engine, self.shoot).await?);
-        let album = album::open(&app.library, &shoot).await?;
-        let measured_at = index::name(&album.shoot);
-        let files = blocking(move || choose(&album, &self.files)).await?;
-        let size = (
-            files.len() as u64,
-            files.iter().filter_map(|file| file.version).map(|(_, content)| content.bytes).sum(),
-        );
-        let password_hash = match password {
-            Some(password) => Some(passwords::hash(password).await?),
-            None => None,
-        };
-        let made_ms = wall_millis();
-        let link = Link {
-            id: HEXLOWER.encode(&random::<6>()?),
-            secret: bs58::encode(random::<16>()?).into_string(),
-            key: random()?,
-            password_hash,
-            title: shoot.clone(),
-            shoot,
-            size,
-            measured_at,
-            outdated: 0,
-            revision: 0,
-            made_ms,
-            expires_ms: made_ms + 1000 * self.expires_seconds,
-            downloads: 0,
-            max_downloads: self.max_downloads,
-            counted: Vec::new(),
-        };
-        let done = document(app, &link);
-        with_store(app, move |store| {
-            store.remove_links(has_expired)?;
-            store.add_link(&link, &files)
-        })
-        .await?;
-        Ok(Outcome::done(done))
-    }
-}
-
-impl LinkAdd {
-    fn check(&self, password: Option<&str>) -> Result<(), Failure> {
-        let wrong = if !(1..=MAX_SECONDS).contains(&self.expires_seconds) {
-            "a link works for a second at least, and for ten years at most"
-        } else if self.max_downloads == Some(0) {
-            "a link allows one download at least"
-        } else if password.is_some_and(|password| !(1..=MAX_PASSWORD_BYTES).contains(&password.len())) {
-            "the password is empty or too long"
-        } else {
-            return Ok(());
-        };
-        Err(Failure::usage(format!("{wrong}; no link was made")))
-    }
-}
-
 impl Action for LinkList {
     type Document = ClientLinksDoc;
     const MEMBERS_ONLY: bool = false;
@@ -197,11 +101,12 @@ impl Action for LinkEnd {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
-        if find(app, &self.id).await?.is_none() {
-            return Err(LinkError::NoLink { id: self.id }.into());
-        }
+        let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
         with_store(app, move |store| store.remove_links(|link| link.id == self.id || has_expired(link)))
             .await?;
+        if link.leave && !app.web.withdraw(&link.id).await && link.is_left {
+            return Err(LinkError::StillAtGateway { until: rfc3339(link.expires_ms) }.into());
+        }
         LinkList {}.perform(app, reporter).await
     }
 }
@@ -232,7 +137,7 @@ pub async fn find(engine: &Engine, id: &str) -> Result<Option<Link>, Failure> {
 }
 
 /// The links that work, the newest first.
-pub(crate) async fn working(engine: &Engine) -> Result<Vec<Link>, Failure> {
+pub async fn working(engine: &Engine) -> Result<Vec<Link>, Failure> {
     let mut links = with_store(engine, Store::links).await?;
     links.retain(|link| !has_expired(link));
     links.sort_by_key(|link| Reverse(link.made_ms));
@@ -258,26 +163,6 @@ fn has_expired(link: &Link) -> bool {
     wall_millis() >= link.expires_ms
 }
 
-fn choose(album: &Album, asked: &[String]) -> Result<Vec<SentFile>, LinkError> {
-    let latest = || album.files.iter().filter(|file| !file.is_earlier);
-    let (all, mut chosen) = (["*".to_owned()], std::collections::BTreeMap::new());
-    for text in BTreeSet::from_iter(if asked.is_empty() { &all[..] } else { asked }) {
-        let meant: Vec<&AlbumFile> = match album.file(text) {
-            _ if asked.is_empty() => latest().collect(),
-            Some(file) if !file.is_earlier => vec![file],
-            _ => {
-                let mut pattern = Pattern::new(text, false);
-                latest().filter(|file| pattern.means(&file.name)).collect()
-            }
-        };
-        if meant.is_empty() {
-            return Err(LinkError::NothingToSend { file: text.clone() });
-        }
-        chosen.extend(meant.into_iter().map(|file| (&file.name, sent_file(file))));
-    }
-    Ok(chosen.into_values().collect())
-}
-
 /// The link with its shoot and size as they are now.
 async fn measured(library: &Arc<Library>, link: &Link) -> Result<Link, Failure> {
     if shoot_called(&library.engine, &link.shoot)
@@ -300,13 +185,10 @@ async fn measured(library: &Arc<Library>, link: &Link) -> Result<Link, Failure> 
 }
 
 fn document(app: &App, link: &Link) -> ClientLinkDoc {
-    let (url, reach) = app.web.client_link(&format!("/g/{}#{}", link.id, link.secret));
     ClientLinkDoc {
         id: link.id.clone(),
         shoot: link.shoot.clone(),
-        caveat: app.web.caveat(&url, reach),
-        url,
-        reach,
+        way: app.web.way_to(link),
         files: link.size.0,
         bytes: link.size.1,
         outdated: link.outdated,
@@ -332,12 +214,33 @@ pub enum LinkError {
     TooManyLinks,
     #[error("this computer has no link '{id}' that still works; nothing was changed")]
     NoLink { id: String },
+    #[error("the cover '{file}' is not among the files that are sent; no link was made")]
+    CoverNotSent { file: String },
+    #[error("this studio has no gateway that keeps deliveries and that browsers trust; no link was made")]
+    NowhereToLeave,
+    #[error("these files take {}, and the gateway has room for {}; no link was made", units::bytes(*bytes), units::bytes(*free_bytes))]
+    GatewayFull { bytes: u64, free_bytes: u64 },
+    #[error(
+        "the link has ended here, but the gateway does not answer. Your client can open it there until this computer \
+         reaches the gateway again, and at most until {}",
+        units::moment(until)
+    )]
+    StillAtGateway { until: String },
 }
 
 impl Explain for LinkError {
     fn next(&self) -> Option<Advice> {
         Some(match self {
-            Self::NothingToSend { .. } => advice!("`{}` lists the names", Step::FilesOfShoot),
+            Self::NothingToSend { .. } | Self::CoverNotSent { .. } => {
+                advice!("`{}` lists the names", Step::FilesOfShoot)
+            }
+            Self::NowhereToLeave | Self::GatewayFull { .. } => advice!(
+                "send it without leaving it there, or have the gateway's owner allow more: `{}`",
+                Step::Setting { key: GATEWAY_ROOM.into() }.there()
+            ),
+            Self::StillAtGateway { .. } => {
+                advice!("keep this computer on, and see why with `{}`", Step::Doctor)
+            }
             Self::TooManyLinks => advice!("end one that is not needed any more: {}", Step::EndLink),
             Self::NoLink { .. } => advice!("run `{}` on the computer that made it", Step::Links.there()),
         })

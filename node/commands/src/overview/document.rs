@@ -76,6 +76,9 @@ pub struct StatusDoc {
     /// Folders in which many photos were damaged, and from which nothing is taken in until people decide.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub damaged_folders: Vec<Alarm>,
+    /// What is wrong, or soon will be, with the certificate that clients are shown. It is among the warnings, too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_trouble: Option<Advice>,
 }
 
 impl StatusDoc {

@@ -32,7 +32,8 @@ pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
 pub const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
 /// Documents among the settings that belong to the set-up.
-const DOCUMENTS: [&str; 5] = [naming::KEY, watches::KEY, landing::folders::KEY, PREDECESSORS, web::WELCOME];
+const DOCUMENTS: [&str; 6] =
+    [naming::KEY, watches::KEY, landing::folders::KEY, PREDECESSORS, web::WELCOME, web::SENDER];
 
 /// Between two looks for changes: this, or so many times as long as writing took. After a failure it is the last.
 const ROUND: Duration = Duration::from_millis(500);

@@ -41,6 +41,10 @@ pub enum Kind {
     Acme,
     /// Another computer of the library, or [`NONE`]. Its id is kept: any member can give itself any name.
     Member,
+    /// A size, or [`OFF`].
+    Room,
+    /// A [`web::Proxy`], or [`NONE`].
+    Proxy,
 }
 
 /// The value for "no limit".
@@ -124,6 +128,12 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Socket,
         default: NONE,
         about: "where this computer takes clients' connections to pass them to a studio, such as 0.0.0.0:443",
+    },
+    Setting {
+        key: web::GATEWAY_ROOM,
+        kind: Kind::Room,
+        default: OFF,
+        about: "how much studios may leave at this gateway, so that clients get it while the studio is off, such as 20GB",
     },
     Setting {
         key: GRACE_NODE,
@@ -228,7 +238,8 @@ pub const SETTINGS: &[Setting] = &[
         key: web::ACME,
         kind: Kind::Acme,
         default: OFF,
-        about: "on accepts the terms of Let's Encrypt and gets certificates for web.name there; or another ACME directory",
+        about: "on accepts the terms of Let's Encrypt and gets certificates there, for this computer's name or a gateway's IP \
+                address; or another ACME directory",
     },
     Setting {
         key: web::ACME_TRUST,
@@ -240,7 +251,7 @@ pub const SETTINGS: &[Setting] = &[
         key: web::CERTIFICATE,
         kind: Kind::File,
         default: NONE,
-        about: "a certificate for web.name with its chain, as a PEM file",
+        about: "a certificate for this computer's name with its chain, as a PEM file",
     },
     Setting {
         key: web::GATEWAY,
@@ -252,7 +263,7 @@ pub const SETTINGS: &[Setting] = &[
         key: web::KEY,
         kind: Kind::File,
         default: NONE,
-        about: "the key of web.certificate, if it is in a file of its own",
+        about: "the key of that certificate, if it is in a file of its own",
     },
     Setting {
         key: web::LISTEN,
@@ -265,6 +276,13 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Endpoint,
         default: NONE,
         about: "what browsers call this computer, such as photos.example.org",
+    },
+    Setting {
+        key: web::PROXY,
+        kind: Kind::Proxy,
+        default: NONE,
+        about: "the HTTPS name of a reverse proxy on this computer, such as photos.example.org; for one elsewhere add \
+                its address: photos.example.org,from=192.168.1.5",
     },
     Setting {
         key: WORKING_FOLDER,

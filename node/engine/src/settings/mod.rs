@@ -133,6 +133,9 @@ pub fn check(kind: Kind, value: &str) -> Result<(), String> {
         }
         Kind::Acme => web::directory(value).map(drop),
         Kind::Member => Ok(()),
+        Kind::Room => web::room(value).map(drop),
+        Kind::Proxy if value == NONE => Ok(()),
+        Kind::Proxy => value.parse::<web::Proxy>().map(drop),
         Kind::Folder | Kind::File if value == NONE || std::path::Path::new(value).is_absolute() => Ok(()),
         Kind::File => {
             Err(format!("'{value}' is no whole path; write one such as /etc/ssl/photos.pem, or none"))

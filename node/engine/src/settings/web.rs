@@ -1,9 +1,10 @@
 //! The settings of who reaches this node's pages from other devices, and how.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::str::FromStr;
 
+use safelight_drive::arg::parse_size;
 use safelight_net::Endpoint;
 use safelight_proto::id::NodeId;
 use safelight_store::{Store, StoreError};
@@ -21,6 +22,12 @@ pub const GATEWAY_LISTEN: &str = "gateway.listen";
 /// In the store: the last gateway and its welcome, so that links can be made while it is away.
 pub const WELCOME: &str = "known.web.gateway";
 pub(crate) const GATEWAY_ADDRESS: &str = "gateway.address";
+pub const GATEWAY_ROOM: &str = "gateway.room";
+pub const PROXY: &str = "web.proxy";
+/// In the store: the studio's name in the last link, which the next one gets, too.
+pub const SENDER: &str = "known.web.sender";
+/// Where a reverse proxy finds the pages unless `web.listen` names another port.
+const PROXY_PORT: u16 = 3212;
 /// Apart from `web.name`, so that it still works when the owner sets that. `config` does not list it.
 const SETUP_HOST: &str = "web.setup-host";
 
@@ -39,12 +46,59 @@ pub struct WebSettings {
     pub gateway: Option<NodeId>,
     pub gateway_listen: Option<SocketAddr>,
     pub gateway_address: Option<Endpoint>,
+    /// Bytes that studios may leave at this gateway.
+    pub gateway_room: u64,
+    pub proxy: Option<Proxy>,
+}
+
+/// A reverse proxy in front of the pages: `photos.example.org[:PORT][,from=IP]`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Proxy {
+    /// What browsers call it, over HTTPS.
+    pub name: Endpoint,
+    /// The address that it connects from; nothing for this computer.
+    pub from: Option<IpAddr>,
+}
+
+impl Proxy {
+    pub fn is_at(&self, ip: IpAddr) -> bool {
+        self.from.map_or(ip.is_loopback(), |from| from == ip)
+    }
+
+    fn listen(&self) -> SocketAddr {
+        let ip: IpAddr = match self.from {
+            None => Ipv4Addr::LOCALHOST.into(),
+            Some(from) if from.is_loopback() => from,
+            Some(IpAddr::V4(_)) => Ipv4Addr::UNSPECIFIED.into(),
+            Some(IpAddr::V6(_)) => Ipv6Addr::UNSPECIFIED.into(),
+        };
+        (ip, PROXY_PORT).into()
+    }
+}
+
+impl FromStr for Proxy {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let wrong = || {
+            format!(
+                "'{text}' names no proxy; write its HTTPS name, such as photos.example.org, and if it runs on another \
+                 computer add that one's address: photos.example.org,from=192.168.1.5"
+            )
+        };
+        let (name, from) = text.split_once(',').map_or((text, None), |(name, from)| (name, Some(from)));
+        let name = name.trim().trim_start_matches("https://").trim_end_matches('/');
+        let from = from
+            .map(|from| from.trim().strip_prefix("from=").and_then(|ip| ip.parse().ok()).ok_or_else(wrong));
+        Ok(Self { name: name.parse().map_err(|_| wrong())?, from: from.transpose()? })
+    }
 }
 
 impl WebSettings {
     pub fn of(store: &Store) -> Self {
+        let proxy: Option<Proxy> = parsed(store, PROXY);
         Self {
-            listen: parsed(store, LISTEN),
+            listen: parsed(store, LISTEN).or(proxy.as_ref().map(Proxy::listen)),
             name: parsed(store, NAME),
             setup_host: store.setting(SETUP_HOST),
             certificate: parsed(store, CERTIFICATE),
@@ -54,6 +108,8 @@ impl WebSettings {
             gateway: parsed(store, GATEWAY),
             gateway_listen: parsed(store, GATEWAY_LISTEN),
             gateway_address: parsed(store, GATEWAY_ADDRESS),
+            gateway_room: store.setting(GATEWAY_ROOM).and_then(|value| room(&value).ok()).unwrap_or(0),
+            proxy,
         }
     }
 
@@ -76,6 +132,16 @@ pub fn has(key: &str) -> bool {
 
 fn parsed<T: FromStr>(store: &Store, key: &str) -> Option<T> {
     store.setting(key).filter(|value| value != NONE)?.parse().ok()
+}
+
+/// In bytes.
+pub fn room(value: &str) -> Result<u64, String> {
+    match value {
+        OFF => Ok(0),
+        size => {
+            parse_size(size).map_err(|_| format!("'{value}' is no size; write one such as 20GB, or {OFF}"))
+        }
+    }
 }
 
 /// Where certificates are ordered; nothing for nowhere.

@@ -69,7 +69,7 @@ pub struct Link {
     pub id: String,
     /// What stands behind the `#`.
     pub secret: String,
-    /// Signs its cookies, and never leaves this computer.
+    /// Signs its cookies.
     pub key: [u8; 32],
     pub password_hash: Option<String>,
     /// What its shoot is called now.
@@ -91,6 +91,20 @@ pub struct Link {
     pub max_downloads: Option<u64>,
     /// The browsers whose downloads were counted, the latest first.
     pub counted: Vec<u64>,
+    /// The studio's name, as the gallery shows it.
+    #[serde(default)]
+    pub from: Option<String>,
+    #[serde(default)]
+    pub message: Option<String>,
+    /// The id of the file whose picture heads the gallery.
+    #[serde(default)]
+    pub cover: Option<[u8; 16]>,
+    /// Its files are to be left at the gateway.
+    #[serde(default)]
+    pub leave: bool,
+    /// The gateway serves it, and counts its downloads.
+    #[serde(default)]
+    pub is_left: bool,
 }
 
 impl Store {

@@ -1,6 +1,4 @@
-//! A link's secret and password are changed for a cookie: a number for the browser, signed with the link's key.
-//!
-//! So the node remembers nobody who only looks, and a download goes on after a restart.
+//! A link's secret and password are changed for a [pass](crate::pass).
 
 use std::time::Duration;
 
@@ -8,17 +6,16 @@ use axum::body::{Body, to_bytes};
 use axum::extract::{Extension, Path, State};
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Redirect, Response};
-use headers::{Cookie, HeaderMapExt};
+use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use safelight_commands::accounts::passwords;
-use safelight_commands::links::{self, normal_password};
+use safelight_commands::links::normal_password;
 use safelight_common::{Failure, random, wall_millis};
-use safelight_store::db::links::Link;
 
+use super::gallery::is_secret_of;
 use super::{Closed, Shared, pages};
 use crate::caller::{Caller, Via};
+use crate::pass;
 
-const COOKIE: &str = "gallery";
 /// What a stranger may send, and how long that may take.
 const FORM_BYTES: usize = 4096;
 const FORM_TIME: Duration = Duration::from_secs(20);
@@ -31,17 +28,19 @@ pub(super) async fn open(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, Closed> {
-    delivery.attempts.begin(caller.ip)?;
     let Ok(Ok(form)) = tokio::time::timeout(FORM_TIME, to_bytes(body, FORM_BYTES)).await else {
         return Err(Closed::NoLink);
     };
+    let _turn = delivery.attempts.begin_in_turn(caller.ip).await?;
     let field =
         |name: &str| form_urlencoded::parse(&form).find(|(key, _)| key == name).map(|(_, value)| value);
     let pasted = field("link").unwrap_or_default();
-    // Hashes are compared in constant time.
-    let secret = blake3::hash(pasted.trim().rsplit('#').next().unwrap_or_default().as_bytes());
-    let link = links::find(&delivery.app, &id).await?;
-    let link = link.filter(|link| blake3::hash(link.secret.as_bytes()) == secret).ok_or(Closed::NoLink)?;
+    let secret = pasted.trim().rsplit('#').next().unwrap_or_default();
+    let link = match delivery.find(&id, Some(secret)).await {
+        Ok((link, _)) if is_secret_of(&link, secret) => link,
+        Ok(_) | Err(Closed::NotOpened) => return Err(Closed::NoLink),
+        Err(other) => return Err(other),
+    };
     if let Some(hash) = link.password_hash.clone() {
         let Some(typed) = field("password") else {
             delivery.attempts.succeeded(caller.ip);
@@ -52,14 +51,15 @@ pub(super) async fn open(
         }
     }
     delivery.attempts.succeeded(caller.ip);
-    let number = browser(&link, &headers).unwrap_or(u64::from_le_bytes(random().map_err(Failure::from)?));
+    let number =
+        pass::browser(&link, &headers).unwrap_or(u64::from_le_bytes(random().map_err(Failure::from)?));
     let seconds = link.expires_ms.saturating_sub(wall_millis()).div_ceil(1000);
     let secure = if matches!(caller.via, Via::Loopback) { "" } else { "; Secure" };
-    let cookie = format!(
-        "{COOKIE}={number}.{}; Path=/g/{id}; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}",
-        signature(&link, number)
-    );
-    Ok(([(SET_COOKIE, cookie)], Redirect::to(&format!("/g/{id}/in"))).into_response())
+    let set = |cookie| {
+        (SET_COOKIE, format!("{cookie}; Path=/g/{id}; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}"))
+    };
+    let cookies: Vec<_> = pass::cookies(&link, number).into_iter().map(set).collect();
+    Ok((AppendHeaders(cookies), Redirect::to(&format!("/g/{id}/in"))).into_response())
 }
 
 /// Leads on to the whole link, which people copy from the address bar. Without this stop, a browser that keeps no cookies
@@ -69,19 +69,9 @@ pub(super) async fn enter(
     Path(id): Path<String>,
     headers: HeaderMap,
 ) -> Result<Redirect, Closed> {
-    let link = links::find(&delivery.app, &id).await?.ok_or(Closed::NoLink)?;
-    browser(&link, &headers).ok_or(Closed::NoCookie)?;
+    let found = delivery.find(&id, pass::secret(&headers).as_deref()).await;
+    let (link, _) =
+        found.map_err(|closed| if closed == Closed::NotOpened { Closed::NoCookie } else { closed })?;
+    pass::browser(&link, &headers).ok_or(Closed::NoCookie)?;
     Ok(Redirect::to(&format!("/g/{id}#{}", link.secret)))
-}
-
-/// The number of the browser that asks, if it has opened this link.
-pub(super) fn browser(link: &Link, headers: &HeaderMap) -> Option<u64> {
-    let cookies = headers.typed_get::<Cookie>()?;
-    let (number, signed) = cookies.get(COOKIE)?.split_once('.')?;
-    let number = number.parse().ok()?;
-    (blake3::Hash::from_hex(signed).ok()? == signature(link, number)).then_some(number)
-}
-
-fn signature(link: &Link, browser: u64) -> blake3::Hash {
-    blake3::keyed_hash(&link.key, &browser.to_le_bytes())
 }

@@ -4,15 +4,15 @@
 //! before its first byte. The same browser is counted again when it starts the whole ZIP anew after it had all of it, and
 //! whenever it has taken far more than the link holds.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use safelight_commands::links;
-use safelight_common::Failure;
-use safelight_library::browse::stream::{ByteStream, bytes};
+use safelight_common::{Failure, blocking};
+use safelight_library::browse::stream::ByteStream;
 use safelight_library::cache::recent::Recent;
 use safelight_library::store::with_store;
 use safelight_proto::id::Hash;
@@ -20,7 +20,9 @@ use safelight_store::db::links::Link;
 use tokio::sync::Mutex;
 
 use super::{Closed, Delivery, FilePath, Guest, Shared};
-use crate::files::{Offer, begun, body};
+use crate::deposit::Tally;
+use crate::deposit::sealed::broke_off;
+use crate::files::{Offer, body, play};
 
 /// One download may take all twice, and this much more: what is on its way when a line breaks is sent again.
 const SPARE_BYTES: u64 = 64 << 20;
@@ -45,6 +47,8 @@ struct Account {
 enum Subject {
     /// By its id.
     File(String),
+    /// A film that is played. That is no download.
+    Film(String),
     Zip {
         tag: Hash,
         is_whole: bool,
@@ -59,11 +63,37 @@ pub(super) async fn one(
 ) -> Result<Response, Closed> {
     let guest =
         Some(delivery.admit(&id, &headers).await?).filter(Guest::may_download).ok_or(Closed::UsedUp)?;
-    let file = guest.gallery.file(&file_id).ok_or(Closed::NoFile)?;
-    let (mut answer, range) = Offer::of(file).answer(&headers);
+    let at = guest.gallery.find(&file_id).ok_or(Closed::NoFile)?;
+    let answer = guest.gallery.listing.files[at].offer().answer(&headers);
+    fill(answer, method, delivery, guest, at, Subject::File(file_id)).await
+}
+
+pub(super) async fn film(
+    State(delivery): Shared,
+    Path((id, file_id)): FilePath,
+    method: Method,
+    headers: HeaderMap,
+) -> Result<Response, Closed> {
+    let guest = Some(delivery.admit(&id, &headers).await?).filter(Guest::may_play).ok_or(Closed::NoFile)?;
+    let at = guest.gallery.find(&file_id).ok_or(Closed::NoFile)?;
+    let file = &guest.gallery.listing.files[at];
+    let (media_type, (answer, range)) =
+        (file.film_type().ok_or(Closed::NoFile)?, file.offer().answer(&headers));
+    fill((play(answer, media_type), range), method, delivery, guest, at, Subject::Film(file_id)).await
+}
+
+/// Gives an answer the bytes of the file `at`.
+async fn fill(
+    (mut answer, range): (Response, Option<Range<u64>>),
+    method: Method,
+    delivery: Arc<Delivery>,
+    guest: Guest,
+    at: usize,
+    subject: Subject,
+) -> Result<Response, Closed> {
     if let Some(range) = range.filter(|_| method == Method::GET) {
-        let chunks = begun(bytes(&delivery.app.library, file, range)).await?;
-        *answer.body_mut() = body(Transfer::begin(delivery, guest, Subject::File(file_id)).await?.of(chunks));
+        let chunks = guest.gallery.file(&delivery.app, at, range).await?;
+        *answer.body_mut() = body(Transfer::begin(delivery, guest, subject).await?.of(chunks));
     }
     Ok(answer)
 }
@@ -76,18 +106,13 @@ pub(super) async fn all(
 ) -> Result<Response, Closed> {
     let guest =
         Some(delivery.admit(&id, &headers).await?).filter(Guest::may_download).ok_or(Closed::UsedUp)?;
-    let (archive, name) = (&guest.gallery.archive, format!("{}.zip", guest.link.title));
-    let offer = Offer {
-        name: &name,
-        media_type: "application/zip",
-        bytes: archive.bytes,
-        tag: archive.tag,
-        modified_ms: None,
-    };
+    let (listing, name) = (&guest.gallery.listing, format!("{}.zip", guest.link.title));
+    let (bytes, tag) = (listing.zip_bytes, Hash(listing.zip_tag));
+    let offer = Offer { name: &name, media_type: "application/zip", bytes, tag, modified_ms: None };
     let (mut answer, range) = offer.answer(&headers);
     if let Some(range) = range.filter(|_| method == Method::GET) {
-        let subject = Subject::Zip { tag: archive.tag, is_whole: range == (0..archive.bytes) };
-        let chunks = archive.stream(&delivery.app, range).await?;
+        let subject = Subject::Zip { tag, is_whole: range == (0..bytes) };
+        let chunks = guest.gallery.zip(&delivery.app, range).await?;
         *answer.body_mut() = body(Transfer::begin(delivery, guest, subject).await?.of(chunks));
     }
     Ok(answer)
@@ -99,19 +124,33 @@ pub fn has_one_left(link: &Link) -> bool {
 
 /// Counts a download of this browser; unless it is a further one, only where none is counted yet.
 async fn count(delivery: &Delivery, guest: &Guest, is_further: bool) -> Result<(), Closed> {
-    let (id, browser) = (guest.link.id.clone(), guest.browser);
-    let change = move |link: &mut Link| {
-        if !is_further && link.counted.contains(&browser) {
+    let (id, browser, most) = (guest.link.id.clone(), guest.browser, guest.link.max_downloads);
+    let change = move |tally: &mut Tally| {
+        if !is_further && tally.counted.contains(&browser) {
             return true;
         }
-        let is_allowed = has_one_left(link);
-        link.downloads += 1;
-        link.counted.retain(|other| *other != browser);
-        link.counted.insert(0, browser);
-        link.counted.truncate(MAX_COUNTED);
+        let is_allowed = most.is_none_or(|most| tally.downloads < most);
+        tally.downloads += 1;
+        tally.counted.retain(|other| *other != browser);
+        tally.counted.insert(0, browser);
+        tally.counted.truncate(MAX_COUNTED);
         is_allowed
     };
-    let is_counted = with_store(&delivery.app, move |store| store.change_link(&id, change)).await?;
+    let is_counted = if guest.gallery.is_deposit() {
+        let shelf = Arc::clone(&delivery.network.shelf);
+        blocking(move || shelf.count(&id, change)).await.map_err(broke_off)?
+    } else if guest.link.is_left {
+        // Only one computer can hold a limit.
+        return if most.is_some() { Err(Closed::Moved) } else { Ok(()) };
+    } else {
+        let change = move |link: &mut Link| {
+            let mut tally = Tally::of(link);
+            let is_allowed = change(&mut tally) && !(link.is_left && most.is_some());
+            tally.put_into(link);
+            is_allowed
+        };
+        with_store(&delivery.app, move |store| store.change_link(&id, change)).await?
+    };
     if is_counted { Ok(()) } else { Err(Closed::UsedUp) }
 }
 
@@ -126,7 +165,7 @@ struct Transfer {
 
 impl Transfer {
     async fn begin(delivery: Arc<Delivery>, guest: Guest, subject: Subject) -> Result<Self, Closed> {
-        if !guest.is_counted() {
+        if !guest.is_counted() && !matches!(subject, Subject::Film(_)) {
             count(&delivery, &guest, false).await?;
         }
         let account = {
@@ -161,7 +200,10 @@ impl Transfer {
     }
 
     async fn charge(&self, bytes: u64, starts_anew: bool) -> Result<(), Closed> {
-        let (mut account, all) = (self.account.lock().await, self.guest.gallery.archive.bytes);
+        if matches!(self.subject, Subject::Film(_)) {
+            return Ok(());
+        }
+        let (mut account, all) = (self.account.lock().await, self.guest.gallery.listing.zip_bytes);
         if account.bytes > 2 * all + SPARE_BYTES || (starts_anew && account.zip_bytes >= all) {
             count(&self.delivery, &self.guest, true).await?;
             *account = Account::default();
@@ -175,12 +217,12 @@ impl Transfer {
 
     /// Whether the link still works, and still has what is being sent.
     async fn look(&self) -> Result<(), Closed> {
-        let Delivery { app, galleries, .. } = &*self.delivery;
-        let link = links::find(app, &self.guest.link.id).await?.ok_or(Closed::NoLink)?;
-        let gallery = galleries.of(app, &link).await?.ok_or(Closed::Empty)?;
+        let (link, deposited) =
+            self.delivery.find(&self.guest.link.id, Some(&self.guest.link.secret)).await?;
+        let gallery = self.delivery.gallery(&link, deposited).await?;
         let is_there = match &self.subject {
-            Subject::File(id) => gallery.file(id).is_some(),
-            Subject::Zip { tag, .. } => gallery.archive.tag == *tag,
+            Subject::File(id) | Subject::Film(id) => gallery.find(id).is_some(),
+            Subject::Zip { tag, .. } => gallery.listing.zip_tag == tag.0,
         };
         if is_there { Ok(()) } else { Err(Closed::NoFile) }
     }

@@ -18,8 +18,8 @@
   const SWIPE_PIXELS = 60;
   let start = null;
   picture.addEventListener("touchstart", ({ touches }) => {
-    // Two fingers zoom, and then one moves the picture.
-    start = touches.length === 1 && visualViewport.scale < 1.05 ? [touches[0].clientX, touches[0].clientY] : null;
+    // Two fingers zoom, and then one moves the picture. On a film, one finger seeks.
+    start = !picture.querySelector("video") && touches.length === 1 && visualViewport.scale < 1.05 ? [touches[0].clientX, touches[0].clientY] : null;
   }, { passive: true });
   picture.addEventListener("touchend", ({ changedTouches }) => {
     if (!start) return;

@@ -1,20 +1,29 @@
-//! What a link shows now. All its visitors share one of these.
+//! What a link shows now, and where its bytes come from. All its visitors share one of these.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
+use std::io;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use futures::TryStreamExt;
 use safelight_commands::App;
 use safelight_commands::links::sent::Sent;
 use safelight_common::{Failure, blocking};
-use safelight_library::cache::albums::{Album, AlbumFile, KEPT_FILES};
+use safelight_library::browse::stream::{ByteStream, bytes};
+use safelight_library::cache::albums::{Album, KEPT_FILES};
 use safelight_library::cache::recent::Recent;
-use safelight_library::listing::date::Date;
 use safelight_store::db::links::Link;
+use serde::{Deserialize, Serialize};
 
+use super::listing::{Listing, Size};
 use super::zip::Archive;
-use crate::files::is_jpeg;
+use crate::deposit::sealed::{Reader, broke_off};
+use crate::deposit::shelf::Shelf;
+use crate::deposit::{Part, Version};
+use crate::files::{self, begun};
+use crate::frame::Refusal;
 
 /// Those that were visited last, by the ids of their links.
 #[derive(Default)]
@@ -23,91 +32,151 @@ pub struct Galleries {
     making: tokio::sync::Mutex<()>,
 }
 
-/// Files are told by where they stand in the album.
 pub struct Gallery {
-    /// The versions that were sent, each under the name of its file.
-    pub album: Arc<Album>,
-    sent: Sent,
-    /// That of the library and the link when they last agreed with it.
-    version: AtomicU64,
+    pub listing: Listing,
     by_id: HashMap<String, usize>,
-    /// In the order in which they were taken; of each its files, first the one that is shown.
-    pub photos: Vec<Vec<usize>>,
-    /// What belongs to no picture.
-    pub others: Vec<usize>,
-    pub archive: Arc<Archive>,
+    source: Source,
     /// Its page without downloads and with them.
     pub pages: [OnceLock<Bytes>; 2],
+}
+
+enum Source {
+    Library {
+        /// The versions that were sent, each under the name of its file.
+        album: Arc<Album>,
+        archive: Arc<Archive>,
+        sent: Sent,
+        /// That of the library and the link when they last agreed with it.
+        version: AtomicU64,
+    },
+    Deposit {
+        reader: Arc<Reader>,
+        version: Version,
+        link: Box<Link>,
+    },
+}
+
+/// The index of a deposit.
+#[derive(Serialize, Deserialize)]
+pub struct Index {
+    pub link: Link,
+    pub listing: Listing,
 }
 
 impl Galleries {
     /// Nothing where none of the link's files is left.
     pub async fn of(&self, app: &Arc<App>, link: &Link) -> Result<Option<Arc<Gallery>>, Failure> {
-        let version =
-            app.core.ask(|node| node.manifest().version()).await? + app.names.version() + link.revision;
+        let now = app.core.ask(|node| node.manifest().version()).await? + app.names.version() + link.revision;
         let _making = self.making.lock().await;
         let kept = self.kept.get(&link.id);
-        if let Some(gallery) =
-            kept.clone().filter(|gallery| gallery.version.load(Ordering::Relaxed) == version)
-        {
-            return Ok(Some(gallery));
+        let from_library = kept.as_ref().and_then(|gallery| match &gallery.source {
+            Source::Library { sent, version, .. } => Some((sent, version)),
+            Source::Deposit { .. } => None,
+        });
+        if from_library.is_some_and(|(_, version)| version.load(Ordering::Relaxed) == now) {
+            return Ok(kept);
         }
         let Some(sent) = Sent::of(&app.library, link).await? else { return Ok(None) };
-        let gallery = match kept.filter(|gallery| gallery.sent.is_same(&sent)) {
-            Some(gallery) => gallery,
-            None => {
-                let weight = sent.album.files.len() + sent.numbers.len();
-                let made = blocking(move || Gallery::new(sent));
-                self.kept.put(link.id.clone(), made.await, weight)
-            }
-        };
-        gallery.version.store(version, Ordering::Relaxed);
-        Ok(Some(gallery))
+        if let Some((_, version)) = from_library.filter(|(known, _)| known.is_same(&sent)) {
+            version.store(now, Ordering::Relaxed);
+            return Ok(kept);
+        }
+        let (weight, cover) = (sent.album.files.len() + sent.numbers.len(), link.cover);
+        let made = blocking(move || {
+            let album = Arc::new(sent.album.of_versions(&sent.numbers));
+            let archive = Arc::new(Archive::new(Arc::clone(&album), &Vec::from_iter(0..album.files.len())));
+            let listing = Listing::new(&album, &archive, cover);
+            Gallery::new(listing, Source::Library { album, archive, sent, version: now.into() })
+        });
+        Ok(Some(self.kept.put(link.id.clone(), made.await, weight)))
     }
+
+    /// Opens a deposit; nothing where the secret is another.
+    pub async fn deposited(
+        &self,
+        shelf: &Shelf,
+        wanted: Version,
+        secret: &str,
+    ) -> Result<Option<(Link, Arc<Gallery>)>, Failure> {
+        let _making = self.making.lock().await;
+        if let Some(kept) = self.kept.get(&wanted.id)
+            && let Source::Deposit { version, link, .. } = &kept.source
+            && *version == wanted
+        {
+            return Ok(is_secret_of(link, secret).then(|| (Link::clone(link), Arc::clone(&kept))));
+        }
+        let reader = Arc::new(shelf.reader(wanted.clone(), secret));
+        let opened = blocking(move || {
+            let Index { link, listing } =
+                serde_json::from_slice(&reader.index()?).map_err(io::Error::other)?;
+            if !listing.is_sound() || link.id != wanted.id {
+                return Err(io::Error::other("its list of files makes no sense"));
+            }
+            let source = Source::Deposit { reader, version: wanted, link: Box::new(link.clone()) };
+            Ok((link, Gallery::new(listing, source)))
+        });
+        match opened.await {
+            Ok((link, gallery)) => {
+                let (id, weight) = (link.id.clone(), gallery.listing.files.len());
+                Ok(Some((link, self.kept.put(id, gallery, weight))))
+            }
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(None),
+            Err(error) => Err(broke_off(error)),
+        }
+    }
+}
+
+/// Hashes are compared in constant time.
+pub fn is_secret_of(link: &Link, secret: &str) -> bool {
+    blake3::hash(link.secret.as_bytes()) == blake3::hash(secret.as_bytes())
 }
 
 impl Gallery {
-    fn new(sent: Sent) -> Self {
-        let album = Arc::new(sent.album.of_versions(&sent.numbers));
-        let files = &album.files;
-        let shown: Vec<usize> = (0..files.len()).collect();
-        let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        for at in &shown {
-            groups.entry(files[*at].photo).or_default().push(*at);
-        }
-        for group in groups.values_mut() {
-            group.sort_by_key(|at| (!files[*at].has_thumbnail(), !is_jpeg(&files[*at])));
-        }
-        let (mut photos, others): (Vec<_>, Vec<_>) =
-            groups.into_values().partition(|group| files[group[0]].has_thumbnail());
-        photos.sort_by_cached_key(|group| {
-            let date = Date::of(&files[group[0]].entry);
-            (!date.is_guessed).then_some(date.clock)
-        });
-        Self {
-            by_id: shown.iter().map(|at| (id_of(&files[*at]), *at)).collect(),
-            photos,
-            others: others.concat(),
-            archive: Arc::new(Archive::new(Arc::clone(&album), &shown)),
-            pages: Default::default(),
-            sent,
-            version: u64::MAX.into(),
-            album,
+    fn new(listing: Listing, source: Source) -> Self {
+        let by_id = listing.files.iter().enumerate().map(|(at, file)| (file.id.clone(), at)).collect();
+        Self { listing, by_id, source, pages: Default::default() }
+    }
+
+    pub fn is_deposit(&self) -> bool {
+        matches!(self.source, Source::Deposit { .. })
+    }
+
+    /// The number of the file with this id.
+    pub fn find(&self, id: &str) -> Option<usize> {
+        self.by_id.get(id).copied()
+    }
+
+    pub async fn file(&self, app: &Arc<App>, at: usize, range: Range<u64>) -> Result<ByteStream, Refusal> {
+        match &self.source {
+            Source::Library { album, .. } => begun(bytes(&app.library, &album.files[at], range)).await,
+            Source::Deposit { .. } => {
+                let offset = self.listing.files[at].zip_offset;
+                self.zip(app, offset + range.start..offset + range.end).await
+            }
         }
     }
 
-    pub fn file(&self, id: &str) -> Option<&AlbumFile> {
-        self.by_id.get(id).map(|at| &self.album.files[*at])
+    pub async fn zip(&self, app: &Arc<App>, range: Range<u64>) -> Result<ByteStream, Refusal> {
+        match &self.source {
+            Source::Library { archive, .. } => archive.stream(app, range).await,
+            Source::Deposit { reader, .. } => begun(reader.stream(Part::Zip, range)).await,
+        }
     }
 
-    /// Which of the photos a file belongs to.
-    pub fn photo_of(&self, id: &str) -> Option<usize> {
-        let at = self.by_id.get(id)?;
-        self.photos.iter().position(|photo| photo.contains(at))
+    /// A JPEG of a file, if it has one.
+    pub async fn picture(&self, app: &Arc<App>, at: usize, size: Size) -> Result<Option<Bytes>, Failure> {
+        match (&self.source, size) {
+            (Source::Library { album, .. }, Size::Small) => {
+                album.thumbnail(&app.library, &album.files[at]).await
+            }
+            (Source::Library { album, .. }, Size::Large) => {
+                files::preview_jpeg(app, album, &album.files[at]).await
+            }
+            (Source::Deposit { reader, .. }, size) => {
+                let range = self.listing.files[at].pictures[size as usize].clone();
+                let chunks: Vec<Bytes> = reader.stream(Part::Pictures, range).try_collect().await?;
+                Ok((!chunks.is_empty()).then(|| chunks.concat().into()))
+            }
+        }
     }
-}
-
-/// What a file is called in addresses. No path comes from a client.
-pub fn id_of(file: &AlbumFile) -> String {
-    blake3::keyed_hash(&file.entry.hash.0, file.name.as_bytes()).to_hex()[..16].to_owned()
 }

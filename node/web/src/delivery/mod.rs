@@ -1,12 +1,17 @@
 //! What clients see, all of it under `/g/ID`: the [`door`] that takes a link's secret, its [`gallery`], and [`downloads`].
+//!
+//! A studio serves them from its library. A gateway serves the same pages from what the studio's [`depositor`] has left there.
 
+mod depositor;
 mod door;
 mod downloads;
 mod gallery;
+mod listing;
 mod pages;
 mod zip;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{Extension, Path, State};
@@ -16,21 +21,31 @@ use axum::routing::get;
 use safelight_commands::{App, links};
 use safelight_common::{Failure, blocking};
 use safelight_store::db::links::Link;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use self::gallery::{Galleries, Gallery};
+use self::listing::Size;
 use crate::access::attempts::Attempts;
 use crate::assets::{CSS, SCRIPT, asset};
 use crate::caller::Caller;
-use crate::files;
 use crate::frame::Refusal;
+use crate::network::{self, Network};
+use crate::{files, pass};
 
-pub fn routes(app: Arc<App>) -> Router {
-    let delivery = Delivery {
-        app,
-        attempts: Attempts::default(),
-        galleries: Galleries::default(),
-        accounts: downloads::Accounts::default(),
-    };
+/// Between two looks for links that are due to be tried.
+const PROBE_PAUSE: Duration = Duration::from_secs(3);
+
+/// Returns the routes. A studio also looks after its links in one of the `jobs`, until `stop`.
+pub fn start(app: &Arc<App>, network: &Arc<Network>, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
+    let (attempts, galleries, accounts, handing_over) = Default::default();
+    let (app, network) = (Arc::clone(app), Arc::clone(network));
+    let delivery = Arc::new(Delivery { app, network, attempts, galleries, accounts, handing_over });
+    if delivery.app.reading_key.is_some() {
+        let delivery = Arc::clone(&delivery);
+        let work = async move { tokio::join!(depositor::run(&delivery), delivery.keep_trying()) };
+        jobs.spawn(stop.clone().run_until_cancelled_owned(Box::pin(work)));
+    }
     Router::new()
         .route("/g/gallery.css", asset(CSS, include_str!("gallery.css")))
         .route("/g/gallery.js", asset(SCRIPT, include_str!("gallery.js")))
@@ -38,17 +53,21 @@ pub fn routes(app: Arc<App>) -> Router {
         .route("/g/{id}/in", get(door::enter))
         .route("/g/{id}/zip", get(downloads::all))
         .route("/g/{id}/file/{file}", get(downloads::one))
+        .route("/g/{id}/film/{file}", get(downloads::film))
         .route("/g/{id}/view/{file}", get(view))
-        .route("/g/{id}/small/{file}", get(small))
-        .route("/g/{id}/large/{file}", get(large))
-        .with_state(Arc::new(delivery))
+        .route("/g/{id}/small/{file}", get(|state, path, headers| picture(state, path, headers, Size::Small)))
+        .route("/g/{id}/large/{file}", get(|state, path, headers| picture(state, path, headers, Size::Large)))
+        .with_state(delivery)
 }
 
 struct Delivery {
     app: Arc<App>,
+    network: Arc<Network>,
     attempts: Attempts,
     galleries: Galleries,
     accounts: downloads::Accounts,
+    /// Held while a link passes to the gateway, so that no look finds it half-way.
+    handing_over: tokio::sync::Mutex<()>,
 }
 
 /// A browser that has opened a link which still works.
@@ -61,10 +80,36 @@ struct Guest {
 impl Delivery {
     /// Nothing of a shoot is shown without this.
     async fn admit(&self, id: &str, headers: &HeaderMap) -> Result<Guest, Closed> {
-        let link = links::find(&self.app, id).await?.ok_or(Closed::NoLink)?;
-        let browser = door::browser(&link, headers).ok_or(Closed::NotOpened)?;
-        let gallery = self.galleries.of(&self.app, &link).await?.ok_or(Closed::Empty)?;
-        Ok(Guest { link, browser, gallery })
+        let (link, deposited) = self.find(id, pass::secret(headers).as_deref()).await?;
+        let browser = pass::browser(&link, headers).ok_or(Closed::NotOpened)?;
+        Ok(Guest { gallery: self.gallery(&link, deposited).await?, link, browser })
+    }
+
+    /// The link of this id. If it was left here, only its `secret` opens it, and its gallery with it.
+    async fn find(&self, id: &str, secret: Option<&str>) -> Result<(Link, Option<Arc<Gallery>>), Closed> {
+        let shelf = &self.network.shelf;
+        let Some(record) = shelf.served(id) else {
+            return Ok((links::find(&self.app, id).await?.ok_or(Closed::NoLink)?, None));
+        };
+        let opened =
+            self.galleries.deposited(shelf, record.version, secret.ok_or(Closed::NotOpened)?).await?;
+        let (mut link, gallery) = opened.ok_or(Closed::NotOpened)?;
+        record.tally.put_into(&mut link);
+        Ok((link, Some(gallery)))
+    }
+
+    async fn gallery(&self, link: &Link, deposited: Option<Arc<Gallery>>) -> Result<Arc<Gallery>, Closed> {
+        match deposited {
+            Some(gallery) => Ok(gallery),
+            None => self.galleries.of(&self.app, link).await?.ok_or(Closed::Empty),
+        }
+    }
+
+    async fn keep_trying(&self) {
+        loop {
+            network::try_again(&self.network, &links::working(&self.app).await.unwrap_or_default()).await;
+            tokio::time::sleep(PROBE_PAUSE).await;
+        }
     }
 }
 
@@ -77,8 +122,8 @@ impl Guest {
         self.is_counted() || downloads::has_one_left(&self.link)
     }
 
-    /// The larger picture of a JPEG is the file itself, and so would be a way around a limit.
-    fn sees_originals(&self) -> bool {
+    /// A film that plays is the file itself, and so would be a way around a limit.
+    fn may_play(&self) -> bool {
         self.is_counted() || self.link.max_downloads.is_none()
     }
 }
@@ -92,6 +137,7 @@ enum Closed {
     Empty,
     NoFile,
     UsedUp,
+    Moved,
     TooOften,
     NotNow,
 }
@@ -127,6 +173,7 @@ impl IntoResponse for Closed {
             Self::Empty => (StatusCode::GONE, "These photos are not here any more", ASK),
             Self::NoFile => (StatusCode::NOT_FOUND, "This file is not here", AGAIN),
             Self::UsedUp => (StatusCode::GONE, "This link has no downloads left", ASK),
+            Self::Moved => (StatusCode::GONE, "These photos have moved", AGAIN),
             Self::TooOften => (StatusCode::TOO_MANY_REQUESTS, "There were too many tries", LATER),
             Self::NotNow => {
                 (StatusCode::SERVICE_UNAVAILABLE, "The photos cannot be reached right now", LATER)
@@ -163,25 +210,19 @@ async fn view(
     headers: HeaderMap,
 ) -> Result<Response, Closed> {
     let guest = delivery.admit(&id, &headers).await?;
-    let number = guest.gallery.photo_of(&file).ok_or(Closed::NoFile)?;
+    let at = guest.gallery.find(&file).ok_or(Closed::NoFile)?;
+    let number =
+        guest.gallery.listing.photos.iter().position(|photo| photo.contains(&at)).ok_or(Closed::NoFile)?;
     Ok(pages::photo(&guest, number).into_response())
 }
 
-async fn small(
+async fn picture(
     State(delivery): Shared,
     Path((id, file)): FilePath,
     headers: HeaderMap,
+    size: Size,
 ) -> Result<Response, Closed> {
     let Guest { gallery, .. } = delivery.admit(&id, &headers).await?;
-    Ok(files::thumbnail(&delivery.app, &gallery.album, gallery.file(&file).ok_or(Closed::NoFile)?).await?)
-}
-
-async fn large(
-    State(delivery): Shared,
-    Path((id, file)): FilePath,
-    headers: HeaderMap,
-) -> Result<Response, Closed> {
-    let guest = delivery.admit(&id, &headers).await?;
-    let file = guest.gallery.file(&file).filter(|file| guest.sees_originals() || !files::is_jpeg(file));
-    Ok(files::preview(&delivery.app, &guest.gallery.album, file.ok_or(Closed::NoFile)?).await?)
+    let at = gallery.find(&file).ok_or(Closed::NoFile)?;
+    Ok(files::picture(gallery.picture(&delivery.app, at, size).await)?)
 }

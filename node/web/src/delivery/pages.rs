@@ -3,12 +3,10 @@
 use bytes::Bytes;
 use maud::{Markup, html};
 use safelight_common::units::{bytes, counted, moment, number, plain, rfc3339};
-use safelight_library::cache::albums::AlbumFile;
 use safelight_store::db::links::Link;
 
 use super::Guest;
-use super::gallery::{Gallery, id_of};
-use crate::files::is_jpeg;
+use super::listing::{Item, Listing};
 use crate::frame;
 
 /// Before a link is opened, not even the name of its shoot is told.
@@ -66,21 +64,20 @@ pub(super) fn gallery(guest: &Guest) -> Bytes {
 }
 
 fn sheet(guest: &Guest) -> Markup {
-    let (Gallery { album, photos, others, archive, .. }, link) = (&*guest.gallery, &guest.link);
+    let (Listing { files, photos, others, cover, zip_bytes, .. }, link) =
+        (&guest.gallery.listing, &guest.link);
     let title = plain(&link.title);
-    let what = match (photos.len() as u64, others.len() as u64) {
-        (0, files) => counted(files, "file", "files"),
-        (photos, 0) => counted(photos, "photo", "photos"),
-        (photos, files) => {
-            counted(photos, "photo", "photos") + " and " + &counted(files, "other file", "other files")
-        }
-    };
     let body = html! {
         header.welcome {
+            @if let Some(cover) = cover { figure.cover { (pictures(link, &files[*cover], "")) } }
+            @if let Some(from) = &link.from { p.from dir="auto" { (plain(from)) } }
             h1 dir="auto" { (title) }
-            p.soft { span { (what) "," } " " span { "here until " (moment(&rfc3339(link.expires_ms))) } }
+            @if let Some(message) = &link.message {
+                p.message dir="auto" { @for line in message.lines() { (plain(line)) "\n" } }
+            }
+            p.soft { span { (contents(&guest.gallery.listing)) "," } " " span { "here until " (moment(&rfc3339(link.expires_ms))) } }
             @if guest.may_download() {
-                a.button.main href={ "/g/" (link.id) "/zip" } { "Download all · " (bytes(archive.bytes)) }
+                a.button.main href={ "/g/" (link.id) "/zip" } { "Download all · " (bytes(*zip_bytes)) }
                 @if let Some(most) = link.max_downloads {
                     small { "This link allows " (counted(most, "download", "downloads")) ". What you save on one device counts as one." }
                 }
@@ -90,9 +87,10 @@ fn sheet(guest: &Guest) -> Markup {
         }
         @if !photos.is_empty() {
             section.prints aria-label="Photos" {
-                @for file in photos.iter().map(|photo| &album.files[photo[0]]) {
-                    a id=(id_of(file)) href=(address(link, "view", file)) {
-                        img loading="lazy" src=(address(link, "small", file)) alt=(plain(file.short_name()));
+                @for file in photos.iter().map(|photo| &files[photo[0]]) {
+                    a id=(file.id) href=(address(link, "view", file)) {
+                        @if file.has_thumbnail { img loading="lazy" src=(address(link, "small", file)) alt=(plain(&file.name)); }
+                        @if file.film_type().is_some() { span { "Film: " bdi { (plain(&file.name)) } } }
                     }
                 }
             }
@@ -107,30 +105,52 @@ fn sheet(guest: &Guest) -> Markup {
     page(&title, body)
 }
 
-/// One photo, large, with its files and the way to its neighbours.
+/// Such as "30 photos and 1 film".
+fn contents(Listing { files, photos, others, .. }: &Listing) -> String {
+    let films = photos.iter().filter(|photo| files[photo[0]].film_type().is_some()).count();
+    let other = if photos.is_empty() { ["file", "files"] } else { ["other file", "other files"] };
+    let kinds =
+        [(photos.len() - films, ["photo", "photos"]), (films, ["film", "films"]), (others.len(), other)];
+    let present = kinds.iter().filter(|(count, _)| *count > 0);
+    present.map(|(count, [one, many])| counted(*count as u64, one, many)).collect::<Vec<_>>().join(" and ")
+}
+
+/// The small picture is there at once, and the large one covers it as it comes.
+fn pictures(link: &Link, file: &Item, name: &str) -> Markup {
+    html! {
+        @if file.has_thumbnail { img src=(address(link, "small", file)) alt=(name); }
+        @if file.has_preview { img src=(address(link, "large", file)) alt=""; }
+    }
+}
+
+/// One photo or film, large, with its files and the way to its neighbours.
 pub(super) fn photo(guest: &Guest, at: usize) -> Markup {
-    let (Gallery { album, photos, .. }, link) = (&*guest.gallery, &guest.link);
-    let neighbour =
-        |step| Some(address(link, "view", &album.files[photos.get(at.checked_add_signed(step)?)?[0]]));
-    let file = &album.files[photos[at][0]];
-    let name = plain(file.short_name());
-    let is_large = if is_jpeg(file) { guest.sees_originals() } else { file.entry.details.embedded.is_some() };
+    let (Listing { files, photos, .. }, link) = (&guest.gallery.listing, &guest.link);
+    let neighbour = |step| Some(address(link, "view", &files[photos.get(at.checked_add_signed(step)?)?[0]]));
+    let file = &files[photos[at][0]];
+    let (name, is_film) = (plain(&file.name), file.film_type().is_some());
     let body = html! {
         article.enlarged {
             header {
-                a.button id="all" href={ "/g/" (link.id) "#" (id_of(file)) } { "All photos" }
-                h1 { "Photo " (number(at as u64 + 1)) " of " (number(photos.len() as u64)) }
+                a.button id="all" href={ "/g/" (link.id) "#" (file.id) } { "All photos" }
+                h1 { (if is_film { "Film " } else { "Photo " }) (number(at as u64 + 1)) " of " (number(photos.len() as u64)) }
             }
             figure {
-                // The small one is there at once, and the large one covers it as it comes.
-                img src=(address(link, "small", file)) alt=(name);
-                @if is_large { img src=(address(link, "large", file)) alt=""; }
+                @if is_film && guest.may_play() {
+                    video src=(address(link, "film", file)) controls playsinline preload="metadata" aria-label=(name) {}
+                } @else {
+                    (pictures(link, file, &name))
+                }
             }
             nav aria-label="Photos" {
                 @if let Some(before) = neighbour(-1) { a.button rel="prev" href=(before) { "Previous" } }
                 @if let Some(after) = neighbour(1) { a.button rel="next" href=(after) { "Next" } }
             }
-            @if !is_large { small { "This is a small preview. The download has the full quality." } }
+            @if is_film {
+                small { @if guest.may_play() { "If the film does not play here, download it." } @else { "Download the film to see it." } }
+            } @else if !file.has_preview {
+                small { "This is a small preview. The download has the full quality." }
+            }
             (downloads(guest, &photos[at]))
         }
     };
@@ -141,11 +161,11 @@ fn downloads(guest: &Guest, files: &[usize]) -> Markup {
     let may_download = guest.may_download();
     html! {
         ul.downloads {
-            @for file in files.iter().map(|at| &guest.gallery.album.files[*at]) {
-                @let name = plain(file.short_name());
+            @for file in files.iter().map(|at| &guest.gallery.listing.files[*at]) {
+                @let name = plain(&file.name);
                 li {
                     bdi { (name) }
-                    small { (bytes(file.entry.bytes)) }
+                    small { (bytes(file.bytes)) }
                     @if may_download {
                         a href=(address(&guest.link, "file", file)) aria-label={ "Download " (name) } { "Download" }
                     }
@@ -155,6 +175,6 @@ fn downloads(guest: &Guest, files: &[usize]) -> Markup {
     }
 }
 
-fn address(link: &Link, what: &str, file: &AlbumFile) -> String {
-    format!("/g/{}/{what}/{}", link.id, id_of(file))
+fn address(link: &Link, what: &str, file: &Item) -> String {
+    format!("/g/{}/{what}/{}", link.id, file.id)
 }

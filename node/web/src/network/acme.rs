@@ -21,13 +21,18 @@ use tokio_util::task::AbortOnDropHandle;
 use zeroize::Zeroizing;
 
 use super::certificate::{self, ACME_PROTOCOL, Certificate, Pem};
-use super::error::{Reason, Trouble};
-
+use super::error::Reason;
 use super::{Network, authority};
 
 /// Slots in the store.
 const ACCOUNT: &str = "sealed.web.account";
 const ISSUED: &str = "sealed.web.issued";
+
+/// The only profile under which Let's Encrypt certifies an IP address. Its certificates last 160 hours.
+const IP_PROFILE: &str = "shortlived";
+/// How an authority says that it has forgotten or closed an account (RFC 8555, 7.3.1 and 7.3.6).
+const ACCOUNT_GONE: [&str; 2] =
+    ["urn:ietf:params:acme:error:accountDoesNotExist", "urn:ietf:params:acme:error:unauthorized"];
 
 /// Time for one try.
 const ORDER_TIME: Duration = Duration::from_secs(300);
@@ -40,6 +45,7 @@ const MAX_ANSWER: usize = 1 << 20;
 /// Which certificate is wanted, and from whom.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Wish {
+    /// A domain name or an IP address.
     pub name: String,
     pub directory: String,
     pub trust: Option<PathBuf>,
@@ -48,13 +54,14 @@ pub struct Wish {
 /// An order that is tried until the certificate is in the store, or this is dropped.
 pub struct Order {
     pub wish: Wish,
-    pub trouble: watch::Receiver<Option<Trouble>>,
+    /// Why the last try failed.
+    pub failure: watch::Receiver<Option<String>>,
     _task: AbortOnDropHandle<()>,
 }
 
 impl Order {
     pub fn place(network: Arc<Network>, sealed: Sealed, wish: Wish) -> Self {
-        let (tell, trouble) = watch::channel(None);
+        let (tell, failure) = watch::channel(None);
         let wanted = wish.clone();
         let task = tokio::spawn(async move {
             let mut pause = FIRST_PAUSE;
@@ -62,15 +69,12 @@ impl Order {
                 let tried = tokio::time::timeout(ORDER_TIME, Box::pin(wanted.order(&network, &sealed))).await;
                 network.proof.send_replace(None);
                 let Err(reason) = tried.unwrap_or_else(|_| Err("it took too long".into())) else { return };
-                tell.send_replace(Some(Trouble::NotIssued {
-                    name: wanted.name.clone(),
-                    reason: reason.to_string(),
-                }));
+                tell.send_replace(Some(reason.to_string()));
                 tokio::time::sleep(pause).await;
                 pause = (pause * 2).min(LAST_PAUSE);
             }
         });
-        Self { wish, trouble, _task: AbortOnDropHandle::new(task) }
+        Self { wish, failure, _task: AbortOnDropHandle::new(task) }
     }
 }
 
@@ -85,8 +89,7 @@ impl Wish {
     }
 
     async fn order(&self, network: &Network, sealed: &Sealed) -> Result<(), Reason> {
-        let names = [Identifier::Dns(self.name.clone())];
-        let mut order = self.account(sealed).await?.new_order(&NewOrder::new(&names)).await?;
+        let mut order = self.begin(sealed).await?;
         if let Some(mut check) = order.authorizations().next().await.transpose()?
             && check.status == AuthorizationStatus::Pending
         {
@@ -110,24 +113,39 @@ impl Wish {
         Ok(blocking(move || sealed.put(ISSUED, &purpose, &pem)).await?)
     }
 
-    async fn account(&self, sealed: &Sealed) -> Result<Account, Reason> {
+    /// Places the order with the account that is kept, or with a new one if that is gone.
+    async fn begin(&self, sealed: &Sealed) -> Result<instant_acme::Order, Reason> {
         let trust = self.trust.clone();
-        let trusted = blocking(move || certificate::read(trust)).await?;
-        let builder = Account::builder_with_http(Box::new(Client(client(Some(&trusted))?)));
-        let account = match sealed.get(ACCOUNT, &self.directory) {
-            Some(kept) => builder.from_credentials(serde_json::from_str(&kept)?).await?,
-            None => {
-                let new =
-                    NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
-                let (account, credentials) = builder.create(&new, self.directory.clone(), None).await?;
-                let text = Zeroizing::new(serde_json::to_string(&credentials)?);
-                let (sealed, directory) = (sealed.clone(), self.directory.clone());
-                blocking(move || sealed.put(ACCOUNT, &directory, &text)).await?;
-                account
+        let http = client(Some(&blocking(move || certificate::read(trust)).await?))?;
+        let builder = || Account::builder_with_http(Box::new(Client(http.clone())));
+        if let Some(kept) = sealed.get(ACCOUNT, &self.directory) {
+            match self.begin_as(builder().from_credentials(serde_json::from_str(&kept)?).await?).await {
+                Err(instant_acme::Error::Api(problem))
+                    if problem.r#type.as_deref().is_some_and(|kind| ACCOUNT_GONE.contains(&kind)) =>
+                {
+                    tracing::info!(
+                        "the account with the certificate authority is gone, so a new one is made"
+                    );
+                }
+                begun => return Ok(begun?),
             }
-        };
+        }
+        let new = NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
+        let (account, credentials) = builder().create(&new, self.directory.clone(), None).await?;
+        let text = Zeroizing::new(serde_json::to_string(&credentials)?);
+        let (sealed, directory) = (sealed.clone(), self.directory.clone());
+        blocking(move || sealed.put(ACCOUNT, &directory, &text)).await?;
+        Ok(self.begin_as(account).await?)
+    }
+
+    async fn begin_as(&self, account: Account) -> Result<instant_acme::Order, instant_acme::Error> {
         tracing::info!("ordering a certificate for {} as the account {:?}", self.name, account.id());
-        Ok(account)
+        let ip = self.name.parse().ok();
+        let names = [ip.map_or_else(|| Identifier::Dns(self.name.clone()), Identifier::Ip)];
+        let order = NewOrder::new(&names);
+        // An authority refuses a profile that it does not list.
+        let needs_profile = ip.is_some() && account.profiles().any(|profile| profile.name == IP_PROFILE);
+        account.new_order(&if needs_profile { order.profile(IP_PROFILE) } else { order }).await
     }
 }
 

@@ -11,6 +11,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use safelight_common::units::rfc3339;
 use safelight_common::wall_millis;
 use safelight_net::tls::certificates;
 use safelight_platform::secrets::decode_text;
@@ -22,6 +23,10 @@ use super::error::Reason;
 pub const ACME_PROTOCOL: &[u8] = b"acme-tls/1";
 /// Bytes that are read of a file with certificates.
 const MAX_FILE: u64 = 256 << 10;
+
+const SHORT_LIVED_SECONDS: i64 = 10 * 24 * 3600;
+/// People are warned so long before the end, at most.
+const WARNING_SECONDS: i64 = 14 * 24 * 3600;
 
 /// A chain of certificates and the key of the first, as text.
 pub type Pem = Zeroizing<String>;
@@ -69,9 +74,21 @@ impl Certificate {
         both.is_some_and(|(parsed, name)| rustls::client::verify_server_name(&parsed, &name).is_ok())
     }
 
-    /// Whether two thirds of its time are over, or it was made by a clock that was ahead.
+    /// Whether two thirds of its time are over, half for a short-lived one; or it was made by a clock that was ahead.
     pub fn is_due(&self) -> bool {
-        !(self.from..self.until - (self.until - self.from) / 3).contains(&now())
+        let lifetime = self.until - self.from;
+        let spare = if lifetime <= SHORT_LIVED_SECONDS { lifetime / 2 } else { lifetime / 3 };
+        !(self.from..self.until - spare).contains(&now())
+    }
+
+    /// Whether its end is so near that whoever renews it should have done so.
+    pub fn runs_out(&self) -> bool {
+        now() > self.until - WARNING_SECONDS.min((self.until - self.from) / 4)
+    }
+
+    /// As RFC 3339.
+    pub fn end(&self) -> String {
+        rfc3339(self.until.max(0) as u64 * 1000)
     }
 
     pub fn has_expired(&self) -> bool {

@@ -8,7 +8,7 @@ use axum::extract::Request;
 use axum::response::Response;
 
 use super::port::Visit;
-use super::{Network, pages, wire};
+use super::{Network, pages, proxy, wire};
 use crate::caller::{Caller, Via};
 
 pub async fn receive(network: Arc<Network>, Visit { wire, ip, stop }: Visit) -> io::Result<()> {
@@ -19,7 +19,7 @@ pub async fn receive(network: Arc<Network>, Visit { wire, ip, stop }: Visit) -> 
     let state = network.state();
     let certificate = match &state.public {
         _ if hello.is_challenge => network.proof(),
-        Some(public) if hello.name == state.domain => Some(public.clone()),
+        Some(public) if hello.name.is_some() && hello.name == state.name => Some(public.clone()),
         _ => state.dashboard.as_ref().map(|dashboard| dashboard.own.clone()),
     };
     wire::answer_securely(wire, certificate, &stop, page).await
@@ -32,11 +32,17 @@ async fn page(network: Arc<Network>, request: Request, ip: IpAddr, is_secure: bo
     let is_own = |host: &String| {
         host.parse::<IpAddr>().is_ok()
             || dashboard.hosts.contains(host)
-            || state.domain.as_ref() == Some(host)
+            || state.name.as_ref() == Some(host)
+            || state.proxy.as_ref().is_some_and(|proxy| proxy.name.host() == *host)
     };
     let Some(origin) = pages::asked(&request).filter(|origin| is_own(&origin.host)) else {
         return pages::other_host();
     };
+    if let Some(named) =
+        state.proxy.as_ref().filter(|named| proxy::has_passed(named, &request, ip, is_secure))
+    {
+        return proxy::page(&network, named, request, ip).await;
+    }
     match request.uri().path() {
         "/certificate" => pages::certificate(&dashboard.authority, &origin),
         pages::CERTIFICATE_FILE => pages::certificate_file(&dashboard.authority),

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use safelight_common::units::moment;
 use safelight_common::{Advice, Explain, Step, advice};
 use serde::Serialize;
 
@@ -19,8 +20,24 @@ pub enum Trouble {
     NoName,
     #[error("The certificate for {name} cannot be used: {reason}")]
     BadCertificate { name: String, reason: String },
+    #[error("The certificate for {name} has expired, so clients' browsers refuse your links")]
+    Expired { name: String },
+    #[error(
+        "The certificate for {name} runs out on {}; then clients' browsers refuse your links",
+        moment(until)
+    )]
+    RunsOut { name: String, until: String },
+    #[error(
+        "The gateway's certificate has expired, or it cannot get a new one, so clients' browsers may refuse your links"
+    )]
+    GatewayCertificate,
     #[error("No certificate for {name} was issued, which is tried again later: {reason}")]
     NotIssued { name: String, reason: String },
+    #[error(
+        "The certificate for {name} could not be renewed, and clients' browsers refuse your links from {}: {reason}",
+        moment(until)
+    )]
+    NotRenewed { name: String, until: String, reason: String },
     #[error("The gateway does not answer, so clients cannot open links now")]
     GatewayAway,
     #[error("The computer that was chosen as the gateway does not pass clients on")]
@@ -32,6 +49,21 @@ pub enum Trouble {
 }
 
 impl Trouble {
+    /// Whether it concerns the certificate that clients are shown.
+    pub fn is_of_certificate(&self) -> bool {
+        use Trouble::*;
+        matches!(
+            self,
+            NoName
+                | BadCertificate { .. }
+                | Expired { .. }
+                | RunsOut { .. }
+                | GatewayCertificate
+                | NotIssued { .. }
+                | NotRenewed { .. }
+        )
+    }
+
     /// All that people are told of it.
     pub fn told(&self) -> Advice {
         advice!("{self}. Your photos are not affected. Next: {}.", self.next().unwrap_or_default())
@@ -51,8 +83,12 @@ impl Explain for Trouble {
                     Step::Setting { key: "web.name".into() }
                 )
             }
-            Self::BadCertificate { .. } => "check the files that web.certificate and web.key name".into(),
-            Self::NotIssued { name, .. } => {
+            Self::BadCertificate { .. } => "check the files of the certificate and its key".into(),
+            Self::Expired { .. } | Self::RunsOut { .. } => "renew it, and replace its files".into(),
+            Self::GatewayCertificate => {
+                "check that port 443 of the gateway is open; its own pages say more".into()
+            }
+            Self::NotIssued { name, .. } | Self::NotRenewed { name, .. } => {
                 format!("check that port 443 of {name} leads to this computer or its gateway").into()
             }
             Self::GatewayAway => advice!("see with `{}` whether it is on", Step::Nodes),

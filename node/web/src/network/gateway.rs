@@ -1,7 +1,8 @@
 //! The port of `gateway.listen`: TLS for a studio is passed on unopened, and all else meets the front door.
 //!
 //! Links lead to the front door, because under the studio's name only the studio can speak, and so nobody could say there that
-//! it is off. A link names its studio, so the gateway has nothing to remember.
+//! it is off. A link names its studio, so the gateway has nothing to remember. The door serves deposits itself, and with a
+//! certificate for its IP address it [relays](super::relay) for the studio that has no name.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,9 +20,11 @@ use safelight_proto::vocabulary::Role;
 use super::error::Trouble;
 use super::messages::{Answer, Question, ask};
 use super::port::Visit;
+use super::relay::Relay;
 use super::room::Room;
 use super::state::{Origin, Welcome};
-use super::{Network, pages, wire};
+use super::wire::Wire;
+use super::{Network, deposits, pages, wire};
 use crate::caller::{Caller, Via};
 
 /// The parameter of a link that names its studio.
@@ -40,11 +43,11 @@ pub const MAX_FORMER: usize = 16;
 pub struct Studios(Mutex<BTreeMap<NodeId, Studio>>);
 
 #[derive(Clone)]
-struct Studio {
+pub struct Studio {
     node: NodeId,
     /// The labels of the studios that it replaces.
     former: Vec<String>,
-    through: Origin,
+    pub through: Origin,
     offered: Instant,
     clients: Arc<Room>,
 }
@@ -62,6 +65,20 @@ impl Studios {
 
     fn find(&self, wanted: impl Fn(&Studio) -> bool) -> Option<Studio> {
         self.current().values().find(|studio| wanted(studio)).cloned()
+    }
+}
+
+impl Studio {
+    /// Carries a client's connection to the studio and back, until one of them ends it.
+    pub async fn pass_on(&self, network: &Network, wire: Wire, ip: IpAddr) {
+        let Some(seat) = self.clients.enter(ip, MAX_EACH).await else { return };
+        let carry = |wire| async {
+            match ask(network, self.node, Question::Client { ip }).await.map_err(io::Error::other)? {
+                (Answer::Yes, passage) => passage.carry(wire).await,
+                _ => Ok(()),
+            }
+        };
+        seat.hold(wire, carry).await;
     }
 }
 
@@ -86,15 +103,10 @@ pub async fn take_on(
             Answer::No
         };
     };
-    let role = network
-        .engine
-        .core
-        .ask(move |core| core.manifest().members().get(&node).map(|member| member.role))
-        .await;
-    let is_gateways_name = name.is_some() && name == state.domain;
+    let is_gateways_name = name.is_some() && name == state.name;
     let Some(host) = name.or(gateway.bare_host.clone()) else { return Answer::NoAddress };
     let through = Origin { is_secure: true, host, port: gateway.front.port };
-    if !matches!(role, Ok(Some(Role::Studio))) || !through.is_sound() {
+    if !is_studio(network, node).await || !through.is_sound() {
         return Answer::No;
     }
     let mut studios = network.studios.current();
@@ -105,53 +117,88 @@ pub async fn take_on(
     if is_gateways_name || studios.values().any(|other| other.through.host == through.host) {
         return Answer::NameTaken;
     }
-    let clients = known.map_or_else(|| Arc::new(Room::new(MAX_CLIENTS, MAX_EACH)), |known| known.clients);
+    let clients = known.map_or_else(|| Arc::new(Room::new(MAX_CLIENTS)), |known| known.clients);
     studios.insert(node, Studio { node, former, through: through.clone(), offered: Instant::now(), clients });
-    Answer::Welcome(Welcome { front: gateway.front.clone(), through })
+    drop(studios);
+    welcome(network, Some(through)).map_or(Answer::No, Answer::Welcome)
+}
+
+/// How this gateway stands, for a studio whose clients are sent on to `through`.
+pub fn welcome(network: &Network, through: Option<Origin>) -> Option<Welcome> {
+    let state = network.state();
+    let (front, limit) = (state.gateway.as_ref()?.front.clone(), deposits::limit(network));
+    Some(Welcome {
+        through: through.unwrap_or_else(|| front.clone()),
+        certificate_fails: state.certificate_trouble().is_some(),
+        // A link's secret is not sent over plain HTTP.
+        room: (front.is_secure && limit.bytes > 0).then(|| network.shelf.free_bytes(limit)),
+        front,
+    })
+}
+
+pub async fn is_studio(network: &Network, node: NodeId) -> bool {
+    let role =
+        network.engine.core.ask(move |core| core.manifest().members().get(&node).map(|member| member.role));
+    matches!(role.await, Ok(Some(Role::Studio)))
 }
 
 pub async fn receive(network: Arc<Network>, Visit { wire, ip, stop }: Visit) -> io::Result<()> {
     let (hello, wire) = wire::peek(wire).await?;
-    let page = |request| front_door(Arc::clone(&network), request, ip);
+    let relay = hello.is_some().then(|| Arc::new(Relay::default()));
+    let page = |request| front_door(Arc::clone(&network), request, ip, relay.clone());
     let Some(hello) = hello else { return wire::answer(wire, &stop, page).await };
     let state = network.state();
-    if hello.name == state.domain && (hello.is_challenge || state.public.is_some()) {
+    if state.name.as_ref().is_some_and(|name| hello.is_for(name))
+        && (hello.is_challenge || state.public.is_some())
+    {
         let certificate = if hello.is_challenge { network.proof() } else { state.public.clone() };
         return wire::answer_securely(wire, certificate, &stop, page).await;
     }
-    let is_meant = |studio: &Studio| match &hello.name {
-        Some(name) => *name == studio.through.host,
-        None => studio.through.host.parse::<IpAddr>().is_ok(),
-    };
-    let Some(studio) = network.studios.find(is_meant) else { return Ok(()) };
-    let Some(seat) = studio.clients.enter(ip).await else { return Ok(()) };
-    let pass_on = |wire| async {
-        match ask(&network, studio.node, Question::Client { ip }).await.map_err(io::Error::other)? {
-            (Answer::Yes, passage) => passage.carry(wire).await,
-            _ => Ok(()),
-        }
-    };
-    seat.hold(wire, pass_on).await;
+    if let Some(studio) = network.studios.find(|studio| hello.is_for(&studio.through.host)) {
+        studio.pass_on(&network, wire, ip).await;
+    }
     Ok(())
 }
 
-/// It knows no secret and takes nothing from the Host, so it answers under any.
-async fn front_door(network: Arc<Network>, request: Request, ip: IpAddr) -> Response {
-    if request.uri().path().starts_with(pages::ASSETS) {
-        return network.route(request, Caller { ip, via: Via::Gateway }).await;
-    }
+/// It takes nothing from the Host, so it answers under any. Only a connection with TLS has a `relay`.
+async fn front_door(
+    network: Arc<Network>,
+    request: Request,
+    ip: IpAddr,
+    relay: Option<Arc<Relay>>,
+) -> Response {
+    let (state, caller) = (network.state(), Caller { ip, via: Via::Gateway });
     let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
-    let named = form_urlencoded::parse(query.as_bytes()).find(|(key, _)| key == STUDIO);
-    let Some((_, named)) = named.filter(|_| path.starts_with(pages::LINKS)) else {
-        return pages::not_found();
+    let link = path.strip_prefix(pages::LINKS).and_then(|rest| rest.split('/').next());
+    // A gallery's style sheet and script stand beside the links.
+    if path.starts_with(pages::ASSETS) || link.is_some_and(|name| name.starts_with("gallery.")) {
+        return network.route(request, caller).await;
+    }
+    let Some((link, gateway)) = link.zip(state.gateway.as_ref()) else { return pages::not_found() };
+    if gateway.front.is_secure && network.shelf.served(link).is_some() {
+        return if relay.is_some() {
+            network.route(request, caller).await
+        } else {
+            pages::redirect(&gateway.front, path)
+        };
+    }
+    let studio = match form_urlencoded::parse(query.as_bytes()).find(|(key, _)| key == STUDIO) {
+        Some((_, named)) => {
+            let heir = || network.studios.find(|studio| studio.former.iter().any(|former| *former == named));
+            network.studios.find(|studio| label(studio.node) == named).or_else(heir)
+        }
+        None if gateway.relays => network.studios.find(|studio| studio.through == gateway.front),
+        None => return pages::not_found(),
     };
-    let is_on = |node| {
-        network.engine.net.connected().get(&node).is_some_and(|way| way.member)
-            && !network.engine.net.is_silent(&node)
+    let is_on = |studio: &Studio| {
+        network.engine.net.connected().get(&studio.node).is_some_and(|way| way.member)
+            && !network.engine.net.is_silent(&studio.node)
     };
-    let heir = || network.studios.find(|studio| studio.former.iter().any(|former| *former == named));
-    match network.studios.find(|studio| label(studio.node) == named).or_else(heir) {
-        Some(studio) if is_on(studio.node) => pages::redirect(&studio.through, path),
-        _ => pages::studio_is_off(),
+    match (studio.filter(is_on), relay) {
+        (Some(studio), Some(relay)) if studio.through == gateway.front => {
+            relay.pass(&network, studio, ip, request).await
+        }
+        (Some(studio), _) => pages::redirect(&studio.through, path),
+        (None, _) => pages::studio_is_off(),
     }
 }

@@ -9,19 +9,18 @@ use safelight_common::{blocking, units};
 use safelight_engine::settings::web::{GATEWAY_LISTEN, LISTEN, WebSettings};
 use safelight_net::Endpoint;
 
-use super::acme::{Order, Wish};
-use super::certificate::{self, Certificate, Pem};
+use super::certificate::{Certificate, Pem};
 use super::error::{Reason, Trouble};
 use super::port::Port;
-
+use super::public::Public;
 use super::state::{Behind, Dashboard, Gateway, Origin, State};
-use super::{Network, authority, dashboard, gateway, studio};
+use super::{Network, authority, dashboard, deposits, gateway, proxy, studio};
 
 /// Slots in the store. Servers' certificates are kept too: whoever went past a browser's warning is not asked again.
 const OWN: &str = "sealed.web.own";
 const FOR_CLIENTS: &str = "sealed.web.clients";
-/// What the public certificate is remembered as, in memory.
-const PUBLIC: &str = "public";
+/// In the store: the gateway's public IP address when it was last known.
+const LAST_IP: &str = "known.gateway.ip";
 
 /// Addresses of this machine in its certificate.
 const MAX_ADDRESSES: usize = 16;
@@ -30,7 +29,7 @@ const MAX_ADDRESSES: usize = 16;
 pub struct Keeper {
     dashboard: Port,
     gateway: Port,
-    order: Option<Order>,
+    public: Public,
     sealed: Option<Sealed>,
     /// So that a look at which nothing has changed costs nothing.
     parsed: BTreeMap<&'static str, (Pem, Certificate)>,
@@ -39,30 +38,35 @@ pub struct Keeper {
 impl Keeper {
     pub async fn look(&mut self, network: &Arc<Network>) {
         let (settings, before) = (WebSettings::of(&network.engine.store), network.state());
-        let mut state = State { domain: settings.domain(), ..State::default() };
+        let mut state = State { proxy: settings.proxy.clone(), ..State::default() };
+        let door = self.open_gateway(network, &settings).await;
+        // A gateway without a name is certified under its IP address.
+        let address = || door.as_ref().ok()?.as_ref()?.address(&settings);
+        state.name = settings.domain().or_else(address);
         let public = self.keep_public(network, &settings, &mut state).await;
         let dashboard = self.keep_dashboard(network, &settings, &mut state).await;
-        let gateway = self.keep_gateway(network, &settings, &mut state).await;
+        let gateway = door.and_then(|door| door.map(|door| door.gateway(&settings, &state)).transpose());
+        let gateway = gateway.map(|gateway| state.gateway = gateway);
         let behind = self.keep_behind(network, &settings, &mut state).await;
         let is_reached = match state.behind {
             Some(_) => behind.is_ok(),
             None => state.dashboard.is_some() || state.gateway.is_some(),
         };
-        let wish = wish(&settings).filter(|_| state.public.as_ref().is_none_or(Certificate::is_due));
-        self.order.take_if(|order| Some(&order.wish) != wish.as_ref());
         state.troubles.extend([dashboard, gateway, behind, public].into_iter().filter_map(Result::err));
-        state.troubles.extend(self.order.as_ref().and_then(|order| order.trouble.borrow().clone()));
+        let welcome = state.welcome().filter(|welcome| welcome.certificate_fails);
+        state.troubles.extend(welcome.map(|_| Trouble::GatewayCertificate));
         for trouble in state.troubles.iter().filter(|trouble| !before.troubles.contains(trouble)) {
             tracing::warn!("{}", units::plain(&trouble.told()));
         }
+        deposits::sweep(network, &settings).await;
         network.state.send_replace(Arc::new(state));
-        if is_reached && let Some((wish, sealed)) = wish.zip(self.sealed.clone()) {
-            self.order.get_or_insert_with(|| Order::place(Arc::clone(network), sealed, wish));
+        if is_reached {
+            self.public.order(network);
         }
     }
 
     pub async fn close(&mut self) {
-        self.order = None;
+        self.public = Public::default();
         self.dashboard.close().await;
         self.gateway.close().await;
     }
@@ -73,25 +77,20 @@ impl Keeper {
         settings: &WebSettings,
         state: &mut State,
     ) -> Result<(), Trouble> {
-        if settings.certificate.is_none() && settings.acme.is_none() {
-            return Ok(());
-        }
-        let name = settings.domain().ok_or(Trouble::NoName)?;
-        // Files are replaced one after the other. Meanwhile the certificate from before does.
-        state.public = network.state().public.clone().filter(|before| before.covers(&name));
-        if let Some(wish) = wish(settings) {
-            let issued = wish.issued(&self.sealed(network).await.map_err(no_certificate)?);
-            state.public = issued.and_then(|pem| self.parse(PUBLIC, pem).ok());
-            return Ok(());
-        }
-        let bad = |reason: Reason| Trouble::BadCertificate { name: name.clone(), reason: reason.to_string() };
-        let files = [settings.certificate.clone(), settings.key.clone()];
-        let pem = blocking(move || certificate::read(files.iter().flatten())).await.map_err(bad)?;
-        let found = self.parse(PUBLIC, pem).map_err(bad)?;
-        if !found.covers(&name) {
-            return Err(bad("it is for another name".into()));
-        }
-        if state.public.insert(found).has_expired() { Err(bad("it has expired".into())) } else { Ok(()) }
+        let is_wanted = settings.certificate.is_some() || settings.acme.is_some();
+        let Some(name) = state.name.clone().filter(|_| is_wanted) else {
+            self.public = Public::default();
+            // A gateway says itself that it does not know its address.
+            return if is_wanted && settings.gateway_listen.is_none() {
+                Err(Trouble::NoName)
+            } else {
+                Ok(())
+            };
+        };
+        let sealed = self.sealed(network).await.map_err(no_certificate)?;
+        let (certificate, trouble) = self.public.look(settings, name, sealed).await;
+        state.public = certificate;
+        trouble.map_or(Ok(()), Err)
     }
 
     async fn keep_dashboard(
@@ -104,9 +103,12 @@ impl Keeper {
             self.dashboard.close().await;
             return Ok(());
         };
-        let shared = Arc::clone(network);
-        let bound =
-            self.dashboard.listen(wanted, move |visit| dashboard::receive(Arc::clone(&shared), visit)).await;
+        let (shared, asked) = (Arc::clone(network), Arc::clone(network));
+        let is_proxy = move |ip| asked.state().proxy.as_ref().is_some_and(|proxy| proxy.is_at(ip));
+        let bound = self
+            .dashboard
+            .listen(wanted, is_proxy, move |visit| dashboard::receive(Arc::clone(&shared), visit))
+            .await;
         let bound = bound.map_err(|error| cannot_listen(LISTEN, wanted, &error))?;
         let mut hosts = blocking(move || hosts_of(bound.ip())).await;
         // Behind a gateway the name leads there, and not to the dashboard.
@@ -114,13 +116,15 @@ impl Keeper {
             .name
             .as_ref()
             .filter(|name| settings.gateway.is_none() || outside_name(settings) != Some(name.host()));
-        let is_public = name.is_some() && state.public.is_some();
-        let origin = match name.filter(|name| is_public || authority::is_private(&name.host())) {
+        let is_certified = name.is_some_and(|name| name.name().is_some()) && state.public.is_some();
+        let is_public = is_certified || settings.proxy.is_some();
+        let origin = match name.filter(|name| is_certified || authority::is_private(&name.host())) {
             Some(name) => {
                 Origin { is_secure: true, host: name.host(), port: name.port().unwrap_or(bound.port()) }
             }
             None => Origin { is_secure: true, host: hosts[0].clone(), port: bound.port() },
         };
+        let origin = settings.proxy.as_ref().map_or(origin, proxy::origin);
         hosts.extend(name.map(Endpoint::host));
         hosts.extend(settings.setup_host.clone());
         let certified: Vec<_> = hosts.iter().filter(|host| authority::is_private(host)).cloned().collect();
@@ -134,36 +138,38 @@ impl Keeper {
         Ok(())
     }
 
-    async fn keep_gateway(
+    async fn open_gateway(
         &mut self,
         network: &Arc<Network>,
         settings: &WebSettings,
-        state: &mut State,
-    ) -> Result<(), Trouble> {
+    ) -> Result<Option<Door>, Trouble> {
         let Some(wanted) = settings.gateway_listen else {
             self.gateway.close().await;
-            return Ok(());
+            return Ok(None);
         };
         let shared = Arc::clone(network);
-        let bound =
-            self.gateway.listen(wanted, move |visit| gateway::receive(Arc::clone(&shared), visit)).await;
+        let bound = self
+            .gateway
+            .listen(wanted, |_| false, move |visit| gateway::receive(Arc::clone(&shared), visit))
+            .await;
         let bound = bound.map_err(|error| cannot_listen(GATEWAY_LISTEN, wanted, &error))?;
         let places = network.engine.net.own_places();
         let public =
             places.iter().filter(|own| own.is_public() && own.is_reachable()).filter_map(|own| own.ip());
         let ip = public.filter(|ip| ip.is_ipv4() || bound.is_ipv6()).min();
         let ip = ip.or(Some(bound.ip()).filter(|ip| !ip.is_unspecified()));
-        let said = settings.gateway_address.as_ref();
-        let hosts = [said.map(Endpoint::host), outside_name(settings), ip.map(|ip| ip.to_string())];
-        let certified = state.public.as_ref().and(outside_name(settings));
-        let bare_host = hosts.into_iter().flatten().find(|host| Some(host) != certified.as_ref());
-        let front = Origin {
-            is_secure: certified.is_some(),
-            host: certified.or(bare_host.clone()).ok_or(Trouble::NoGatewayAddress)?,
-            port: said.and_then(Endpoint::port).unwrap_or(bound.port()),
-        };
-        state.gateway = Some(Gateway { front, bare_host });
-        Ok(())
+        // Others have to confirm an address behind NAT, and they may all be off.
+        let ip = ip.or_else(|| network.engine.store.setting(LAST_IP)?.parse().ok());
+        if let Some(text) = ip
+            .map(|ip| ip.to_string())
+            .filter(|ip| network.engine.store.setting(LAST_IP).as_ref() != Some(ip))
+        {
+            let store = Arc::clone(&network.engine.store);
+            if let Err(error) = blocking(move || store.set(LAST_IP, &text)).await {
+                tracing::debug!(%error, "the gateway's address is not remembered yet");
+            }
+        }
+        Ok(Some(Door { ip, port: bound.port() }))
     }
 
     async fn keep_behind(
@@ -234,15 +240,42 @@ impl Keeper {
     }
 }
 
+/// The gateway's port.
+struct Door {
+    /// Its public address, as far as it is known.
+    ip: Option<IpAddr>,
+    port: u16,
+}
+
+impl Door {
+    /// The IP address under which clients find it.
+    fn address(&self, settings: &WebSettings) -> Option<String> {
+        match &settings.gateway_address {
+            Some(said) => said.name().is_none().then(|| said.host()),
+            None => self.ip.map(|ip| ip.to_string()),
+        }
+    }
+
+    fn gateway(&self, settings: &WebSettings, state: &State) -> Result<Gateway, Trouble> {
+        let said = settings.gateway_address.as_ref();
+        let hosts = [said.map(Endpoint::host), outside_name(settings), self.ip.map(|ip| ip.to_string())];
+        let name = if settings.domain().is_some() { outside_name(settings) } else { state.name.clone() };
+        let certified = state.public.as_ref().and(name);
+        // Under an IP address only one computer can answer, so there the gateway answers for the studio.
+        let relays = certified.is_some() && settings.domain().is_none();
+        let bare_host = hosts.into_iter().flatten().find(|host| relays || Some(host) != certified.as_ref());
+        let front = Origin {
+            is_secure: certified.is_some(),
+            host: certified.or(bare_host.clone()).ok_or(Trouble::NoGatewayAddress)?,
+            port: said.and_then(Endpoint::port).unwrap_or(self.port),
+        };
+        Ok(Gateway { front, bare_host, relays })
+    }
+}
+
 /// This node's name, if it means something to a client elsewhere.
 fn outside_name(settings: &WebSettings) -> Option<String> {
     settings.domain().filter(|name| !authority::is_private(name))
-}
-
-/// What is to be ordered. Files that the owner names come first.
-fn wish(settings: &WebSettings) -> Option<Wish> {
-    let directory = settings.acme.clone().filter(|_| settings.certificate.is_none())?;
-    Some(Wish { name: settings.domain()?, directory, trust: settings.acme_trust.clone() })
 }
 
 /// What a listener is found under: one at least, and first what a phone most likely reaches. Blocks.

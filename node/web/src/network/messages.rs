@@ -14,7 +14,8 @@ use tokio::task::JoinSet;
 
 use super::room::Room;
 use super::state::Welcome;
-use super::{Network, gateway, studio};
+use super::{Network, deposits, gateway, studio};
+use crate::deposit;
 
 /// Passages whose question is not answered yet. A further one is dropped, and opened again.
 const MAX_UNANSWERED: usize = 64;
@@ -33,6 +34,10 @@ pub enum Question {
     Leave,
     /// A gateway: this client's connection follows.
     Client { ip: IpAddr },
+    /// A studio: are you a gateway?
+    Describe,
+    /// A studio, of what it leaves at the gateway. Bytes may follow the answer, and then comes a reply.
+    Deposit { request: deposit::Request },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -60,7 +65,7 @@ pub async fn ask(
 pub async fn answer(network: &Arc<Network>) {
     let (mut passages, mut tasks) = (network.engine.net.passages(), JoinSet::new());
     let unanswered = Arc::new(Semaphore::new(MAX_UNANSWERED));
-    let clients = Arc::new(Room::new(PASSAGES_PER_PEER, PASSAGES_PER_PEER));
+    let clients = Arc::new(Room::new(PASSAGES_PER_PEER));
     while let Some((from, passage)) = passages.next().await {
         while tasks.try_join_next().is_some() {}
         if let Ok(permit) = Arc::clone(&unanswered).try_acquire_owned() {
@@ -83,10 +88,15 @@ async fn answer_one(
         Ok(Question::Offer { name, former }) => gateway::take_on(&network, from, name, former).await,
         Ok(Question::Leave) => {
             network.studios.forget(from);
+            deposits::clear(&network, from).await;
             Answer::Yes
         }
+        Ok(Question::Describe) => gateway::welcome(&network, None).map_or(Answer::No, Answer::Welcome),
+        Ok(Question::Deposit { request }) if gateway::is_studio(&network, from).await => {
+            return deposits::answer(&network, from, request, passage).await;
+        }
         Ok(Question::Client { ip }) if behind.is_some() => {
-            client = clients.enter(ip).await.map(|seat| (ip, seat));
+            client = clients.enter(ip, PASSAGES_PER_PEER).await.map(|seat| (ip, seat));
             if client.is_some() { Answer::Yes } else { Answer::No }
         }
         _ => Answer::No,

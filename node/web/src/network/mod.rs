@@ -2,7 +2,9 @@
 //!
 //! ```text
 //! phone ─── port ─ room ─ wire ─ dashboard ───────────────────────────────────▶ router
+//! proxy ─── port ─ room ─ wire ─ dashboard ─ proxy ───────────────────────────▶ router
 //! client ── port ─ room ─ gateway ══ passage (libp2p) ══ studio ─ room ─ wire ─▶ router, /g/ and /assets/ alone
+//!                         └─ front door ─ relay ══ the same, with the gateway's certificate; or a deposit
 //!
 //! settings ─▶ keeper (ports; certificates from authority, acme, files; kept sealed) ─▶ State, which connections go by
 //! ```
@@ -12,19 +14,25 @@ mod addresses;
 mod authority;
 mod certificate;
 mod dashboard;
+mod deposits;
 mod error;
 mod gateway;
 mod keeper;
 mod messages;
 mod pages;
 mod port;
+mod probe;
+mod proxy;
+mod public;
+mod relay;
 mod room;
-
 mod state;
 mod studio;
 mod wire;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,6 +41,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
+use safelight_commands::{GatewayOffer, LeftDoc};
 use safelight_common::Failure;
 use safelight_engine::Engine;
 use tokio::net::TcpListener;
@@ -45,8 +54,11 @@ use self::keeper::Keeper;
 use self::port::Visit;
 use self::state::State;
 use crate::caller::{Caller, Via};
+use crate::deposit::shelf::Shelf;
 
+pub(crate) use self::deposits::request as ask_gateway;
 pub(crate) use self::pages::asked;
+pub(crate) use self::probe::try_again;
 
 /// Pause between two looks at what changes without a setting: addresses, files, dates, the gateway.
 const LOOK_PAUSE: Duration = Duration::from_secs(3);
@@ -61,13 +73,21 @@ pub struct Network {
     /// What a public authority is to be shown, while it checks the name.
     proof: watch::Sender<Option<Certificate>>,
     studios: gateway::Studios,
+    /// What studios have left at this gateway.
+    pub(crate) shelf: Arc<Shelf>,
+    /// How far this studio's links are left at its gateway, by their ids.
+    pub(crate) left: parking_lot::Mutex<BTreeMap<String, LeftDoc>>,
+    probes: probe::Probes,
+    offers: parking_lot::Mutex<Vec<GatewayOffer>>,
     router: SetOnce<Router>,
 }
 
 impl Network {
-    pub fn new(engine: &Arc<Engine>, local: SocketAddr) -> Arc<Self> {
-        let (keeper, state, proof, studios, router) = Default::default();
-        Arc::new(Self { engine: Arc::clone(engine), local, keeper, state, proof, studios, router })
+    /// `deposits` is the folder for what studios leave here.
+    pub fn new(engine: &Arc<Engine>, local: SocketAddr, deposits: PathBuf) -> Arc<Self> {
+        let (keeper, state, proof, studios, left, probes, offers, router) = Default::default();
+        let (engine, shelf) = (Arc::clone(engine), Arc::new(Shelf::new(deposits)));
+        Arc::new(Self { engine, local, keeper, state, proof, studios, shelf, left, probes, offers, router })
     }
 
     pub fn state(&self) -> Arc<State> {
@@ -127,7 +147,7 @@ pub(crate) fn serve_setup(
         }
     };
     Ok((fingerprint, async move {
-        port::accept(listener, stop, receive).await;
+        port::accept(listener, stop, |_| false, receive).await;
         ended.recv().await;
     }))
 }

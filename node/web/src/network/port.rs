@@ -44,6 +44,7 @@ impl Port {
     pub async fn listen<F: Future<Output = io::Result<()>> + Send + 'static>(
         &mut self,
         wanted: SocketAddr,
+        is_proxy: impl Fn(IpAddr) -> bool + Send + 'static,
         receive: impl Fn(Visit) -> F + Clone + Send + 'static,
     ) -> io::Result<SocketAddr> {
         if let Some(open) = self.0.as_ref().filter(|open| open.wanted == wanted) {
@@ -54,7 +55,7 @@ impl Port {
         socket.set_reuseaddr(true)?;
         socket.bind(wanted)?;
         let (bound, stop) = (socket.local_addr()?, CancellationToken::new());
-        let task = tokio::spawn(accept(socket.listen(BACKLOG)?, stop.clone(), receive));
+        let task = tokio::spawn(accept(socket.listen(BACKLOG)?, stop.clone(), is_proxy, receive));
         self.0 = Some(Open { wanted, bound, stop, task });
         Ok(bound)
     }
@@ -72,12 +73,15 @@ impl Port {
 pub async fn accept<F: Future<Output = io::Result<()>> + Send + 'static>(
     mut listener: TcpListener,
     stop: CancellationToken,
+    is_proxy: impl Fn(IpAddr) -> bool,
     receive: impl Fn(Visit) -> F + Clone + Send + 'static,
 ) {
-    let room = Room::new(MAX_CONNECTIONS, MAX_EACH);
+    let room = Room::new(MAX_CONNECTIONS);
     while let Some((stream, from)) = stop.run_until_cancelled(Listener::accept(&mut listener)).await {
         let ip = from.ip().to_canonical();
-        let Some(seat) = room.enter(ip).await else { continue };
+        // All clients of a proxy have its address.
+        let share = if is_proxy(ip) { MAX_CONNECTIONS } else { MAX_EACH };
+        let Some(seat) = room.enter(ip, share).await else { continue };
         // Without it pages are only slower.
         let _ = stream.set_nodelay(true);
         let (receive, stop, closed) = (receive.clone(), stop.clone(), stop.clone());

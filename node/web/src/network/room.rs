@@ -25,7 +25,6 @@ const MOST_EARNED: Duration = Duration::from_secs(30);
 /// Seats for connections.
 pub struct Room {
     most: usize,
-    most_each: usize,
     guests: Mutex<Vec<Weak<Guest>>>,
     /// Also counts those that were told to go and are not closed yet.
     open: Arc<Semaphore>,
@@ -44,25 +43,25 @@ pub struct Seat {
 }
 
 impl Room {
-    /// For so many connections in all, and from one address.
-    pub fn new(most: usize, most_each: usize) -> Self {
-        Self { most, most_each, guests: Mutex::default(), open: Arc::new(Semaphore::new(most)) }
+    /// For so many connections in all.
+    pub fn new(most: usize) -> Self {
+        Self { most, guests: Mutex::default(), open: Arc::new(Semaphore::new(most)) }
     }
 
-    /// A seat, unless all are earned and fairly shared.
-    pub async fn enter(&self, ip: IpAddr) -> Option<Seat> {
-        let guest = self.admit(household(ip))?;
+    /// A seat, unless all are earned and fairly shared. An address has `share` seats at most.
+    pub async fn enter(&self, ip: IpAddr, share: usize) -> Option<Seat> {
+        let guest = self.admit(household(ip), share)?;
         let open = guest.go.run_until_cancelled(Arc::clone(&self.open).acquire_owned()).await?.ok()?;
         Some(Seat { guest, _open: open })
     }
 
-    fn admit(&self, from: IpAddr) -> Option<Arc<Guest>> {
+    fn admit(&self, from: IpAddr, share: usize) -> Option<Arc<Guest>> {
         let mut guests = self.guests.lock();
         let mut seated: Vec<_> = guests.iter().filter_map(Weak::upgrade).collect();
         seated.sort_by_cached_key(|guest| guest.slow_from());
         let mut held = BTreeMap::from([(from, 0)]);
         seated.iter().for_each(|guest| *held.entry(guest.from).or_default() += 1);
-        let (now, has_its_share) = (Instant::now(), held[&from] >= self.most_each);
+        let (now, has_its_share) = (Instant::now(), held[&from] >= share);
         if has_its_share || seated.len() >= self.most {
             let slow = seated
                 .iter()
@@ -117,7 +116,7 @@ mod tests {
     use super::*;
 
     fn enter(room: &Room, address: u8) -> Option<Arc<Guest>> {
-        room.admit([192, 0, 2, address].into())
+        room.admit([192, 0, 2, address].into(), 2)
     }
 
     fn download(room: &Room, address: u8) -> Arc<Guest> {
@@ -128,7 +127,7 @@ mod tests {
 
     #[test]
     fn a_download_outlasts_a_crowd() {
-        let room = Room::new(4, 2);
+        let room = Room::new(4);
         let download = download(&room, 0);
         let crowd: Vec<_> = (0..200).map(|address| enter(&room, address).expect("a seat")).collect();
         assert!(!download.go.is_cancelled());
@@ -137,7 +136,7 @@ mod tests {
 
     #[test]
     fn earned_seats_are_shared_fairly() {
-        let room = Room::new(3, 2);
+        let room = Room::new(3);
         let seated = [download(&room, 1), download(&room, 2), download(&room, 2)];
         assert!(enter(&room, 1).is_none() && enter(&room, 2).is_none());
         assert!(enter(&room, 3).is_some());

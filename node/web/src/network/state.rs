@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::IpAddr;
 
 use safelight_commands::Reach;
+use safelight_engine::settings::web::Proxy;
 use safelight_net::Endpoint;
 use safelight_proto::id::NodeId;
 use serde::{Deserialize, Serialize};
@@ -16,8 +17,8 @@ use super::gateway::STUDIO;
 
 #[derive(Default)]
 pub struct State {
-    /// `web.name`, unless it is an IP address.
-    pub domain: Option<String>,
+    /// `web.name` unless it is an IP address, else a gateway's own IP address.
+    pub name: Option<String>,
     /// The certificate for it that browsers trust.
     pub public: Option<Certificate>,
     pub dashboard: Option<Dashboard>,
@@ -25,6 +26,7 @@ pub struct State {
     pub gateway: Option<Gateway>,
     /// Where this node uses one.
     pub behind: Option<Behind>,
+    pub proxy: Option<Proxy>,
     pub troubles: Vec<Trouble>,
 }
 
@@ -42,8 +44,10 @@ pub struct Dashboard {
 pub struct Gateway {
     /// The front door.
     pub front: Origin,
-    /// What leads to the port and not to the front door, for a studio without a name.
+    /// The host for a studio without a name. Unless it `relays`, that leads to the port and not to the front door.
     pub bare_host: Option<String>,
+    /// The front door decrypts for that studio, and passes the requests on.
+    pub relays: bool,
 }
 
 pub struct Behind {
@@ -63,6 +67,12 @@ pub struct Welcome {
     pub front: Origin,
     /// Where the front door sends clients.
     pub through: Origin,
+    /// The front door's certificate has expired, or none can be had.
+    #[serde(default)]
+    pub certificate_fails: bool,
+    /// Bytes that are free for deposits; nothing where it takes none.
+    #[serde(default)]
+    pub room: Option<u64>,
 }
 
 /// The beginning of a URL.
@@ -106,6 +116,14 @@ impl fmt::Display for Origin {
 }
 
 impl State {
+    pub fn welcome(&self) -> Option<&Welcome> {
+        self.behind.as_ref()?.welcome.as_ref()
+    }
+
+    pub fn certificate_trouble(&self) -> Option<&Trouble> {
+        self.troubles.iter().find(|trouble| trouble.is_of_certificate())
+    }
+
     /// The URL of `path` for other devices: by the gateway's front door where there is one.
     pub fn link(&self, path: &str) -> Option<(String, Reach)> {
         if let Some(Behind { welcome: Some(Welcome { front, .. }), label, .. }) = &self.behind {

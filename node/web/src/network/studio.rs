@@ -6,12 +6,16 @@ use safelight_library::journal::lineage;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::Request;
 use axum::response::Response;
+use futures::future::join_all;
+use safelight_commands::GatewayOffer;
 use safelight_common::blocking;
 use safelight_net::{OpenError, Passage};
 use safelight_proto::id::NodeId;
+use tokio::time::timeout;
 
 use super::error::Trouble;
 use super::messages::{Answer, Question, ask};
@@ -22,7 +26,9 @@ use super::{Network, pages};
 use crate::caller::{Caller, Via};
 
 /// Bytes between TLS and the passage, each way.
-const BUFFER: usize = 64 << 10;
+pub const BUFFER: usize = 64 << 10;
+/// How long a page waits to hear whether a member is a gateway.
+const OFFER_WAIT: Duration = Duration::from_secs(2);
 
 /// Tells the gateway that this studio is on. Gives its latest welcome, and how it went this time.
 pub async fn offer(
@@ -57,13 +63,27 @@ pub async fn offer(
             };
         }
     };
-    if known.as_ref() != Some(&welcome) {
-        let (store, kept) = (Arc::clone(&network.engine.store), (gateway.to_string(), welcome.clone()));
+    // The rest holds only while the gateway answers.
+    let lasting = Welcome { certificate_fails: false, room: None, ..welcome.clone() };
+    if known.as_ref() != Some(&lasting) {
+        let (store, kept) = (Arc::clone(&network.engine.store), (gateway.to_string(), lasting));
         if let Err(error) = blocking(move || store.keep_document(WELCOME, &kept)).await {
             tracing::debug!(%error, "the gateway's address is not remembered yet");
         }
     }
     (Some(welcome), Ok(()))
+}
+
+/// The connected members that are gateways. One that is slow to say so is left out.
+pub async fn find_gateways(network: &Network) -> Vec<GatewayOffer> {
+    let offer = async |node| {
+        let asked = timeout(OFFER_WAIT, ask(network, node, Question::Describe)).await;
+        let Ok(Ok((Answer::Welcome(welcome), _))) = asked else { return None };
+        let name = network.engine.core.ask(move |core| core.name_of(&node)).await.ok()?;
+        Some(GatewayOffer { node, name, is_secure: welcome.front.is_secure && !welcome.certificate_fails })
+    };
+    let members = network.engine.net.connected().into_iter().filter(|(_, way)| way.member);
+    join_all(members.map(|(node, _)| offer(node))).await.into_iter().flatten().collect()
 }
 
 /// Cuts off the clients that came through a gateway, and tells it. If it does not hear, it misses the offers.
@@ -91,8 +111,7 @@ async fn answer(network: &Arc<Network>, behind: &Behind, wire: Wire, ip: IpAddr)
 
 async fn page(network: Arc<Network>, request: Request, ip: IpAddr) -> Response {
     let state = network.state();
-    let welcome = state.behind.as_ref().and_then(|behind| behind.welcome.as_ref());
-    let own = welcome.map(|welcome| &welcome.through.host);
+    let own = state.welcome().map(|welcome| &welcome.through.host);
     if pages::asked(&request).is_none_or(|asked| Some(&asked.host) != own) {
         return pages::other_host();
     }

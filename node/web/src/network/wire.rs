@@ -2,6 +2,7 @@
 
 use std::io;
 use std::io::Cursor;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
@@ -43,6 +44,20 @@ pub struct Hello {
     pub name: Option<String>,
     /// It is an authority that checks whose name this is.
     pub is_challenge: bool,
+}
+
+impl Hello {
+    /// Whether the client asks for this name or IP address. A browser names no IP address; an authority names its
+    /// reverse form (RFC 8738).
+    pub fn is_for(&self, host: &str) -> bool {
+        match &self.name {
+            name if host.parse::<IpAddr>().is_err() => name.as_deref() == Some(host),
+            Some(name) => {
+                self.is_challenge && [".in-addr.arpa", ".ip6.arpa"].iter().any(|zone| name.ends_with(zone))
+            }
+            None => true,
+        }
+    }
 }
 
 /// A connection that fails when the other side takes nothing any more.

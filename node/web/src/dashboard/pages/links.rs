@@ -1,49 +1,65 @@
-//! Client links: the one that was just made, and all that work.
+//! Client links: the form for a new one, the one that was just made, and all that work.
 
 use axum::Router;
 use axum::routing::get;
 use maud::{Markup, html};
-use safelight_commands::Reach;
-use safelight_commands::links::{ClientLinkDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate};
-use safelight_common::units::{counted, moment};
+use percent_encoding::percent_decode_str;
+use safelight_commands::config::ConfigSet;
+use safelight_commands::links::{ClientLinkDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate, MAX_MESSAGE_CHARS};
+use safelight_commands::{GATEWAY_SEES, LeftDoc, Reach, WayDoc};
+use safelight_common::units::{bytes, counted, moment};
+use safelight_engine::settings::web::{GATEWAY, SENDER};
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{input, select};
-use crate::text::qr;
-use crate::widgets::{Tone, answer, files_and_bytes, heading, to_copy};
+use crate::forms::{checkbox, hidden, input, select};
+use crate::text::{qr, sentence};
+use crate::widgets::{Tone, answer, badge, bar, files_and_bytes, heading, to_copy};
 
+const HERE: &str = "/links";
 const DAY_SECONDS: u64 = 86_400;
 
 pub fn routes() -> Routes {
-    let end =
-        act(|fields| Ok(Task::new("Ending a link", "/links", LinkEnd { id: fields.required("link")? })));
+    let end = act(|fields| Ok(Task::new("Ending a link", HERE, LinkEnd { id: fields.required("link")? })));
     let update =
-        act(|fields| Ok(Task::new("Updating a link", "/links", LinkUpdate { id: fields.required("link")? })));
-    Router::new().route("/links", get(links)).route("/links/update", update).route("/links/end", end)
+        act(|fields| Ok(Task::new("Updating a link", HERE, LinkUpdate { id: fields.required("link")? })));
+    let gateway = act(|fields| {
+        let request = ConfigSet { key: GATEWAY.into(), value: fields.required("computer")? };
+        Ok(Task::new("Opening the way for clients", HERE, request))
+    });
+    Router::new()
+        .route(HERE, get(links))
+        .route("/links/update", update)
+        .route("/links/end", end)
+        .route("/links/gateway", gateway)
 }
 
 async fn links(page: Page) -> Shown {
     let links = page.ask(LinkList {}).await?.links;
+    page.app().web.find_gateways().await;
     let about = match links.is_empty() {
         true => "There is none. Open a shoot and choose “Send to client”.",
-        false => "They work while this computer is on.",
+        false => "Pass a link on once it is ready.",
     };
     let body = html! {
         (heading("Client links", about))
-        @for link in &links {
-            section.card.stack {
-                h2 { (link.shoot) }
-                small { (terms(link)) " " (counted(link.downloads, "download", "downloads")) " so far." }
-                @if link.outdated > 0 {
-                    div.row {
-                        p { (counted(link.outdated, "file has", "files have")) " a newer version than your client sees." }
-                        (page.button("Show the newer versions", "/links/update", &[("link", &link.id)]))
+        div #links .parts data-live {
+            (way_in(&page, links.iter().any(|link| link.way.reach != Reach::Anywhere)))
+            @for link in &links {
+                section.card.stack {
+                    div.row { h2 { (link.shoot) } (badge(state(&link.way))) }
+                    small { (terms(link)) " " (counted(link.downloads, "download", "downloads")) " so far." }
+                    (way(&link.way))
+                    @if link.outdated > 0 {
+                        div.row {
+                            p { (counted(link.outdated, "file has", "files have")) " a newer version than your client sees." }
+                            (page.button("Show the newer versions", "/links/update", &[("link", &link.id)]))
+                        }
                     }
+                    div.row { (to_copy(&link.way.url)) (page.button("End this link", "/links/end", &[("link", &link.id)])) }
                 }
-                div.row { (to_copy(&link.url)) (page.button("End this link", "/links/end", &[("link", &link.id)])) }
             }
         }
     };
@@ -58,13 +74,64 @@ fn terms(link: &ClientLinkDoc) -> Markup {
     }
 }
 
-/// The fields of a new link that do not depend on its files, and the button; read by [`making`].
-pub fn terms_fields(_: &Page) -> Markup {
-    let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
+fn state(way: &WayDoc) -> (Tone, &'static str) {
+    match way.reach {
+        _ if way.is_ready() => (Tone::Safe, "ready"),
+        Reach::Anywhere if way.problem.is_none() && way.caveat.is_none() => (Tone::Busy, "being tried"),
+        _ => (Tone::Risk, "not ready for your client"),
+    }
+}
+
+fn way(way: &WayDoc) -> Markup {
     html! {
+        @for told in way.told() { p { (sentence(&told)) } }
+        @if let Some(LeftDoc::Copying { bytes_done, bytes_total }) = way.left { (bar("Copied to the gateway", bytes_done, bytes_total)) }
+    }
+}
+
+/// A button for each computer that offers itself as a gateway; else the way to the settings, if that `is_needed`.
+pub fn way_in(page: &Page, is_needed: bool) -> Markup {
+    let offers = page.app().web.gateway_offers();
+    html! {
+        @for offer in &offers {
+            section.card.hint { (page.form("/links/gateway", html! {
+                p {
+                    strong { (offer.name) } " can pass your clients on to this computer. "
+                    @if offer.is_secure {
+                        "It can then see the photos of a link while it serves them, and nothing else of your library."
+                    } @else {
+                        "It has no certificate yet, so their browsers would show a warning."
+                    }
+                }
+                (hidden("computer", &offer.node.to_string()))
+                button.button.main { "Reach clients through " (offer.name) }
+            })) }
+        }
+        @if offers.is_empty() && is_needed {
+            section.card.stack.hint {
+                p { "To reach clients anywhere, your library needs a computer with a public address, such as a small cloud server." }
+                a.button href="/settings/access#clients" { "Reach clients anywhere" }
+            }
+        }
+    }
+}
+
+/// The fields of a new link that do not depend on its files, and the button; read by [`making`].
+pub fn terms_fields(page: &Page) -> Markup {
+    let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
+    let from = page.app().store.setting(SENDER).unwrap_or_default();
+    html! {
+        (input("Your studio's name", "from").value(from).optional().hint("It stands above the gallery, and is remembered."))
+        label.field { "Message" textarea name="message" rows="3" maxlength=(MAX_MESSAGE_CHARS) {} small { "Optional." } }
         (select("The link works for", "days", &times, "30"))
         (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
         (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
+        @if let Some(free) = page.app().web.gateway_room() {
+            (checkbox(html! {
+                "Keep it open while this computer is off"
+                small { "It is left at your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }
+            }, "leave", "yes", false))
+        }
         button.button.main { "Make the link" }
     }
 }
@@ -77,25 +144,26 @@ pub fn making(title: String, back: &str, shoot: &str, files: Vec<String>, fields
         password: fields.has("password").then(|| fields.secret("password")),
         expires_seconds: DAY_SECONDS.saturating_mul(fields.required("days")?),
         max_downloads: fields.optional("downloads")?,
+        from: Some(fields.exact("from").to_owned()),
+        message: fields.text("message").map(|message| message.replace("\r\n", "\n")),
+        cover: fields.text("cover").map(|name| percent_decode_str(&name).decode_utf8_lossy().into_owned()),
+        leave: fields.has("leave"),
     };
     Ok(Task::shown(title, back, request, made))
 }
 
-fn made(link: &ClientLinkDoc, _: &Page) -> Markup {
-    let only = match link.reach {
-        Reach::ThisComputer => Some("on this computer"),
-        Reach::ThisNetwork => Some("in this home or office"),
-        Reach::Anywhere => None,
-    };
+fn made(link: &ClientLinkDoc, page: &Page) -> Markup {
+    let (tone, words) = state(&link.way);
     html! {
-        (answer(Tone::Safe, "The link is", "ready", html! { (link.shoot) ": " (terms(link)) }))
-        @if let Some(only) = only {
-            section.card.stack.hint.narrow {
-                p { "It opens only " (only) ". Open the way for clients first, then copy it from Client links." }
-                a.button href="/settings/access#clients" { "Reach clients anywhere" }
+        (answer(tone, "The link is", words, html! { (link.shoot) ": " (terms(link)) }))
+        div.parts.narrow {
+            (way_in(page, link.way.reach != Reach::Anywhere))
+            section.card.stack {
+                (way(&link.way))
+                @if link.way.left.is_some() || !link.way.is_ready() { a href=(HERE) { "See how it stands now" } }
+                (qr(&link.way.url, "The link as a QR code"))
+                (to_copy(&link.way.url))
             }
         }
-        @if let Some(caveat) = &link.caveat { p.card.hint.narrow { (caveat) } }
-        section.card.stack.narrow { (qr(&link.url, "The link as a QR code")) (to_copy(&link.url)) }
     }
 }

@@ -57,6 +57,11 @@ impl Archive {
         Self { album, members, directory, bytes, tag }
     }
 
+    /// Where the bytes of each file begin.
+    pub fn offsets(&self) -> impl Iterator<Item = u64> {
+        self.members.iter().map(|member| member.data.start)
+    }
+
     fn file(&self, member: &Member) -> &AlbumFile {
         &self.album.files[member.file]
     }

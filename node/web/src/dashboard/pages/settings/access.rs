@@ -11,6 +11,7 @@ use super::setting;
 use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::pages::links::way_in;
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::{input, select};
@@ -28,6 +29,7 @@ pub fn routes() -> Routes {
 
 async fn access(page: Page) -> Shown {
     let (people, config) = (page.ask(PeopleList {}).await?.people, page.ask(ConfigGet { key: None }).await?);
+    page.app().web.find_gateways().await;
     let web = page.app().web.addresses();
     let roles = [
         ("", "Choose one"),
@@ -52,6 +54,7 @@ async fn access(page: Page) -> Shown {
             })) }
             div.card.stack { h2 { "Phones and other computers" } (devices(&page, &web)) }
         }
+        (way_in(&page, false))
         section.card { (beyond(&page, &config, &web)) }
     };
     page.show("People and devices", body)
@@ -83,13 +86,26 @@ fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
     let setting = |key, label| setting(page, config, "access", key, label);
     html! {
         (fold("clients", "Reach clients anywhere", html! {
-            p.soft { "A computer of yours with a public address, such as the cloud server, passes clients on to the studio as its gateway." }
-            @if let Some(address) = &web.gateway { p { "Links lead through " (address) "." } }
-            @if !page.is_vault() { (setting("web.gateway", "This studio's gateway")) }
-            (setting("gateway.listen", "On the gateway itself: where it listens"))
+            p.soft {
+                "A computer of yours with a public address passes clients on to the studio, as its gateway. A cloud server that "
+                "was set up with Safelight's cloud-init file offers itself on this page. For another one, open this page there."
+            }
+            @if let Some(address) = &web.gateway {
+                p { "Links lead through " (address) "." }
+                @if !page.is_vault() {
+                    (page.button("Stop using the gateway", "/settings", &[("subject", "access"), ("key", "web.gateway"), ("value", "none")]))
+                }
+            }
         }))
-        (fold("name", "A name that every browser trusts", html! {
-            (setting("web.name", "Domain name")) (setting("web.acme", "Get its certificate"))
+        (fold("gateway", "Make this computer a gateway", html! {
+            (setting("gateway.listen", "Where it listens"))
+            (setting("web.acme", "Get its certificate"))
+            (setting("gateway.room", "Room for deliveries left here"))
+        }))
+        (fold("name", "A domain or a reverse proxy", html! {
+            (setting("web.name", "Domain name"))
+            (setting("web.acme", "Get the domain's certificate"))
+            (setting("web.proxy", "Reverse proxy in front of this computer"))
         }))
     }
 }

@@ -1,0 +1,287 @@
+//! Keeps what a studio has left at its gateway in step with its links: copies, replaces and removes, and fetches the counts.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::TryStreamExt;
+use safelight_commands::{LeftDoc, WebServer, links};
+use safelight_common::{Failure, blocking};
+use safelight_library::journal::lineage;
+use safelight_library::store::with_store;
+use safelight_store::db::links::Link;
+
+use super::Delivery;
+use super::gallery::{Gallery, Index};
+use super::listing::Size;
+use crate::deposit::sealed::{CHUNK, SEALED_CHUNK, Seal, sealed_len};
+use crate::deposit::{BATCH_BYTES, Part, Reply, Request, Tally, Version};
+use crate::frame::Refusal;
+use crate::network::ask_gateway;
+
+/// Between two rounds.
+const PAUSE: Duration = Duration::from_secs(3);
+const LONGEST_PAUSE: Duration = Duration::from_secs(300);
+/// Longest time between two looks at a deposit while nothing changes here.
+const LOOK_PAUSE: Duration = Duration::from_secs(30);
+/// Plain bytes in one request.
+const BATCH_PLAIN: usize = BATCH_BYTES / SEALED_CHUNK * CHUNK;
+/// Room that is reserved for the pictures of one photo, unless its file is smaller.
+const PICTURES_GUESS: u64 = 600_000;
+
+/// Why a deposit gets no further now, as the end of a sentence.
+struct Obstacle(String);
+
+impl From<Failure> for Obstacle {
+    fn from(failure: Failure) -> Self {
+        Self(failure.message)
+    }
+}
+
+impl From<Refusal> for Obstacle {
+    fn from(Refusal(_, failure): Refusal) -> Self {
+        failure.into()
+    }
+}
+
+impl From<io::Error> for Obstacle {
+    fn from(error: io::Error) -> Self {
+        tracing::debug!(%error, "the gateway was not asked");
+        Self("the gateway does not answer".into())
+    }
+}
+
+/// Runs until it is dropped. Looking goes on beside copying, so that an ended link never waits for a long upload.
+pub async fn run(delivery: &Delivery) {
+    let look = async {
+        let mut last = None;
+        loop {
+            let app = &delivery.app;
+            let version = app.core.ask(|node| node.manifest().version()).await.ok();
+            let now = (app.store.changes(), version, app.names.version(), app.web.gateway_room());
+            if last.is_none_or(|(then, at): (_, Instant)| then != now || at.elapsed() > LOOK_PAUSE) {
+                last = delivery.look().await.is_ok().then(|| (now, Instant::now()));
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    };
+    let copy = async {
+        loop {
+            let links = links::working(&delivery.app).await.unwrap_or_default();
+            let begun = Instant::now();
+            let mut has_failed = false;
+            for link in links.iter().rev().filter(|link| link.leave && !link.is_left) {
+                if let Err(Obstacle(reason)) = delivery.copy(link).await {
+                    delivery.tell(link, LeftDoc::Waiting { reason });
+                    has_failed = true;
+                }
+            }
+            // What fails late must not keep the line and the processor busy all day.
+            let rest = if has_failed { (4 * begun.elapsed()).min(LONGEST_PAUSE) } else { Duration::ZERO };
+            tokio::time::sleep(PAUSE + rest).await;
+        }
+    };
+    tokio::join!(look, copy);
+}
+
+impl Delivery {
+    /// Removes the deposits of links that have ended, and checks those that are served.
+    async fn look(&self) -> Result<(), Obstacle> {
+        let has_gateway = self.network.state().welcome().is_some();
+        // First, so that a link which is made meanwhile is among those that work.
+        let listed = if has_gateway { Some(self.ask(Request::List, &[]).await?) } else { None };
+        let _handing_over = self.handing_over.lock().await;
+        let links = links::working(&self.app).await?;
+        self.network.left.lock().retain(|id, _| links.iter().any(|link| link.id == *id));
+        if let Some(Reply::Listed { deposits }) = listed {
+            let own: BTreeSet<String> =
+                lineage(&self.app.store, self.app.me).iter().map(ToString::to_string).collect();
+            for (id, _) in deposits
+                .into_iter()
+                .filter(|(id, studio)| own.contains(studio) && links.iter().all(|link| link.id != *id))
+            {
+                self.ask(Request::Remove { id }, &[]).await?;
+            }
+        }
+        for link in links.iter().filter(|link| link.is_left) {
+            let is_whole = match self.galleries.of(&self.app, link).await {
+                _ if !has_gateway => false,
+                Ok(Some(gallery)) => {
+                    matches!(self.begin(link, &gallery).await?, Reply::Held { is_whole: true, .. })
+                }
+                Ok(None) => self.ask(Request::Remove { id: link.id.clone() }, &[]).await.map(|_| false)?,
+                // The gateway goes on serving while the shoot cannot be listed here.
+                Err(_) => true,
+            };
+            if !is_whole {
+                self.change(link, |link| link.is_left = false).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Announces the link's present version, and takes over the gateway's count.
+    async fn begin(&self, link: &Link, gallery: &Gallery) -> Result<Reply, Obstacle> {
+        let listing = &gallery.listing;
+        let pictures: u64 =
+            listing.photos.iter().map(|photo| listing.files[photo[0]].bytes.min(PICTURES_GUESS)).sum();
+        let bytes = sealed_len(listing.zip_bytes + pictures);
+        let reply = self
+            .ask(Request::Begin { version: version(link, gallery), bytes, expires_ms: link.expires_ms }, &[])
+            .await?;
+        if let Reply::Held { tally, .. } | Reply::NoRoom { tally } = &reply
+            && tally.downloads > link.downloads
+        {
+            let tally = tally.clone();
+            self.change(link, move |link| tally.clone().put_into(link)).await?;
+        }
+        Ok(reply)
+    }
+
+    async fn copy(&self, link: &Link) -> Result<(), Obstacle> {
+        if self.network.gateway_room().is_none() {
+            return Err(Obstacle("the gateway does not answer, or keeps no deliveries".into()));
+        }
+        let gallery =
+            self.galleries.of(&self.app, link).await?.ok_or(Obstacle("none of its files is left".into()))?;
+        let Reply::Held { zip_bytes, is_whole, .. } = self.begin(link, &gallery).await? else {
+            return Err(no_room());
+        };
+        if is_whole {
+            return self.change(link, |link| link.is_left = true).await;
+        }
+        let version = version(link, &gallery);
+        let seal = Arc::new(Seal::new(&link.secret, version.clone()));
+        let writer = |part, chunk| Writer {
+            delivery: self,
+            seal: Arc::clone(&seal),
+            version: version.clone(),
+            part,
+            chunk,
+            plain: Vec::new(),
+        };
+        // A power cut may have torn the last batch, so it is sent again.
+        let held = zip_bytes.min(sealed_len(gallery.listing.zip_bytes)).saturating_sub(BATCH_BYTES as u64);
+        self.copy_zip(link, &gallery, writer(Part::Zip, held / SEALED_CHUNK as u64)).await?;
+        let index = self.copy_pictures(link, &gallery, writer(Part::Pictures, 0)).await?;
+        let mut indexing = writer(Part::Index, 0);
+        indexing.write(&serde_json::to_vec(&index).expect("an index is plain JSON")).await?;
+        indexing.finish().await?;
+        // Counting ends here before it begins there.
+        let _handing_over = self.handing_over.lock().await;
+        self.change(link, |link| link.is_left = true).await?;
+        let now = links::find(&self.app, &link.id).await?.ok_or(Obstacle("the link has ended".into()))?;
+        self.ask(Request::Finish { version, tally: Tally::of(&now) }, &[]).await.map(drop)
+    }
+
+    async fn copy_zip(&self, link: &Link, gallery: &Gallery, mut writer: Writer<'_>) -> Result<(), Obstacle> {
+        let (mut bytes_done, bytes_total) = (writer.chunk * CHUNK as u64, gallery.listing.zip_bytes);
+        let mut chunks = gallery.zip(&self.app, bytes_done..bytes_total).await?;
+        while let Some(chunk) = chunks.try_next().await? {
+            self.tell(link, LeftDoc::Copying { bytes_done, bytes_total });
+            writer.write(&chunk).await?;
+            bytes_done += chunk.len() as u64;
+        }
+        writer.finish().await
+    }
+
+    /// Returns the index, which says where each picture lies.
+    async fn copy_pictures(
+        &self,
+        link: &Link,
+        gallery: &Gallery,
+        mut writer: Writer<'_>,
+    ) -> Result<Index, Obstacle> {
+        let (mut listing, mut end) = (gallery.listing.clone(), 0);
+        for at in gallery.listing.photos.iter().map(|photo| photo[0]) {
+            for size in [Size::Small, Size::Large] {
+                let jpeg = gallery.picture(&self.app, at, size).await?.unwrap_or_default();
+                listing.files[at].pictures[size as usize] = end..end + jpeg.len() as u64;
+                end += jpeg.len() as u64;
+                writer.write(&jpeg).await?;
+            }
+        }
+        writer.finish().await?;
+        // The gateway learns nothing of the shoot that the client does not.
+        let link =
+            Link { shoot: link.title.clone(), measured_at: String::new(), cover: None, ..link.clone() };
+        Ok(Index { link, listing })
+    }
+
+    async fn ask(&self, request: Request, sealed: &[u8]) -> Result<Reply, Obstacle> {
+        match ask_gateway(&self.network, request, sealed).await? {
+            Reply::Failed => Err(Obstacle("the gateway could not store it".into())),
+            reply => Ok(reply),
+        }
+    }
+
+    async fn change(&self, link: &Link, change: impl Fn(&mut Link) + Send + 'static) -> Result<(), Obstacle> {
+        let id = link.id.clone();
+        let always = move |link: &mut Link| {
+            change(link);
+            true
+        };
+        Ok(with_store(&self.app, move |store| store.change_link(&id, always)).await.map(drop)?)
+    }
+
+    fn tell(&self, link: &Link, state: LeftDoc) {
+        self.network.left.lock().insert(link.id.clone(), state);
+    }
+}
+
+/// The tag tells nothing of the files to whoever lacks the link's key.
+fn version(link: &Link, gallery: &Gallery) -> Version {
+    Version {
+        id: link.id.clone(),
+        tag: blake3::keyed_hash(&link.key, &gallery.listing.zip_tag).to_hex()[..32].to_owned(),
+    }
+}
+
+fn no_room() -> Obstacle {
+    Obstacle("the gateway has no room for it".into())
+}
+
+/// Seals one part, and sends it in batches.
+struct Writer<'a> {
+    delivery: &'a Delivery,
+    seal: Arc<Seal>,
+    version: Version,
+    part: Part,
+    /// The number of the chunk with which `plain` begins.
+    chunk: u64,
+    plain: Vec<u8>,
+}
+
+impl Writer<'_> {
+    async fn write(&mut self, bytes: &[u8]) -> Result<(), Obstacle> {
+        self.plain.extend_from_slice(bytes);
+        while self.plain.len() >= BATCH_PLAIN {
+            let rest = self.plain.split_off(BATCH_PLAIN);
+            let batch = std::mem::replace(&mut self.plain, rest);
+            self.send(batch).await?;
+        }
+        Ok(())
+    }
+
+    async fn finish(mut self) -> Result<(), Obstacle> {
+        let rest = std::mem::take(&mut self.plain);
+        self.send(rest).await
+    }
+
+    async fn send(&mut self, plain: Vec<u8>) -> Result<(), Obstacle> {
+        let (seal, part, first) = (Arc::clone(&self.seal), self.part, self.chunk);
+        self.chunk += (plain.len() / CHUNK) as u64;
+        let sealed = blocking(move || seal.seal(part, first, &plain)).await;
+        let request = Request::Put {
+            version: self.version.clone(),
+            part,
+            at: first * SEALED_CHUNK as u64,
+            bytes: sealed.len(),
+        };
+        match self.delivery.ask(request, &sealed).await? {
+            Reply::Done => Ok(()),
+            _ => Err(no_room()),
+        }
+    }
+}
