@@ -1,4 +1,4 @@
-//! `find`: files anywhere in the library, by name, date, camera, kind, shoot and place on earth.
+//! `find`: files anywhere in the library, by name, keyword, stars, date, camera, kind, shoot and place on earth.
 
 use std::sync::Arc;
 
@@ -6,6 +6,7 @@ use memchr::memmem::Finder;
 use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::rights::RightsError;
 use safelight_library::browse::index::{self, Index, Row};
+use safelight_library::browse::search::WrittenDate;
 use safelight_library::listing::date::{Period, clock, format_clock};
 use safelight_library::listing::kind::Kind;
 use safelight_library::shoots::{list_shoots, title};
@@ -26,7 +27,8 @@ const EARTH_RADIUS_METRES: f64 = 6_371_000.0;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Find {
-    /// Each stands in the file's path or in the name of its shoot, in any spelling.
+    /// Each stands in the file's path, label or keywords or in the name of its shoot, in any spelling. Some may instead be
+    /// the date that it was taken on, such as "15 June 2024".
     pub words: Vec<String>,
     /// When it was taken.
     pub date: Option<Period>,
@@ -38,6 +40,10 @@ pub struct Find {
     pub shoot: Option<String>,
     /// Where it was taken.
     pub near: Option<Circle>,
+    /// At least so many stars.
+    pub stars: u8,
+    /// Of the files of one photo, only the first that fits counts.
+    pub per_photo: bool,
     /// So many are listed, and all are counted.
     pub limit: Option<u32>,
 }
@@ -64,7 +70,7 @@ pub struct FindDoc {
     pub not_searched: Vec<String>,
 }
 
-/// One file that fits. A sidecar has the date, camera and position of its photo.
+/// One file that fits. A sidecar has the date, camera, position, stars, label and keywords of its photo.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FoundDoc {
     /// Its shoot.
@@ -83,6 +89,18 @@ pub struct FoundDoc {
     pub camera: Option<String>,
     /// Latitude and longitude, in degrees.
     pub position: Option<[f64; 2]>,
+    /// Its rating, 0 to 5.
+    #[serde(default)]
+    pub stars: u8,
+    /// Its colour label.
+    #[serde(default)]
+    pub label: Option<String>,
+    /// Its keywords.
+    #[serde(default)]
+    pub keywords: Vec<String>,
+    /// Its photo has a thumbnail.
+    #[serde(default)]
+    pub thumbnail: bool,
 }
 
 impl Action for Find {
@@ -123,24 +141,39 @@ impl Word {
 impl Find {
     fn search(&self, words: &[Word], shoot: &str, index: &Index<'_>, found: &mut FindDoc) {
         let spelled = spellings(shoot).join("\0");
-        let words: Vec<&Word> = words.iter().filter(|word| !word.is_in(spelled.as_bytes())).collect();
-        let names = if words.is_empty() { Vec::new() } else { index.names.to_ascii_lowercase() };
-        if !words.iter().all(|word| word.is_in(&names)) {
+        let (date, of_date) = WrittenDate::among(&self.words).unzip();
+        let open = words.iter().enumerate().filter(|(_, word)| !word.is_in(spelled.as_bytes()));
+        let (dated, words): (Vec<_>, Vec<_>) =
+            open.partition(|(at, _)| of_date.as_ref().is_some_and(|taken| taken.contains(at)));
+        let all_in = |words: &[(usize, &Word)], text: &[u8]| words.iter().all(|(_, word)| word.is_in(text));
+        let names =
+            if words.is_empty() && dated.is_empty() { Vec::new() } else { index.names.to_ascii_lowercase() };
+        if !all_in(&words, &names) {
             return;
         }
         let cameras = &index.summary.cameras;
         let fitting = |part: &String| cameras.iter().map(|camera| contains_loosely(camera, part)).collect();
         let meant: Option<Vec<bool>> = self.camera.as_ref().map(fitting);
         let fits = |row: &Row| {
+            let own = names.get(row.names.clone()).unwrap_or_default();
             self.date.as_ref().is_none_or(|period| period.millis.contains(&row.taken_ms))
                 && meant.as_ref().is_none_or(|meant| meant.get(usize::from(row.camera)) == Some(&true))
                 && (self.kinds.is_empty() || self.kinds.contains(&row.kind))
                 && self.near.as_ref().is_none_or(|circle| row.position.is_some_and(|at| circle.has(at)))
-                && words.iter().all(|word| word.is_in(&names[row.names.clone()]))
+                && row.stars >= self.stars
+                && all_in(&words, own)
+                && (all_in(&dated, own) || date.as_ref().is_some_and(|date| date.has(clock(row.taken_ms))))
         };
-        for row in index.rows().filter(fits) {
+        let mut is_photo_found = false;
+        for row in index.rows() {
+            is_photo_found &= !row.is_first;
+            if (self.per_photo && is_photo_found) || !fits(&row) {
+                continue;
+            }
+            is_photo_found = true;
             found.total += 1;
             if found.total <= self.limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT).into() {
+                let marks = index.marks(&row);
                 found.files.push(FoundDoc {
                     shoot: shoot.to_owned(),
                     path: index.path(&row),
@@ -150,6 +183,10 @@ impl Find {
                     guessed: row.is_guessed,
                     camera: cameras.get(usize::from(row.camera)).filter(|name| !name.is_empty()).cloned(),
                     position: row.position.map(Position::degrees),
+                    stars: marks.stars,
+                    label: Some(marks.label).filter(|label| !label.is_empty()),
+                    keywords: marks.keywords,
+                    thumbnail: row.has_thumbnail,
                 });
             }
         }

@@ -21,7 +21,7 @@ use crate::app::App;
 use crate::files::listing_of;
 
 /// No camera puts a longer JPEG into a RAW.
-pub const MAX_EMBEDDED_BYTES: u64 = 64 << 20;
+const MAX_EMBEDDED_BYTES: u64 = 64 << 20;
 
 /// Writes a JPEG for each photo of a shoot that has a thumbnail: `IMG_1.CR3.jpg`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,13 +1,14 @@
 //! The child process: limits itself, then examines one file after another.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use safelight_platform::fs::file::open_without_waiting;
 use safelight_platform::process;
 
-use crate::span::Span;
+use crate::span::{Memory, Span};
+use crate::wire::Request;
 use crate::{Want, formats, thumbnail, wire};
 
 /// Room for the program itself and for pictures that are decoded in one piece, at up to 6 bytes a pixel.
@@ -25,9 +26,33 @@ pub fn serve() -> io::Result<()> {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(()),
             request => request?,
         };
-        let (path, want) = wire::decode_request(&request).ok_or(io::ErrorKind::InvalidData)?;
-        answer(path, want, &mut answers)?;
+        match wire::decode_request(&request).ok_or(io::ErrorKind::InvalidData)? {
+            Request::Examine(path, want) => answer(path, want, &mut answers)?,
+            Request::Preview { file_bytes, orientation } => {
+                answer_preview(&receive(&mut requests, file_bytes)?, orientation, &mut answers)?;
+            }
+            Request::Marks { file_bytes } => {
+                let file = receive(&mut requests, file_bytes)?;
+                let facts = formats::read(Span::new(&Memory(&file), file_bytes)).facts();
+                wire::write_frame(&mut answers, &wire::encode_facts(facts))?;
+            }
+        }
     }
+}
+
+fn receive(requests: &mut impl Read, file_bytes: u64) -> io::Result<Vec<u8>> {
+    let mut file = vec![0; file_bytes as usize];
+    requests.read_exact(&mut file)?;
+    Ok(file)
+}
+
+fn answer_preview(file: &[u8], orientation: Option<u8>, answers: &mut impl Write) -> io::Result<()> {
+    let source = Memory(file);
+    let mut found = formats::read(Span::new(&source, file.len() as u64));
+    found.orientation = orientation.or(found.orientation);
+    let jpeg = thumbnail::make(&found, thumbnail::PREVIEW).unwrap_or_default();
+    jpeg.chunks(wire::FRAME_BYTES_MAX).try_for_each(|frame| wire::write_frame(answers, frame))?;
+    wire::write_frame(answers, &[])
 }
 
 fn answer(path: &Path, want: Want, answers: &mut impl Write) -> io::Result<()> {
@@ -35,7 +60,8 @@ fn answer(path: &Path, want: Want, answers: &mut impl Write) -> io::Result<()> {
     let found =
         file.as_ref().map(|(file, length)| formats::read(Span::new(file, *length))).unwrap_or_default();
     wire::write_frame(answers, &wire::encode_facts(found.facts()))?;
-    let thumbnail = if want == Want::FactsAndThumbnail { thumbnail::make(&found) } else { None };
+    let thumbnail =
+        if want == Want::FactsAndThumbnail { thumbnail::make(&found, thumbnail::THUMBNAIL) } else { None };
     wire::write_frame(answers, &thumbnail.unwrap_or_default())
 }
 

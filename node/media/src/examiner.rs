@@ -1,6 +1,7 @@
 //! The parent's side: keeps a child, and replaces it when it fails.
 
 use std::ffi::OsString;
+use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
@@ -9,11 +10,14 @@ use std::time::{Duration, Instant};
 
 use safelight_platform::process;
 
-use crate::{Examined, Want, wire};
+use crate::{Examined, Marks, PREVIEW_SOURCE_BYTES_MAX, Want, thumbnail, wire};
 
 /// With `EXIT_WAIT`, less than the 8 s that `finish` promises.
 const ANSWER_WAIT: Duration = Duration::from_millis(7500);
 const EXIT_WAIT: Duration = Duration::from_millis(400);
+/// A HEIC of 48 megapixels takes a slow computer many seconds.
+const PREVIEW_WAIT: Duration = Duration::from_secs(30);
+const FULL_PIPE_PAUSE: Duration = Duration::from_micros(100);
 
 /// Examines files in a child process, one at a time.
 pub struct Examiner {
@@ -66,6 +70,50 @@ impl Examiner {
         Examined { thumbnail, ..facts.unwrap_or_default() }
     }
 
+    /// Reads the marks of a file that is in memory. Discards a `begin` that was not finished.
+    pub fn marks(&mut self, file: &[u8]) -> Option<Marks> {
+        if self.pending.take().is_some() || self.worker.as_mut().is_none_or(Worker::has_exited) {
+            self.stop();
+            self.worker = Worker::start(&self.program, &self.args);
+        }
+        let (worker, file_bytes) = (self.worker.as_mut()?, file.len() as u64);
+        let sent = worker.send(&wire::encode_marks_request(file_bytes)).and_then(|()| worker.feed(file));
+        let frame = sent.and_then(|()| worker.receive(Instant::now() + ANSWER_WAIT));
+        if frame.is_none() {
+            self.stop();
+        }
+        wire::decode_facts(&frame?, file_bytes)?.marks
+    }
+
+    /// Makes an upright JPEG of at most 2048 pixels a side from a file that comes in `chunks`, so that none of it
+    /// touches a disk. `orientation` overrides the file's own. The child is a new one, and ends with the call.
+    pub fn preview(
+        mut self,
+        file_bytes: u64,
+        orientation: Option<u8>,
+        chunks: impl Iterator<Item = impl AsRef<[u8]>>,
+    ) -> Option<Vec<u8>> {
+        if file_bytes > PREVIEW_SOURCE_BYTES_MAX {
+            return None;
+        }
+        self.stop();
+        let worker = self.worker.insert(Worker::start(&self.program, &self.args)?);
+        worker.send(&wire::encode_preview_request(file_bytes, orientation))?;
+        let mut fed_bytes = 0;
+        for chunk in chunks {
+            worker.feed(chunk.as_ref())?;
+            fed_bytes += chunk.as_ref().len() as u64;
+        }
+        let (deadline, mut jpeg) = (Instant::now() + PREVIEW_WAIT, Vec::new());
+        while fed_bytes == file_bytes && jpeg.len() <= thumbnail::PREVIEW.bytes_max {
+            match worker.receive(deadline)? {
+                frame if frame.is_empty() => return wire::decode_thumbnail(jpeg),
+                frame => jpeg.extend(frame),
+            }
+        }
+        None
+    }
+
     fn stop(&mut self) {
         if let Some(worker) = self.worker.take() {
             worker.kill();
@@ -116,6 +164,19 @@ impl Worker {
 
     fn send(&mut self, request: &[u8]) -> Option<()> {
         wire::write_frame(self.child.stdin.as_mut()?, request).ok()
+    }
+
+    /// Writes more than the pipe holds. The pipe does not block, so a full one is polled.
+    fn feed(&mut self, mut bytes: &[u8]) -> Option<()> {
+        let (pipe, deadline) = (self.child.stdin.as_mut()?, Instant::now() + ANSWER_WAIT);
+        while !bytes.is_empty() && Instant::now() < deadline {
+            match pipe.write(bytes).map_err(|error| error.kind()) {
+                Ok(written) => bytes = &bytes[written..],
+                Err(ErrorKind::WouldBlock | ErrorKind::Interrupted) => thread::sleep(FULL_PIPE_PAUSE),
+                Err(_) => return None,
+            }
+        }
+        bytes.is_empty().then_some(())
     }
 
     fn receive(&self, deadline: Instant) -> Option<Vec<u8>> {

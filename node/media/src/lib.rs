@@ -18,6 +18,10 @@ pub use examiner::Examiner;
 
 /// Maximum size of an encoded thumbnail.
 pub const THUMBNAIL_BYTES_MAX: usize = 64 * 1024;
+/// Longer side of a thumbnail.
+pub const THUMBNAIL_PIXELS: u32 = 320;
+/// Largest file that a preview is made of. The child holds it in memory.
+pub const PREVIEW_SOURCE_BYTES_MAX: u64 = 320 << 20;
 
 /// Metadata extracted from a file. Strings are trimmed, have no control characters and take at most 128 bytes.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -38,6 +42,17 @@ pub struct Examined {
     pub embedded: Option<(u64, u64)>,
     /// An upright JPEG whose longer side has 320 pixels, or fewer if the source is smaller.
     pub thumbnail: Option<Vec<u8>>,
+    /// Present for every XMP sidecar, and for a photo or film whose own XMP has any.
+    pub marks: Option<Marks>,
+}
+
+/// Rating, colour label and keywords, from XMP.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Marks {
+    /// 0 to 5. A rejected photo has 0.
+    pub stars: u8,
+    pub label: Option<String>,
+    pub keywords: Vec<String>,
 }
 
 /// Capture time of a photo.
@@ -61,4 +76,9 @@ pub enum Want {
 /// Checks the magic bytes for a supported format. Pass the first 512 bytes or more.
 pub fn is_media(first_bytes: &[u8]) -> bool {
     formats::reader_for(first_bytes).is_some()
+}
+
+/// Checks whether a file begins like an XMP sidecar, of which only the [`Marks`] are read.
+pub fn is_sidecar(first_bytes: &[u8]) -> bool {
+    formats::xmp::is_sidecar(first_bytes)
 }

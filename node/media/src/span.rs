@@ -9,7 +9,7 @@ use safelight_platform::fs::file::PositionedIo;
 const READ_BYTES_MAX: u64 = 64 << 20;
 const BUFFER_BYTES: usize = 128 << 10;
 
-/// A file, or bytes in a test.
+/// A file, or bytes in memory.
 pub trait Source {
     fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()>;
 }
@@ -17,6 +17,16 @@ pub trait Source {
 impl Source for File {
     fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()> {
         self.read_exact_at(buffer, offset).ok()
+    }
+}
+
+pub struct Memory<'a>(pub &'a [u8]);
+
+impl Source for Memory<'_> {
+    fn fill(&self, buffer: &mut [u8], offset: u64) -> Option<()> {
+        let rest = self.0.get(usize::try_from(offset).ok()?..)?;
+        buffer.copy_from_slice(rest.get(..buffer.len())?);
+        Some(())
     }
 }
 

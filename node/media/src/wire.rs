@@ -2,6 +2,9 @@
 //!
 //! A request is one frame. It is answered by a frame of facts and then by a frame with the thumbnail, which may
 //! be empty. So the facts have arrived before a decoder can crash.
+//!
+//! A request for a preview is followed by the bytes of the file. It is answered by a JPEG in frames, and an empty frame.
+//! One for marks is followed by bytes too, and is answered by a frame of facts.
 
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -11,9 +14,19 @@ use safelight_platform::path::from_bytes;
 
 use crate::date::{LOCAL_MS_RANGE, OFFSET_MINUTES_MAX};
 use crate::formats::findings::{PREVIEW_BYTES_MAX, tidy};
-use crate::{Examined, THUMBNAIL_BYTES_MAX, Taken, Want};
+use crate::formats::xmp::KEYWORDS_MAX;
+use crate::{Examined, Marks, THUMBNAIL_BYTES_MAX, Taken, Want};
 
-const FRAME_BYTES_MAX: usize = THUMBNAIL_BYTES_MAX;
+pub const FRAME_BYTES_MAX: usize = THUMBNAIL_BYTES_MAX;
+/// First bytes of the requests that bring the file with them.
+const PREVIEW: u8 = 2;
+const MARKS: u8 = 3;
+
+pub enum Request<'a> {
+    Examine(&'a Path, Want),
+    Preview { file_bytes: u64, orientation: Option<u8> },
+    Marks { file_bytes: u64 },
+}
 
 pub fn write_frame(to: &mut impl Write, frame: &[u8]) -> io::Result<()> {
     to.write_all(&[&(frame.len() as u32).to_be_bytes(), frame].concat())?;
@@ -36,9 +49,25 @@ pub fn encode_request(path: &Path, want: Want) -> Vec<u8> {
     [&[u8::from(want == Want::FactsAndThumbnail)], path.as_os_str().as_encoded_bytes()].concat()
 }
 
-pub fn decode_request(frame: &[u8]) -> Option<(&Path, Want)> {
-    let (want, path) = frame.split_first()?;
-    Some((Path::new(from_bytes(path)), if *want == 0 { Want::Facts } else { Want::FactsAndThumbnail }))
+pub fn encode_preview_request(file_bytes: u64, orientation: Option<u8>) -> Vec<u8> {
+    [&[PREVIEW, orientation.unwrap_or(0)][..], &file_bytes.to_be_bytes()].concat()
+}
+
+pub fn encode_marks_request(file_bytes: u64) -> Vec<u8> {
+    [&[MARKS][..], &file_bytes.to_be_bytes()].concat()
+}
+
+pub fn decode_request(frame: &[u8]) -> Option<Request<'_>> {
+    Some(match frame {
+        [PREVIEW, orientation, length @ ..] => Request::Preview {
+            file_bytes: u64::from_be_bytes(length.try_into().ok()?),
+            orientation: Some(*orientation).filter(|known| *known > 0),
+        },
+        [MARKS, length @ ..] => Request::Marks { file_bytes: u64::from_be_bytes(length.try_into().ok()?) },
+        [0, path @ ..] => Request::Examine(Path::new(from_bytes(path)), Want::Facts),
+        [_, path @ ..] => Request::Examine(Path::new(from_bytes(path)), Want::FactsAndThumbnail),
+        [] => return None,
+    })
 }
 
 /// Zero or empty means unknown, except where a field is optional.
@@ -72,12 +101,21 @@ struct Facts {
     embedded_offset: u64,
     #[prost(uint64)]
     embedded_length: u64,
+    /// Present if the file has marks.
+    #[prost(uint32, optional)]
+    stars: Option<u32>,
+    #[prost(string)]
+    label: String,
+    #[prost(string, repeated)]
+    keywords: Vec<String>,
 }
 
 pub fn encode_facts(facts: Examined) -> Vec<u8> {
     let (width, height) = facts.pixels.unwrap_or_default();
     let (latitude, longitude) = facts.position.unwrap_or_default();
     let (embedded_offset, embedded_length) = facts.embedded.unwrap_or_default();
+    let stars = facts.marks.as_ref().map(|marks| marks.stars.into());
+    let Marks { label, keywords, .. } = facts.marks.unwrap_or_default();
     let facts = Facts {
         local_ms: facts.taken.map(|taken| taken.local_ms),
         offset_minutes: facts.taken.and_then(|taken| taken.offset_minutes).map(i32::from),
@@ -93,6 +131,9 @@ pub fn encode_facts(facts: Examined) -> Vec<u8> {
         longitude,
         embedded_offset,
         embedded_length,
+        stars,
+        label: label.unwrap_or_default(),
+        keywords,
     };
     facts.encode_to_vec()
 }
@@ -120,6 +161,11 @@ pub fn decode_facts(frame: &[u8], file_bytes: u64) -> Option<Examined> {
         position: is_place.then_some(position),
         embedded: is_inside.then_some((facts.embedded_offset, facts.embedded_length)),
         thumbnail: None,
+        marks: facts.stars.map(|stars| Marks {
+            stars: stars.min(5) as u8,
+            label: tidy(&facts.label),
+            keywords: facts.keywords.iter().filter_map(|keyword| tidy(keyword)).take(KEYWORDS_MAX).collect(),
+        }),
     })
 }
 

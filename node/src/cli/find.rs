@@ -21,7 +21,7 @@ use super::table::table;
                         safelight find --near 48.8584,2.2945 --within 500m"
 )]
 pub struct FindArgs {
-    /// Parts of the name of the file or its shoot; case and accents do not matter
+    /// Parts of the name of the file or its shoot, keywords, a label, or a date such as 15 June 2024
     #[arg(value_name = "WORD")]
     words: Vec<String>,
     /// Taken in this year, month or day, or FROM..TO
@@ -30,6 +30,9 @@ pub struct FindArgs {
     /// A part of the camera's name
     #[arg(long)]
     camera: Option<String>,
+    /// With at least so many stars
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=5))]
+    stars: Option<u8>,
     /// Of this kind; several with commas
     #[arg(long, value_enum, value_delimiter = ',')]
     kind: Vec<Kind>,
@@ -63,9 +66,10 @@ fn metres(text: &str) -> Result<u32, String> {
 }
 
 pub fn find(args: FindArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    let FindArgs { words, date, camera, kind, shoot, near, within, limit } = args;
+    let FindArgs { words, date, camera, stars, kind, shoot, near, within, limit } = args;
     let near = near.map(|at| Circle { latitude_e7: at.latitude, longitude_e7: at.longitude, metres: within });
-    global.ask(Find { words, date, camera, kinds: kind, shoot, near, limit: Some(limit) }, page)
+    let (stars, limit) = (stars.unwrap_or(0), Some(limit));
+    global.ask(Find { words, date, camera, kinds: kind, shoot, near, stars, per_photo: false, limit }, page)
 }
 
 fn page(found: &FindDoc) -> String {

@@ -1,4 +1,4 @@
-//! Files of a shoot as answers: downloads that can be resumed, thumbnails, larger pictures.
+//! Files of a shoot as answers: downloads that can be resumed, thumbnails, larger pictures, films.
 
 use std::ffi::OsStr;
 use std::ops::Range;
@@ -17,15 +17,16 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use headers::{HeaderMapExt, LastModified};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use safelight_commands::App;
-use safelight_commands::previews::MAX_EMBEDDED_BYTES;
 use safelight_common::Failure;
 use safelight_core::shown::is_unseen;
+use safelight_library::browse::preview;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::destination::names::tame_name;
 use safelight_proto::id::Hash;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::error::WebError;
 use crate::frame::Refusal;
 
 /// A browser keeps pictures while somebody looks through them.
@@ -156,46 +157,65 @@ pub fn attachment(name: &str) -> HeaderValue {
     HeaderValue::try_from(value).expect("it is visible ASCII")
 }
 
+/// A film for a `<video>`, or the part of it that is asked for. No other file is served inline.
+pub async fn film(app: &Arc<App>, file: &AlbumFile, headers: &HeaderMap) -> Result<Response, Refusal> {
+    let media_type = film_type(&file.name).ok_or(WebError::NoSuchPage)?;
+    let mut answer = download(app, file, headers).await?;
+    if answer.status().is_success() {
+        answer.headers_mut().remove(CONTENT_DISPOSITION);
+        answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    }
+    Ok(answer)
+}
+
+/// The media type of a film that browsers may play. Whether one does depends on the codec.
+pub fn film_type(name: &str) -> Option<&'static str> {
+    match name.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
+        // Chromium plays a MOV, but declines the type `video/quicktime`.
+        "mp4" | "m4v" | "mov" => Some("video/mp4"),
+        "webm" => Some("video/webm"),
+        _ => None,
+    }
+}
+
 /// The file's own small picture.
 pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
-    match album.thumbnail(&app.library, file).await.map_err(unavailable)? {
+    picture(album.thumbnail(&app.library, file).await)
+}
+
+/// The screen-sized picture of a file. The thumbnail stands in while the file's pieces are out of reach.
+pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
+    match preview_jpeg(app, album, file).await {
+        Err(_) if file.has_thumbnail() => {
+            Ok(([(CACHE_CONTROL, "no-store")], thumbnail(app, album, file).await?).into_response())
+        }
+        made => picture(made),
+    }
+}
+
+/// Whether a picture larger than the thumbnail can be had.
+pub fn has_preview(file: &AlbumFile) -> bool {
+    preview::has_preview(file)
+}
+
+/// The screen-sized JPEG of a file, else its thumbnail. It is encoded anew, so it is never the file itself.
+pub async fn preview_jpeg(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Option<Bytes>, Failure> {
+    match preview::preview(&app.library, file).await? {
+        Some(jpeg) => Ok(Some(jpeg)),
+        None => album.thumbnail(&app.library, file).await,
+    }
+}
+
+fn picture(jpeg: Result<Option<Bytes>, Failure>) -> Result<Response, Refusal> {
+    match jpeg.map_err(unavailable)? {
         Some(jpeg) => Ok((PICTURE, jpeg).into_response()),
         None => Err(Refusal(StatusCode::NOT_FOUND, Failure::new("there is no picture of this file"))),
     }
 }
 
-/// The largest picture of a file that every browser shows: a JPEG itself, the one inside a RAW, else the thumbnail.
-pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
-    if let Some((head, range)) = picture_in(file)
-        && let Ok(rest) = begun(bytes(&app.library, file, range.clone())).await
-    {
-        let length = [(CONTENT_LENGTH, head.len() as u64 + range.end - range.start)];
-        let chunks = stream::iter([Ok(Bytes::from(head))]).chain(rest).boxed();
-        return Ok((PICTURE, length, body(chunks)).into_response());
-    }
-    thumbnail(app, album, file).await
-}
-
-/// Whether a file is its own [`preview`].
 pub fn is_jpeg(file: &AlbumFile) -> bool {
     let ending = file.name.rsplit_once('.').map_or("", |(_, ending)| ending);
     ["jpg", "jpeg"].iter().any(|known| ending.eq_ignore_ascii_case(known))
-}
-
-/// An upright JPEG: some bytes, and then these of the file.
-fn picture_in(file: &AlbumFile) -> Option<(Vec<u8>, Range<u64>)> {
-    if is_jpeg(file) {
-        return Some((Vec::new(), 0..file.entry.bytes));
-    }
-    let (start, len) =
-        file.entry.details.embedded.filter(|(_, len)| (2..=MAX_EMBEDDED_BYTES).contains(len))?;
-    let end = start.checked_add(len).filter(|end| *end <= file.entry.bytes)?;
-    let Some(orientation @ 2..) = file.entry.details.orientation else {
-        return Some((Vec::new(), start..end));
-    };
-    // Only the RAW around it says which way is up. So it gets a new start, with an EXIF block of that one field.
-    let exif = b"\xff\xd8\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
-    Some(([&exif[..], &[orientation], &[0; 6]].concat(), start + 2..end))
 }
 
 fn unavailable(failure: Failure) -> Refusal {

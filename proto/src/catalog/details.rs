@@ -5,7 +5,7 @@ use prost::Message as _;
 use super::{Extent, Identity};
 use crate::id::RollId;
 use crate::limit::{DETAIL_BYTES, PART_BYTES_MAX, THUMBNAIL_BYTES};
-use crate::schema::CatalogDetails;
+use crate::schema::{CatalogDetails, CatalogMarks};
 
 /// Files of one press of the shutter are dated this far apart at most: the film of a Live Photo begins earlier.
 const SAME_MOMENT_MS: i64 = 5_000;
@@ -47,6 +47,51 @@ pub struct Details {
     pub identity: Option<Identity>,
     /// When it was taken in, where its roll was joined from others.
     pub ingested_ms: Option<u64>,
+    /// Present for every XMP sidecar, and for a photo or film whose own XMP has any. Boxed, since most files have none.
+    pub marks: Option<Box<Marks>>,
+}
+
+/// Rating, colour label and keywords, from XMP.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Marks {
+    /// 0 to 5.
+    pub stars: u8,
+    pub label: String,
+    pub keywords: Vec<String>,
+}
+
+impl Marks {
+    /// Encoded size of all keywords. Those beyond it are dropped.
+    const KEYWORDS_BYTES: usize = 1024;
+    /// Tag and length of a text.
+    const TEXT_FRAME_BYTES: usize = 3;
+    /// Tag and length of the message and of its label, and the stars.
+    const FRAME_BYTES: usize = 9;
+    const MOST_BYTES: usize = Self::FRAME_BYTES + DETAIL_BYTES + Self::KEYWORDS_BYTES;
+
+    /// The label, which may be empty, and then the keywords.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        [&self.label].into_iter().chain(&self.keywords).map(String::as_str)
+    }
+
+    fn catalog_bytes(&self) -> usize {
+        let texts: usize = self.texts().map(|text| text.len() + Self::TEXT_FRAME_BYTES).sum();
+        (Self::FRAME_BYTES + texts).min(Self::MOST_BYTES)
+    }
+
+    fn bounded(stars: u32, label: &str, keywords: &[String]) -> Self {
+        let mut total = 0;
+        let keywords = keywords.iter().map(|keyword| bounded(keyword)).take_while(|keyword| {
+            total += keyword.len() + Self::TEXT_FRAME_BYTES;
+            total <= Self::KEYWORDS_BYTES
+        });
+        Self { stars: stars.min(5) as u8, label: bounded(label), keywords: keywords.collect() }
+    }
+
+    fn to_message(&self) -> CatalogMarks {
+        let Self { stars, label, keywords } = Self::bounded(self.stars.into(), &self.label, &self.keywords);
+        CatalogMarks { stars: stars.into(), label, keywords }
+    }
 }
 
 /// Checksums that other programs ask for.
@@ -106,13 +151,14 @@ impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
     const NUMBERS_BYTES: usize = 254;
     /// Bytes that any take in a catalog at most, beside their identity.
-    pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES;
+    pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
     /// Bytes that these take in a catalog at most, whatever thumbnail they get.
     pub fn catalog_bytes(&self) -> usize {
         let texts = [&self.camera, &self.serial, &self.lens, &self.client, &self.photographer, &self.card];
         Self::NUMBERS_BYTES
             + self.identity.as_ref().map_or(0, Identity::catalog_bytes)
+            + self.marks.as_deref().map_or(0, Marks::catalog_bytes)
             + texts.iter().map(|text| text.len().min(DETAIL_BYTES)).sum::<usize>()
     }
 
@@ -145,6 +191,7 @@ impl Details {
             is_edit: self.is_edit,
             source: self.source,
             ingested_ms: self.ingested_ms,
+            marks: self.marks.as_deref().map(Marks::to_message),
             identity: self.identity.as_ref().map(Identity::to_message),
             moved_from_place: self.moved_from.map_or(0, |(_, place)| place),
         };
@@ -184,6 +231,9 @@ impl Details {
             is_edit: told.is_edit,
             source: told.source,
             ingested_ms: told.ingested_ms,
+            marks: told
+                .marks
+                .map(|marks| Box::new(Marks::bounded(marks.stars, &marks.label, &marks.keywords))),
             identity: told.identity.and_then(Identity::from_message),
             moved_from: RollId::from_slice(&told.moved_from_roll)
                 .ok()
@@ -229,6 +279,7 @@ mod tests {
             }),
             client: text.clone(),
             photographer: text.clone(),
+            marks: Some(Box::new(Marks { stars: 5, label: text.clone(), keywords: vec![text.clone(); 7] })),
             card: text,
             is_edit: true,
             source: Some(u64::MAX),

@@ -12,15 +12,16 @@ use safelight_engine::Engine;
 use safelight_engine::resolve::NameError;
 use safelight_engine::rights::RightsError;
 use safelight_proto::id::ShootId;
+use safelight_proto::record::Roll;
 
 use super::{index, thumbnails};
 use crate::cache::albums::{Album, AlbumFile};
-use crate::catalogs::ListsError;
+use crate::catalogs::{ListsError, local_catalogs};
 use crate::context::Library;
 use crate::listing::groups::groups;
 use crate::listing::{Listed, Listing, shown};
 use crate::restore::files::parts;
-use crate::shoots::{ShootView, shoot_called};
+use crate::shoots::{ShootView, shoot_called, shoots_of};
 
 /// How long a list of files that is on its way here is waited for, and how often it is looked for.
 const LIST_PATIENCE: Duration = Duration::from_secs(5);
@@ -49,7 +50,7 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
             album.version.store(version, Ordering::Relaxed);
             return Ok(Some(album));
         }
-        if let Some(listing) = index::listing(&library.engine, &shoot).await? {
+        if let Some(listing) = index::listing(library, &shoot).await? {
             let album = blocking(move || Album::new(shoot, &listing, version)).await;
             let weight = album.files.len();
             return Ok(Some(albums.kept.put(key, album, weight)));
@@ -58,6 +59,42 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
         tokio::time::sleep(LIST_PAUSE).await;
     }
     Err(ListsError::Incomplete { reason: "a part of it is still on its way here".into() }.into())
+}
+
+/// The deleted files of a shoot, as far as their lists are here.
+pub async fn deleted(library: &Arc<Library>, id: ShootId) -> Result<Option<Arc<Album>>, Failure> {
+    // No shoot is asked for by such a name.
+    let (albums, key) = (&library.cache.albums, format!("\0deleted {id}"));
+    let _making = albums.making.lock().await;
+    let version = library.core.ask(|node| node.manifest().version()).await?;
+    if let Some(album) =
+        albums.kept.get(&key).filter(|album| album.version.load(Ordering::Relaxed) == version)
+    {
+        return Ok(Some(album));
+    }
+    let engine = Arc::clone(&library.engine);
+    let shoot = library.core.ask(move |node| {
+        let (manifest, joined) = (node.manifest(), node.manifest().joined_away());
+        let wanted = |roll: &Roll| !joined.contains(&roll.roll) && node.stored_bytes(&roll.roll) > 0;
+        let mut shoot =
+            shoots_of(node, &engine.names, wanted).into_iter().find(|shoot| shoot.ids.contains(&id))?;
+        let others = |roll: &Roll| {
+            let is_packed = manifest.relative(&roll.roll).is_some_and(|kin| !kin.elsewhere.is_empty());
+            let (is_whole, deleted) = (manifest.is_trashed(roll) && !is_packed, manifest.deleted(roll));
+            (
+                roll.roll,
+                (0..roll.files as u32).filter(|place| !is_whole && !deleted.contains(place)).collect(),
+            )
+        };
+        shoot.hidden = shoot.rolls.iter().map(others).collect();
+        Some(shoot)
+    });
+    let Some(shoot) = shoot.await? else { return Ok(None) };
+    let lists = local_catalogs(&library.engine, &shoot.rolls).await?;
+    let listing = Listing::of(&library.engine, &shoot, lists).await?;
+    let album = blocking(move || Album::new(shoot, &listing, version)).await;
+    let weight = album.files.len();
+    Ok(Some(albums.kept.put(key, album, weight)))
 }
 
 async fn view(engine: &Arc<Engine>, text: &str) -> Result<Option<ShootView>, Failure> {

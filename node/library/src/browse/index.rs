@@ -12,10 +12,11 @@ use std::sync::Arc;
 use clap::ValueEnum;
 use safelight_common::{Failure, blocking};
 use safelight_core::files::is_litter;
-use safelight_engine::Engine;
-use safelight_proto::catalog::Position;
+use safelight_proto::catalog::{Marks, Position};
 use serde::{Deserialize, Serialize};
 
+use super::old_sidecars;
+use super::search::marks_of;
 use crate::catalogs::local_catalogs;
 use crate::context::Library;
 use crate::listing::date::{Date, millis};
@@ -25,7 +26,7 @@ use crate::listing::{Listed, Listing, shown};
 use crate::shoots::ShootView;
 use crate::spelling::spellings;
 
-const ROW_BYTES: usize = 36;
+const ROW_BYTES: usize = 37;
 const MAX_CONFLICTS: usize = 20;
 /// The latitude of a file that tells none.
 const NOWHERE: i32 = i32::MIN;
@@ -48,11 +49,12 @@ pub struct Summary {
 pub struct Index<'a> {
     pub summary: Summary,
     rows: &'a [[u8; ROW_BYTES]],
-    /// Of each file its path and, where that is not ASCII, its [`spellings`]; each ends with a zero.
+    /// Of each file its path, its label and keywords as lines, and the [`spellings`] of either that is not ASCII; each
+    /// ends with a zero.
     pub names: &'a [u8],
 }
 
-/// One file. A sidecar has the date, camera and position of its photo.
+/// One file. A sidecar has the date, camera, position and marks of its photo.
 pub struct Row {
     /// Its part of the names.
     pub names: Range<usize>,
@@ -63,6 +65,11 @@ pub struct Row {
     pub camera: u16,
     pub kind: Kind,
     pub is_guessed: bool,
+    /// The first file of its photo. The others follow it.
+    pub is_first: bool,
+    /// Some file of its photo has a thumbnail.
+    pub has_thumbnail: bool,
+    pub stars: u8,
 }
 
 impl<'a> Index<'a> {
@@ -83,6 +90,13 @@ impl<'a> Index<'a> {
         let path = self.names[row.names.clone()].split(|byte| *byte == 0).next();
         String::from_utf8_lossy(path.unwrap_or_default()).into_owned()
     }
+
+    pub fn marks(&self, row: &Row) -> Marks {
+        let lines = self.names[row.names.clone()].split(|byte| *byte == 0).nth(1);
+        let lines = String::from_utf8_lossy(lines.unwrap_or_default());
+        let mut lines = lines.lines().map(str::to_owned);
+        Marks { stars: row.stars, label: lines.next().unwrap_or_default(), keywords: lines.collect() }
+    }
 }
 
 impl Row {
@@ -93,7 +107,9 @@ impl Row {
         into.extend(self.taken_ms.to_le_bytes());
         into.extend(position.map(i32::to_le_bytes).as_flattened());
         into.extend(self.camera.to_le_bytes());
-        into.extend([self.kind as u8, self.is_guessed.into()]);
+        let flags =
+            u8::from(self.is_guessed) | u8::from(self.is_first) << 1 | u8::from(self.has_thumbnail) << 2;
+        into.extend([self.kind as u8, flags, self.stars]);
     }
 
     #[inline]
@@ -107,7 +123,10 @@ impl Row {
             position: (latitude != NOWHERE).then_some(Position { latitude, longitude }),
             camera: u16::from_le_bytes([row[32], row[33]]),
             kind: Kind::value_variants().get(usize::from(row[34])).copied().unwrap_or_default(),
-            is_guessed: row[35] != 0,
+            is_guessed: row[35] & 1 != 0,
+            is_first: row[35] & 2 != 0,
+            has_thumbnail: row[35] & 4 != 0,
+            stars: row[36],
         }
     }
 }
@@ -126,10 +145,16 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
             summary.cameras.len() - 1
         });
         dates.push(date);
-        for file in group.iter().map(|at| &files[*at]) {
-            let start = names.len();
-            let others = if file.name.is_ascii() { Vec::new() } else { spellings(&file.name) };
-            names.extend([&file.name].into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
+        let members = || group.iter().map(|at| &files[*at]);
+        let current = members().filter(|file| !file.is_earlier);
+        let marks = marks_of(current.map(|file| (file.entry(), file.places[0].ingested_ms)));
+        let lines = marks.into_iter().flat_map(Marks::texts).collect::<Vec<_>>().join("\n");
+        let has_thumbnail = members().any(|file| file.entry().details.thumbnail.is_some());
+        for (at, file) in members().enumerate() {
+            let (start, texts) = (names.len(), [&file.name, &lines]);
+            let others: Vec<String> =
+                texts.iter().filter(|text| !text.is_ascii()).flat_map(|text| spellings(text)).collect();
+            names.extend(texts.into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
             covers
                 .extend(file.entry().details.thumbnail.filter(|_| !is_litter(file.path)).map(|_| &file.name));
             let row = Row {
@@ -140,6 +165,9 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
                 camera: known.try_into().unwrap_or(u16::MAX),
                 kind: Kind::of(file.path),
                 is_guessed: date.is_guessed,
+                is_first: at == 0,
+                has_thumbnail,
+                stars: marks.map_or(0, |marks| marks.stars),
             };
             row.write(&mut rows);
         }
@@ -164,12 +192,18 @@ pub fn name(shoot: &ShootView) -> String {
             hasher.update(&place.to_le_bytes());
         }
     }
-    format!("index3-{}", &hasher.finalize().to_hex()[..32])
+    format!("index4-{}", &hasher.finalize().to_hex()[..32])
 }
 
 /// The files of a shoot; nothing while one of its lists is still on its way here.
-pub async fn listing(engine: &Arc<Engine>, shoot: &ShootView) -> Result<Option<Listing>, Failure> {
-    let lists = local_catalogs(engine, &shoot.rolls).await?;
+pub async fn listing(library: &Arc<Library>, shoot: &ShootView) -> Result<Option<Listing>, Failure> {
+    let (engine, reader) = (&library.engine, Arc::clone(library));
+    let mut lists = local_catalogs(engine, &shoot.rolls).await?;
+    let lists = blocking(move || {
+        old_sidecars::apply(&reader, &mut lists);
+        lists
+    })
+    .await;
     match lists.len() == shoot.rolls.len() {
         true => Listing::of(engine, shoot, lists).await.map(Some),
         false => Ok(None),
@@ -200,7 +234,7 @@ pub fn for_each_index(
             continue;
         }
         let made = runtime
-            .block_on(listing(&library.engine, shoot))?
+            .block_on(listing(library, shoot))?
             .map(|listing| runtime.block_on(make(library, shoot, listing)));
         look(shoot, made.as_deref().and_then(Index::read));
     }

@@ -2,5 +2,8 @@
 
 pub mod album;
 pub mod index;
+pub(crate) mod old_sidecars;
+pub mod preview;
+pub mod search;
 pub mod stream;
 pub mod thumbnails;

@@ -3,6 +3,7 @@
 //! Any entry may be lost at any time, and is then rebuilt from catalogs and rolls. A damaged entry counts as missing.
 
 pub mod albums;
+pub(crate) mod previews;
 pub mod recent;
 pub(crate) mod sheets;
 mod store;
@@ -17,6 +18,7 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use safelight_platform::device::Space;
 
 use self::albums::Albums;
+use self::previews::Previews;
 use self::sheets::OpenSheets;
 use self::store::BlobStore;
 use self::windows::Windows;
@@ -30,6 +32,7 @@ pub struct Cache {
     key: Option<LessSafeKey>,
     // In-memory caches of what is being viewed.
     pub(super) albums: Albums,
+    pub(super) previews: Previews,
     pub(super) sheets: OpenSheets,
     pub(super) windows: Windows,
 }
@@ -42,6 +45,7 @@ impl Cache {
             store: BlobStore::new(folder),
             key: key.and_then(|key| UnboundKey::new(&AES_256_GCM, &key).ok()).map(LessSafeKey::new),
             albums: Albums::default(),
+            previews: Previews::default(),
             sheets: OpenSheets::default(),
             windows: Windows::default(),
         }

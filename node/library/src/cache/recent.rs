@@ -27,6 +27,10 @@ impl<K: PartialEq, V, const MOST: usize> Recent<K, V, MOST> {
         Some(value)
     }
 
+    pub fn clear(&self) {
+        self.0.lock().clear();
+    }
+
     pub fn put(&self, key: K, value: V, weight: usize) -> Arc<V> {
         let (value, mut total) = (Arc::new(value), 0);
         let mut kept = self.0.lock();

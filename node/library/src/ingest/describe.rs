@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use safelight_media::{Examined, Examiner, Want};
 use safelight_platform::device::label;
 use safelight_platform::process::own_program;
-use safelight_proto::catalog::{Details, Position, Taken};
+use safelight_proto::catalog::{Details, Marks, Position, Taken};
 
 use super::options::Options;
 use super::survey::Source;
@@ -57,11 +57,12 @@ impl Describer {
 
     /// Begins with the file whose `first` bytes these are; whether it is a photo or a film.
     pub fn begin(&mut self, path: &Path, first: &[u8], want: Want) -> bool {
-        self.is_examining = safelight_media::is_media(first);
+        let is_media = safelight_media::is_media(first);
+        self.is_examining = is_media || safelight_media::is_sidecar(first);
         if self.is_examining {
             self.examiner.begin(path, want);
         }
-        self.is_examining
+        is_media
     }
 
     /// What is known of that file, and its thumbnail.
@@ -81,6 +82,13 @@ impl Describer {
             card: self.cards.get(source.root).cloned().unwrap_or_default(),
             is_edit: self.options.are_edits,
             source: Some(self.mark(source)),
+            marks: found.marks.map(|marks| {
+                Box::new(Marks {
+                    stars: marks.stars,
+                    label: marks.label.unwrap_or_default(),
+                    keywords: marks.keywords,
+                })
+            }),
             ..Details::default()
         };
         details.taken = found.taken.map(|taken| Taken {

@@ -8,7 +8,7 @@ use safelight_common::{Failure, Reporter, blocking};
 use safelight_platform::memory;
 use safelight_proto::id::RollId;
 
-use crate::browse::{index, thumbnails};
+use crate::browse::{index, old_sidecars, thumbnails};
 use crate::context::Library;
 use crate::listing::shown;
 use crate::restore::target::Target;
@@ -54,7 +54,7 @@ async fn round(
     let rolls = shoots.iter().flat_map(|shoot| &shoot.rolls);
     let rolls: BTreeSet<RollId> =
         rolls.flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect();
-    let wanted = move |name: &str| match thumbnails::roll_of(name) {
+    let wanted = move |name: &str| match thumbnails::roll_of(name).or_else(|| old_sidecars::roll_of(name)) {
         Some(roll) => rolls.contains(&roll),
         None => indexes.contains(name.trim_end_matches(WHOLE)),
     };
@@ -96,8 +96,9 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
     if !blocking(move || keeper.cache.has_room()).await {
         return Ok(false);
     }
-    let Some(listing) = index::listing(&library.engine, shoot).await? else { return Ok(false) };
+    let Some(listing) = index::listing(library, shoot).await? else { return Ok(false) };
     let sheets = thumbnails::sheets(listing.files(shown(shoot)));
+    let sidecars = old_sidecars::unread(listing.files(shown(shoot)));
     if !has_index {
         index::make(library, shoot, listing).await;
     }
@@ -109,7 +110,24 @@ async fn fetch(library: &Arc<Library>, shoot: &ShootView, has_index: bool) -> Re
             return Ok(false);
         }
     }
+    for (roll, sidecars) in sidecars {
+        match old_sidecars::read(library, roll, sidecars, &mut work).await {
+            Ok(true) => show_new_marks(library, shoot).await?,
+            Ok(false) => {}
+            Err(_) => return Ok(false),
+        }
+    }
     let (keeper, name) = (Arc::clone(library), index::name(shoot) + WHOLE);
     // A cache that started anew meanwhile has lost the first sheets.
     Ok(library.cache.generation() == generation && blocking(move || keeper.cache.put(&name, &[])).await)
+}
+
+/// Replaces the index and the albums that were made before a shoot's old sidecars were read.
+async fn show_new_marks(library: &Arc<Library>, shoot: &ShootView) -> Result<(), Failure> {
+    if let Some(listing) = index::listing(library, shoot).await? {
+        index::make(library, shoot, listing).await;
+    }
+    let _making = library.cache.albums.making.lock().await;
+    library.cache.albums.kept.clear();
+    Ok(())
 }

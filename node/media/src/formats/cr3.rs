@@ -28,7 +28,7 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     Some(())
 }
 
-fn with_uuid(parent: Span, uuid: u128) -> Option<Span> {
+pub fn with_uuid(parent: Span, uuid: u128) -> Option<Span> {
     all(parent, b"uuid").find_map(|body| body.after(&uuid.to_be_bytes()))
 }
 

@@ -36,8 +36,8 @@ const CREATED: [u16; 3] = [0x9004, 0x9292, 0x9012];
 
 /// Colour filter array and linear RAW.
 const SENSOR_COLOUR_MODELS: [u64; 2] = [32803, 34892];
-/// Grey, RGB and YCbCr.
-const VIEWABLE_COLOUR_MODELS: [u64; 3] = [1, 2, 6];
+/// Both kinds of grey, RGB and YCbCr.
+const VIEWABLE_COLOUR_MODELS: [u64; 4] = [tiff::WHITE_IS_ZERO, tiff::BLACK_IS_ZERO, tiff::RGB, 6];
 
 pub fn read_file<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     let images = read_block(file, found)?;
@@ -54,8 +54,14 @@ pub fn read_file<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     if magic.starts_with(b"IIU") {
         read_rw2(images.first()?, found);
     }
-    // A CR2's uncompressed picture is linear and has no white balance.
-    found.pictures.retain(|picture| !is_cr2 || matches!(picture.data, PictureData::Jpeg(_)));
+    // A CR2's uncompressed picture is linear and has no white balance. In any RAW, a grey one is sensor data or a mask.
+    let is_raw = found.is_raw;
+    found.pictures.retain(|picture| match &picture.data {
+        PictureData::Strips(image) if is_raw => {
+            !is_cr2 && image.number(tiff::COLOUR_MODEL) == Some(tiff::RGB)
+        }
+        _ => true,
+    });
     Some(())
 }
 

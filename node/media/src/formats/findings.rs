@@ -3,7 +3,7 @@
 use crate::formats::jpeg;
 use crate::formats::tiff::Directory;
 use crate::span::Span;
-use crate::{Examined, Taken};
+use crate::{Examined, Marks, Taken};
 
 const TEXT_BYTES_MAX: usize = 128;
 pub const PREVIEW_BYTES_MAX: u64 = 64 << 20;
@@ -25,6 +25,7 @@ pub struct Findings<'a> {
     pub position: Option<(f64, f64)>,
     pub is_raw: bool,
     pub xmp: Option<Span<'a>>,
+    pub marks: Option<Marks>,
     pub pictures: Vec<Picture<'a>>,
 }
 
@@ -74,6 +75,7 @@ impl<'a> Findings<'a> {
             position: self.position,
             embedded: previews.max().map(|(_, range)| range),
             thumbnail: None,
+            marks: self.marks.clone(),
         }
     }
 }

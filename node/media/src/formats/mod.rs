@@ -17,7 +17,7 @@ mod png;
 mod raf;
 mod riff;
 pub mod tiff;
-mod xmp;
+pub mod xmp;
 
 use crate::formats::findings::Findings;
 use crate::span::Span;
@@ -43,9 +43,12 @@ pub fn reader_for(first_bytes: &[u8]) -> Option<Reader> {
 
 pub fn read(file: Span) -> Findings {
     let mut found = Findings::default();
-    if let Some(reader) = file.head(MAGIC_BYTES).bytes().and_then(|first| reader_for(&first)) {
+    let first = file.head(MAGIC_BYTES).bytes().unwrap_or_default();
+    if let Some(reader) = reader_for(&first) {
         reader(file, &mut found);
         xmp::read(&mut found);
+    } else if xmp::is_sidecar(&first) {
+        found.marks = xmp::text_of(file).map(|xml| xmp::marks(&xml));
     }
     found
 }

@@ -1,6 +1,7 @@
 //! MP4 and MOV.
 
 use super::boxes::{all, children, find};
+use super::cr3::with_uuid;
 use super::{orientation_of_turn, xmp};
 use crate::formats::findings::{Findings, fill, size, text};
 use crate::span::Span;
@@ -8,9 +9,12 @@ use crate::{Taken, date};
 
 const SECONDS_FROM_1904_TO_1970: u64 = 2_082_844_800;
 const XML_BYTES_MAX: u64 = 64 << 10;
+const XMP_UUID: u128 = 0xbe7acfcb_97a9_42e8_9c71_999491e3afac;
 
 pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     let movie = find(file, &[b"moov"])?;
+    fill(&mut found.xmp, with_uuid(file, XMP_UUID).or_else(|| find(movie, &[b"udta", b"XMP_"])));
+    fill(&mut found.created, created(movie).map(|header| by_gopro(movie, header)));
     for meta in [find(movie, &[b"meta"]), find(movie, &[b"udta", b"meta"])].into_iter().flatten() {
         read_items(meta, found);
     }
@@ -18,7 +22,6 @@ pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
         read_value(&name, body.be::<2>(0).and_then(|length| body.part(4, length)), found);
     }
     read_sony_xml(file, found);
-    fill(&mut found.created, created(movie));
     if !found.is_raw {
         let (pixels, orientation) = all(movie, b"trak").find_map(geometry)?;
         (found.pixels, found.orientation) = (Some(pixels), Some(orientation));
@@ -48,6 +51,9 @@ fn read_value(key: &[u8], value: Option<Span>, found: &mut Findings) -> Option<(
         b"location.ISO6709" | b"\xa9xyz" => fill(&mut found.position, position(&value)),
         b"make" | b"\xa9mak" | b"com.android.manufacturer" => fill(&mut found.make, Some(value)),
         b"model" | b"\xa9mod" | b"com.android.model" => fill(&mut found.model, Some(value)),
+        b"com.samsung.android.utc_offset" => {
+            found.created = Some(in_zone(found.created?, date::offset_minutes(&value)?));
+        }
         b"camera.lens_model" => fill(&mut found.lens, Some(value)),
         b"author" | b"artist" | b"\xa9ART" => fill(&mut found.artist, Some(value)),
         _ => {}
@@ -79,6 +85,28 @@ fn created(movie: Span) -> Option<Taken> {
     // Either epoch itself means that no clock was set.
     let seconds = since_1904.checked_sub(SECONDS_FROM_1904_TO_1970).filter(|seconds| *seconds > 0)?;
     Some(Taken { is_utc: true, ..date::from_seconds(seconds.try_into().ok()?)? })
+}
+
+/// A GoPro writes its wall clock into the header. From the HERO11 (firmware H22) on it writes UTC, and may state its zone.
+fn by_gopro(movie: Span, header: Taken) -> Taken {
+    let Some(firmware) = find(movie, &[b"udta", b"FIRM"]).and_then(text) else { return header };
+    let is_utc = firmware.get(1..3).and_then(|year| year.parse::<u8>().ok()).is_some_and(|year| year >= 22);
+    let settings = find(movie, &[b"udta", b"GPMF"]).and_then(|all| all.head(XML_BYTES_MAX).bytes());
+    // Key, type (a signed short), size and count, then the minutes.
+    let zone = settings
+        .unwrap_or_default()
+        .windows(10)
+        .find_map(|field| Some(i16::from_be_bytes(field.strip_prefix(b"TZONs\x02\0\x01")?.try_into().ok()?)));
+    zone.map_or(Taken { is_utc, ..header }, |minutes| in_zone(header, minutes))
+}
+
+/// Turns a time in UTC into the wall clock of a zone.
+fn in_zone(time: Taken, minutes: i16) -> Taken {
+    if !time.is_utc || minutes.unsigned_abs() > date::OFFSET_MINUTES_MAX {
+        return time;
+    }
+    let local_ms = time.local_ms.saturating_add(i64::from(minutes) * 60_000);
+    Taken { local_ms, offset_minutes: Some(minutes), is_utc: false }
 }
 
 /// Size and orientation of a track that has pictures.

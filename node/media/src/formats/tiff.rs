@@ -19,6 +19,11 @@ pub const PLANAR_LAYOUT: u16 = 0x11c;
 pub const JPEG_OFFSET: u16 = 0x201;
 pub const JPEG_LENGTH: u16 = 0x202;
 
+/// Values of [`COLOUR_MODEL`].
+pub const WHITE_IS_ZERO: u64 = 0;
+pub const BLACK_IS_ZERO: u64 = 1;
+pub const RGB: u64 = 2;
+
 #[derive(Clone)]
 pub struct Directory<'a> {
     /// What offsets count from.

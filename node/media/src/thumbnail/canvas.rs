@@ -1,7 +1,5 @@
 //! Shrinks a picture while it is decoded, so that it is never in memory whole.
 
-use super::LONGER_SIDE_PIXELS;
-
 const SOURCE_SIDE_PIXELS_MAX: usize = 1 << 17;
 /// More could not be decoded in the time that a file has.
 const SOURCE_PIXELS_MAX: usize = 1 << 29;
@@ -45,15 +43,14 @@ fn add(sum: &mut [f32; 3], colour: [f32; 3], weight: f32) {
 }
 
 impl Canvas {
-    pub fn new(source_width: usize, source_height: usize) -> Option<Self> {
+    pub fn new(source_width: usize, source_height: usize, longer_side: u32) -> Option<Self> {
         let longer = source_width.max(source_height);
         if longer > SOURCE_SIDE_PIXELS_MAX
             || !(1..=SOURCE_PIXELS_MAX).contains(&source_width.saturating_mul(source_height))
         {
             return None;
         }
-        let shrink =
-            |side: usize| ((side * LONGER_SIDE_PIXELS as usize + longer / 2) / longer).clamp(1, side);
+        let shrink = |side: usize| ((side * longer_side as usize + longer / 2) / longer).clamp(1, side);
         let (width, height) = (shrink(source_width), shrink(source_height));
         let (columns, rows) = (shares(source_width, width), shares(source_height, height));
         let row_sums = vec![[0.0; 3]; width + 1];

@@ -21,12 +21,12 @@ const USUAL_COLOURS: Nclx = Nclx {
 };
 
 /// Every item has an orientation of its own.
-pub fn decode_upright(file: Span, meta: Span, item: u32) -> Option<Image> {
+pub fn decode_upright(file: Span, meta: Span, item: u32, longer_side: u32) -> Option<Image> {
     let meta = meta.bytes()?;
     let meta = meta::parse(&meta).ok()?;
     let properties = props::gather(&meta.props, item).ok()?;
     let ((left, top), (width, height)) = heif::visible_area(&properties)?;
-    let mut canvas = Canvas::new(width as usize, height as usize)?;
+    let mut canvas = Canvas::new(width as usize, height as usize, longer_side)?;
     let (columns, tiles) = if meta.item(item)?.is_grid() {
         let (layout, tiles) =
             (grid::parse(&data(file, &meta, item)?).ok()?, grid::tile_ids(&meta.refs, item));

@@ -2,21 +2,20 @@
 
 use mozjpeg::{ColorSpace, Compress, Decompress};
 
-use super::LONGER_SIDE_PIXELS;
 use super::canvas::{Canvas, Image};
 use crate::span::Span;
 
-pub fn decode(jpeg: Span) -> Option<Canvas> {
+pub fn decode(jpeg: Span, longer_side: u32) -> Option<Canvas> {
     let mut decoder = Decompress::new_reader(jpeg.reader()).ok()?;
     let longer = decoder.width().max(decoder.height());
-    let eighths = (8 * LONGER_SIDE_PIXELS as usize).div_ceil(longer).min(8);
+    let eighths = (8 * longer_side as usize).div_ceil(longer).min(8);
     decoder.scale(eighths as u8);
     decoder.do_fancy_upsampling(false);
     decoder.do_block_smoothing(false);
     let is_for_print = matches!(decoder.color_space(), ColorSpace::JCS_CMYK | ColorSpace::JCS_YCCK);
     let colours = if is_for_print { ColorSpace::JCS_CMYK } else { ColorSpace::JCS_EXT_RGBA };
     let mut decoder = decoder.to_colorspace(colours).ok()?;
-    let mut canvas = Canvas::new(decoder.width(), decoder.height())?;
+    let mut canvas = Canvas::new(decoder.width(), decoder.height(), longer_side)?;
     let mut row = vec![[0u8; 4]; decoder.width()];
     for y in 0..decoder.height() {
         decoder.read_scanlines_into(&mut row).ok()?;

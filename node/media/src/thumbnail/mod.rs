@@ -1,4 +1,4 @@
-//! Makes a thumbnail from the cheapest picture in a file that is large enough.
+//! Makes a thumbnail or a screen-sized preview from the cheapest picture in a file that is large enough.
 
 mod canvas;
 mod heic;
@@ -9,36 +9,48 @@ mod strips;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use crate::THUMBNAIL_BYTES_MAX;
 use crate::formats::findings::{Findings, Picture, PictureData};
+use crate::{THUMBNAIL_BYTES_MAX, THUMBNAIL_PIXELS};
 
-const LONGER_SIDE_PIXELS: u32 = 320;
 /// The second is for pictures that are mostly noise.
 const QUALITIES: [f32; 2] = [75.0, 40.0];
 
-pub fn make(found: &Findings) -> Option<Vec<u8>> {
+/// Bounds of the JPEG to make.
+#[derive(Clone, Copy)]
+pub struct Size {
+    longer_side: u32,
+    pub bytes_max: usize,
+}
+
+pub const THUMBNAIL: Size = Size { longer_side: THUMBNAIL_PIXELS, bytes_max: THUMBNAIL_BYTES_MAX };
+pub const PREVIEW: Size = Size { longer_side: 2048, bytes_max: 2 << 20 };
+
+pub fn make(found: &Findings, size: Size) -> Option<Vec<u8>> {
     let mut pictures: Vec<_> = found.pictures.iter().collect();
     pictures.sort_by_key(|picture| {
         let side = picture.longer_side();
-        (side < LONGER_SIDE_PIXELS, side.abs_diff(LONGER_SIDE_PIXELS))
+        (side < size.longer_side, side.abs_diff(size.longer_side))
     });
     // The JPEG library reports errors by unwinding.
     let attempt =
-        |picture| catch_unwind(AssertUnwindSafe(|| render(picture, found.orientation.unwrap_or(1))));
+        |picture| catch_unwind(AssertUnwindSafe(|| render(picture, found.orientation.unwrap_or(1), size)));
     pictures.into_iter().find_map(|picture| attempt(picture).ok()?)
 }
 
-fn render(picture: &Picture, orientation: u8) -> Option<Vec<u8>> {
+fn render(picture: &Picture, orientation: u8, size: Size) -> Option<Vec<u8>> {
+    let side = size.longer_side;
     let image = match &picture.data {
         PictureData::Jpeg(span) => {
-            progressive::decode(*span).or_else(|| jpeg::decode(*span))?.upright(orientation)
+            progressive::decode(*span, side).or_else(|| jpeg::decode(*span, side))?.upright(orientation)
         }
-        PictureData::Png(span) => png::decode(*span)?.upright(orientation),
-        PictureData::Strips(directory) => strips::decode(directory, picture.pixels)?.upright(orientation),
-        PictureData::Heif { file, meta, item } => heic::decode_upright(*file, *meta, *item)?,
+        PictureData::Png(span) => png::decode(*span, side)?.upright(orientation),
+        PictureData::Strips(directory) => {
+            strips::decode(directory, picture.pixels, side)?.upright(orientation)
+        }
+        PictureData::Heif { file, meta, item } => heic::decode_upright(*file, *meta, *item, side)?,
     };
     QUALITIES
         .into_iter()
         .filter_map(|quality| jpeg::encode(&image, quality))
-        .find(|jpeg| jpeg.len() <= THUMBNAIL_BYTES_MAX)
+        .find(|jpeg| jpeg.len() <= size.bytes_max)
 }

@@ -10,14 +10,14 @@ const ONE_PASS: &[[usize; 4]] = &[[0, 0, 1, 1]];
 const INTERLACED_PASSES: &[[usize; 4]] =
     &[[0, 0, 8, 8], [4, 0, 8, 8], [0, 4, 4, 8], [2, 0, 4, 4], [0, 2, 2, 4], [1, 0, 2, 2], [0, 1, 1, 2]];
 
-pub fn decode(file: Span) -> Option<Canvas> {
+pub fn decode(file: Span, longer_side: u32) -> Option<Canvas> {
     let mut decoder = Decoder::new(file.reader());
     decoder.set_transformations(Transformations::normalize_to_color8());
     decoder.set_ignore_text_chunk(true);
     decoder.set_ignore_iccp_chunk(true);
     let mut decoder = decoder.read_info().ok()?;
     let (width, height) = (decoder.info().width as usize, decoder.info().height as usize);
-    let mut canvas = Canvas::new(width, height)?;
+    let mut canvas = Canvas::new(width, height, longer_side)?;
     let channels = decoder.output_color_type().0.samples();
     let passes = if decoder.info().interlaced { INTERLACED_PASSES } else { ONE_PASS };
     for &[left, top, across, down] in passes.iter().filter(|[left, ..]| *left < width) {

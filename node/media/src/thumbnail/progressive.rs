@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::io::{BufReader, Bytes, Read};
 
-use super::LONGER_SIDE_PIXELS;
 use super::canvas::{Canvas, Rgb};
 use crate::formats::jpeg::{START_OF_SCAN, segments};
 use crate::span::{Cursor, Span};
@@ -29,12 +28,12 @@ struct Channel {
     means: Vec<f32>,
 }
 
-pub fn decode(jpeg: Span) -> Option<Canvas> {
+pub fn decode(jpeg: Span, longer_side: u32) -> Option<Canvas> {
     let find = |kind| segments(jpeg).find(|(other, _)| *other == kind).map(|(_, body)| body);
     let (frame, scan) = (find(PROGRESSIVE_FRAME)?, find(START_OF_SCAN)?);
     let (width, height) = (frame.be::<2>(3)?.div_ceil(8) as usize, frame.be::<2>(1)?.div_ceil(8) as usize);
     let is_rgb = frame.array(6) == Some(*b"R") || find(ADOBE).and_then(|adobe| adobe.be::<1>(11)) == Some(0);
-    if is_rgb || width.max(height) < LONGER_SIDE_PIXELS as usize {
+    if is_rgb || width.max(height) < longer_side as usize {
         return None;
     }
     let mut channels = channels(jpeg, frame, scan)?;
@@ -44,7 +43,7 @@ pub fn decode(jpeg: Span) -> Option<Canvas> {
     let restart_units = find(RESTART_INTERVAL).and_then(|interval| interval.be::<2>(0)).unwrap_or(0) as usize;
     let bytes = jpeg.skip(scan.offset + scan.length - jpeg.offset)?.reader().bytes();
     let mut bits = Bits { bytes, byte: 0, left: 0 };
-    let mut canvas = Canvas::new(width, height)?;
+    let mut canvas = Canvas::new(width, height, longer_side)?;
     for row in 0..height.div_ceil(down) {
         for unit in row * units..(row + 1) * units {
             if unit > 0 && unit.is_multiple_of(restart_units) {

@@ -1,6 +1,6 @@
 //! The facts of each format.
 
-use safelight_media::{Examined, Taken, is_media};
+use safelight_media::{Examined, Marks, Taken, is_media};
 use safelight_platform::fs::file::PositionedIo;
 
 use crate::samples::{self, TAKEN_SECONDS};
@@ -73,4 +73,29 @@ fn a_plain_video_of_gigabytes_is_dated_in_utc() {
     let found = examine(&mut examiner(), sparse.path());
     assert_eq!(found.taken, Some(Taken { offset_minutes: None, is_utc: true, ..TAKEN }));
     assert_eq!((found.orientation, found.position), (Some(6), Some((-33.5, 151.25))));
+}
+
+#[test]
+fn marks_are_read_from_sidecars_and_from_inside_a_file() {
+    let xmp = "<?xpacket begin=''?><x:xmpmeta><xmp:RatingPercent>75</xmp:RatingPercent><xmp:Rating>4</xmp:Rating>\
+        <a xmp:Label=\"Gr&#252;n\"/><dc:subject xmlns:dc='x'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
+        </rdf:Bag></dc:subject></x:xmpmeta>";
+    let marks = Marks { stars: 4, label: Some("Grün".into()), keywords: vec!["R&B".into(), "a > b".into()] };
+    let uuid = 0xbe7acfcb_97a9_42e8_9c71_999491e3afac_u128.to_be_bytes();
+    let film = [samples::mp4(&[]), samples::boxed(&[b"uuid"], &[&uuid, xmp.as_bytes()].concat())].concat();
+    for file in [xmp.as_bytes(), &film] {
+        assert_eq!(examine_bytes(file).marks.as_ref(), Some(&marks));
+        assert_eq!(examiner().marks(file).as_ref(), Some(&marks));
+    }
+    assert_eq!(examine_bytes(b"<x:xmpmeta xmp:Rating='-1'/>").marks, Some(Marks::default()));
+}
+
+#[test]
+fn an_old_gopro_writes_its_wall_clock_and_a_new_one_utc() {
+    let header_ms = i64::from(TAKEN_SECONDS) * 1000;
+    let wall = Taken { local_ms: header_ms, offset_minutes: None, is_utc: false };
+    assert_eq!(examine_bytes(&samples::gopro(b"HD8.01", b"")).taken, Some(wall));
+    assert_eq!(examine_bytes(&samples::gopro(b"H22.01", b"")).taken, Some(Taken { is_utc: true, ..wall }));
+    let sydney = Taken { local_ms: header_ms + 36_000_000, offset_minutes: Some(600), is_utc: false };
+    assert_eq!(examine_bytes(&samples::gopro(b"H23.01", b"TZONs\x02\0\x01\x02\x58\0\0")).taken, Some(sydney));
 }

@@ -42,7 +42,6 @@ const WITHOUT_THUMBNAIL: &[(&str, &str)] = &[
     ("IMG_0010.JPG", "empty"),
     ("exif.png", "not intact: its checksums are zeros"),
     ("exif-both.png", "not intact: its checksums are zeros"),
-    ("DJI_0001.tiff", "a thermal camera's readings in 16-bit grey, without a preview"),
 ];
 
 fn entries(set: &str) -> Option<Vec<(PathBuf, Value)>> {

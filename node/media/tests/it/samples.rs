@@ -135,6 +135,21 @@ pub fn plain_tiff() -> Vec<u8> {
     tiff(b"II*\0", 1, numbers.into_iter().chain([(0x111, Pointer(quarters(24, 16)))]).collect())
 }
 
+/// Dark above and light below, in 16 bits, if zero is black.
+pub fn grey_tiff(colour_model: usize) -> Vec<u8> {
+    let numbers = [(0x100, 24), (0x101, 16), (0x102, 16), (0x106, colour_model)]
+        .map(|(tag, value)| (tag, Number(value)));
+    let pixels = join![[0xff, 0x10].repeat(24 * 8), [0x00, 0xf0].repeat(24 * 8)];
+    tiff(b"II*\0", 1, numbers.into_iter().chain([(0x111, Pointer(pixels))]).collect())
+}
+
+/// A film without the user data of [`mp4`].
+pub fn gopro(firmware: &[u8], settings: &[u8]) -> Vec<u8> {
+    let header = boxed(&[b"mvhd"], &join![be(0), (TAKEN_SECONDS + 2_082_844_800).to_be_bytes()]);
+    let own = boxed(&[b"udta"], &join![boxed(&[b"FIRM"], firmware), boxed(&[b"GPMF"], settings)]);
+    join![boxed(&[b"ftyp"], b"mp41"), boxed(&[b"moov"], &join![header, own])]
+}
+
 pub fn dng(preview: &[u8]) -> Vec<u8> {
     let sensor = vec![(0x100, Number(6000)), (0x101, Number(4000)), (0x106, Number(32803))];
     let tags = vec![
@@ -181,7 +196,7 @@ fn crw() -> Vec<u8> {
     join![b"II", le(14), b"HEAPCCDR", heap(&[(0x2007, &preview()), (0x300a, &inner)])]
 }
 
-fn boxed(path: &[&[u8; 4]], body: &[u8]) -> Vec<u8> {
+pub fn boxed(path: &[&[u8; 4]], body: &[u8]) -> Vec<u8> {
     path.iter().rfold(body.to_vec(), |body, name| join![be(body.len() + 8), name, body])
 }
 

@@ -3,11 +3,15 @@
 use rand_core::{Rng, SeedableRng};
 
 use crate::samples::{self, QUARTERS};
-use crate::support::{decode, examine_bytes};
+use crate::support::{decode, examine_bytes, examiner};
 
 /// The size of a file's thumbnail, and the initials of its quarters' colours in reading order.
 fn look(bytes: &[u8]) -> String {
-    let ((width, height), pixels) = decode(&examine_bytes(bytes).thumbnail.expect("a thumbnail"));
+    describe(&examine_bytes(bytes).thumbnail.expect("a thumbnail"))
+}
+
+fn describe(jpeg: &[u8]) -> String {
+    let ((width, height), pixels) = decode(jpeg);
     let initials = [(1, 1), (3, 1), (1, 3), (3, 3)].map(|(x, y)| {
         let pixel = pixels[y * height / 4 * width + x * width / 4];
         let is_close = |colour: &[u8; 3]| colour.iter().zip(pixel).all(|(a, b)| a.abs_diff(b) < 32);
@@ -63,4 +67,28 @@ fn noise_fits_too() {
     let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
     let noise: Vec<_> = (0..320 * 320).flat_map(|_| [(random.next_u32() % 2 * 255) as u8; 3]).collect();
     assert!(look(&samples::encode(320, 320, &noise, 1)).starts_with("320x320"));
+}
+
+#[test]
+fn grey_scans_of_16_bits_have_thumbnails() {
+    for (colour_model, above, below) in [(1, 0x10, 0xf0), (0, 0xef, 0x0f)] {
+        let (_, pixels) =
+            decode(&examine_bytes(&samples::grey_tiff(colour_model)).thumbnail.expect("a thumbnail"));
+        assert!(pixels[0][0].abs_diff(above) < 8 && pixels[24 * 15][0].abs_diff(below) < 8, "{colour_model}");
+    }
+}
+
+#[test]
+fn previews_are_screen_sized_and_upright() {
+    let preview = |file: &[u8], orientation| {
+        examiner().preview(file.len() as u64, orientation, file.chunks(100_000)).map(|jpeg| describe(&jpeg))
+    };
+    assert_eq!(preview(&samples::jpeg(3072, 300, 6), None).unwrap(), "200x2048 BRWG");
+    assert_eq!(preview(&samples::jpeg(750, 500, 1), Some(3)).unwrap(), "750x500 WBGR");
+    assert_eq!(preview(&samples::progressive(3072, 300), None).unwrap(), "2048x200 RGBW");
+    assert_eq!(preview(&samples::png(3072, 300), None).unwrap(), "2048x200 RGBW");
+    assert_eq!(preview(&samples::plain_tiff(), None).unwrap(), "24x16 RGBW");
+    assert_eq!(preview(samples::HEIC, None).unwrap(), "64x96 RBGW");
+    assert_eq!(preview(&[7; 500_000], None), None);
+    assert_eq!(examiner().preview(9, None, [b"short"].iter()), None);
 }
