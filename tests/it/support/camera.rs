@@ -56,3 +56,13 @@ fn tiff(camera: &str, time: &str, preview: &[u8]) -> Vec<u8> {
     let texts = format!("{time}\0{camera:\0<32}");
     [b"II*\0\x08\0\0\0", &first[..], &directory(&[(0x9003, 2, 20, 92)]), texts.as_bytes(), preview].concat()
 }
+
+/// A sidecar as Lightroom writes it.
+pub fn xmp(stars: u8, label: &str, keywords: &[&str]) -> Vec<u8> {
+    let keywords: String = keywords.iter().map(|keyword| format!("<rdf:li>{keyword}</rdf:li>\n")).collect();
+    let text = format!(
+        "<x:xmpmeta xmlns:x='adobe:ns:meta/'><rdf:RDF><rdf:Description xmp:Rating='{stars}' xmp:Label='{label}'>\n\
+         <dc:subject><rdf:Bag>\n{keywords}</rdf:Bag></dc:subject></rdf:Description></rdf:RDF></x:xmpmeta>"
+    );
+    text.into_bytes()
+}

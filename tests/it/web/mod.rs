@@ -5,6 +5,7 @@ mod browser;
 mod client;
 mod dav;
 mod links;
+mod looking;
 mod network;
 mod pages;
 mod phones;

@@ -2,7 +2,7 @@
 
 use super::driver::{Browser, PHONE};
 use super::{library, opened};
-use crate::support::{photos, tree};
+use crate::support::{camera, photos, tree};
 use crate::web::access::PASSWORD;
 
 fn smith(browser: &Browser) -> &Browser {
@@ -42,9 +42,9 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
     browser
         .click("Shoots")
         .look("shoots")
-        .fill("Shoot or file", "smith 3.nef")
+        .fill("Shoot, file", "smith 3.nef")
         .click("Search")
-        .see("Files: 1 of 1");
+        .see("Photos: 1 of 1");
     smith(&browser)
         .tap("Where it is kept")
         .look("shoot")
@@ -103,4 +103,40 @@ fn organize(browser: &Browser) {
         .click("Merge")
         .see("2 shoots");
     browser.click("Activity").see("Renaming Party: done").look("activity");
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_best_photos_are_found_chosen_and_sent() {
+    let cluster = library();
+    for n in 2..=6 {
+        let sidecar = camera::xmp(n - 1, "Red", &["ceremony", "first dance"]);
+        photos::write(&cluster.place("edit"), &format!("DCIM/DSC_{n}.xmp"), &sidecar);
+    }
+    cluster.ingest("studio", &cluster.place("edit"), "Smith wedding");
+    let browser = opened(&cluster, PHONE);
+    browser
+        .click("Shoots")
+        .fill("Shoot, file", "dance")
+        .click("Search")
+        .see("Photos: 5 of 5")
+        .look("shoots-found");
+    choose(&browser, "DSC_1").see("1 chosen");
+    browser.run("document.querySelector('#p2 img').dispatchEvent(new MouseEvent('click', {shiftKey: true, bubbles: true, cancelable: true}))");
+    browser.see("3 chosen").go(browser.run("return location.href").as_str().unwrap()).see("3 chosen");
+    browser.fill("Name, keyword", "ceremony").click("Search").see("1 not shown here").look("shoot-chosen");
+    browser
+        .click("View")
+        .see("1 of 5")
+        .see("first dance")
+        .look("photo-marks")
+        .click("Remove from the choice");
+    browser.click("Back to").see("2 chosen").click("Select all 5").see("6 chosen").click("Cancel");
+    browser.fill("Stars", "4 stars").click("Search").see("Found 2 of 7").look("shoot-found");
+    browser
+        .click("Send these results")
+        .tap("Cover picture")
+        .look("shoot-cover")
+        .click("Make the link")
+        .see("2 files");
 }

@@ -4,23 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::Datelike;
 use maud::{Markup, html};
-use safelight_commands::find::Find;
+use safelight_commands::find::{Find, FoundDoc};
 use safelight_common::Verdict;
-use safelight_common::units::{bytes, counted, number};
+use safelight_common::units::{counted, number};
 use safelight_library::browse::index::summaries;
 use safelight_library::listing::date::clock;
 use safelight_library::shoots::shoot_called;
 use safelight_library::spelling::contains_loosely;
 
-use super::shoot::file_url;
+use super::shoot::search::Search;
+use super::shoot::sheet::stars;
+use super::shoot::{file_url, style};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
 use crate::fields::Fields;
 use crate::forms::{input, select};
-use crate::widgets::{badge, heading, item, list, verdict_words};
+use crate::widgets::{badge, heading, verdict_words};
 
 const SHOOTS_ON_A_PAGE: usize = 48;
-const MAX_FOUND: u32 = 50;
+const MAX_FOUND: u32 = 84;
 /// Names that a field suggests: the latest.
 const MAX_SUGGESTED: usize = 300;
 
@@ -32,10 +34,11 @@ pub async fn shoots(page: Page) -> Shown {
     let all = counted(glance.shoots.len() as u64, "shoot", "shoots");
     let about = match fitting.len() == glance.shoots.len() {
         true => format!("{all}, the latest first."),
+        false if fitting.is_empty() && !Search::of(&page.query).is_empty() => format!("Photos from {all}."),
         false => format!("Found {} of {all}.", number(fitting.len() as u64)),
     };
     let body = html! { (heading("Shoots", about)) (filters(&page.query, &glance)) (covers) (pager) (found) };
-    page.show("Shoots", body)
+    page.show_with("Shoots", style(), body)
 }
 
 fn year(shoot: &Shoot) -> String {
@@ -48,6 +51,7 @@ fn cameras(shoot: &Shoot) -> impl Iterator<Item = &String> {
 
 fn fits(shoot: &Shoot, query: &Fields) -> bool {
     query.exact("q").split_whitespace().all(|word| contains_loosely(shoot.name(), word))
+        && !query.has("stars")
         && (!query.has("year") || year(shoot) == query.exact("year"))
         && (!query.has("camera") || cameras(shoot).any(|camera| camera == query.exact("camera")))
         && (!query.has("unsafe") || shoot.doc.verdict != Verdict::Safe)
@@ -59,8 +63,9 @@ fn filters(query: &Fields, glance: &Glance) -> Markup {
         select(label, name, &[("", "All")].into_iter().chain(values).collect::<Vec<_>>(), query.exact(name))
     };
     html! {
-        form.row role="search" action="/shoots" {
-            (input("Shoot or file", "q").kind("search").value(query.exact("q")).optional())
+        form.row.filters role="search" action="/shoots" {
+            (input("Shoot, file, keyword or date", "q").kind("search").value(query.exact("q")).optional())
+            (Search::of(query).stars_field())
             (choice("Year", "year", glance.shoots.iter().map(year).collect()))
             (choice("Camera", "camera", glance.shoots.iter().flat_map(cameras).cloned().collect()))
             (select("Safety", "unsafe", &[("", "All"), ("yes", "Not safe yet")], query.exact("unsafe")))
@@ -70,23 +75,53 @@ fn filters(query: &Fields, glance: &Glance) -> Markup {
 }
 
 async fn found_files(page: &Page, glance: &Glance) -> Shown {
-    let words: Vec<String> = page.query.exact("q").split_whitespace().map(str::to_owned).collect();
-    if words.is_empty() {
+    let search = Search::of(&page.query);
+    if search.is_empty() {
         return Ok(html! {});
     }
-    let (date, camera) = (page.query.optional("year")?, page.query.text("camera"));
-    let found = page.ask(Find { words, date, camera, limit: Some(MAX_FOUND), ..Find::default() }).await?;
+    let request = Find {
+        words: search.words.clone(),
+        stars: search.stars,
+        date: page.query.optional("year")?,
+        camera: page.query.text("camera"),
+        per_photo: true,
+        limit: Some(MAX_FOUND),
+        ..Find::default()
+    };
+    let found = page.ask(request).await?;
     let ids: BTreeMap<&str, &str> =
         glance.shoots.iter().map(|shoot| (shoot.name(), shoot.doc.id.as_str())).collect();
     Ok(html! {
-        (list(&format!("Files: {} of {}", found.files.len(), number(found.total)), &found.files, |file| {
-            let url = file_url(ids.get(file.shoot.as_str()).unwrap_or(&""), "photo", &file.path);
-            item(html! { a href=(url) { (file.path) } }, format!("{} · {}", file.shoot, bytes(file.bytes)))
-        }))
+        @if found.total == 0 { p.soft { "No photo fits that." } } @else {
+            h2 { "Photos: " (found.files.len()) " of " (number(found.total)) }
+        }
+        @for files in found.files.chunk_by(|one, next| one.shoot == next.shoot) {
+            (found_in_shoot(ids.get(files[0].shoot.as_str()).unwrap_or(&""), files, &search))
+        }
         @if !found.not_searched.is_empty() {
             p.soft { (counted(found.not_searched.len() as u64, "shoot", "shoots")) " cannot be searched on this computer yet." }
         }
     })
+}
+
+fn found_in_shoot(id: &str, files: &[FoundDoc], search: &Search) -> Markup {
+    let shoot = &files[0].shoot;
+    let words = search.words.iter().filter(|word| !contains_loosely(shoot, word));
+    let within = Search::new(words.cloned().collect(), search.stars).query("");
+    html! {
+        section.stack {
+            h3 { a href={ "/shoots/" (id) "?" (within) } { (shoot) } }
+            div.sheet {
+                @for file in files {
+                    a href={ (file_url(id, "photo", &file.path)) "&" (within) } {
+                        @if file.thumbnail { img loading="lazy" src=(file_url(id, "thumbnail", &file.path)) alt=(file.path); }
+                        @else { (file.path) }
+                        (stars(file.stars))
+                    }
+                }
+            }
+        }
+    }
 }
 
 /// The part of `all` that the query asks for, and links to the parts beside it.

@@ -1,8 +1,12 @@
 //! Trash: what is deleted, and the way to take it back.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use axum::extract::Path;
+use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::config::ConfigSet;
@@ -10,16 +14,26 @@ use safelight_commands::trash::ListTrash;
 use safelight_commands::trash::document::{DeletedDoc, UndeletionDoc};
 use safelight_commands::trash::undelete::Undelete;
 use safelight_common::units::{about, counted, moment};
+use safelight_library::browse::album;
+use safelight_library::cache::albums::{Album, AlbumFile};
 
+use super::shoot::style;
 use super::shoots::paged;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
+use crate::error::WebError;
 use crate::fields::Fields;
-use crate::text::sentence;
+use crate::files;
+use crate::frame::Refusal;
+use crate::text::{in_url, sentence};
 use crate::widgets::{Tone, answer, heading, item};
 
 const LINES_ON_A_PAGE: usize = 100;
+/// Shoots of a page whose pictures are shown. Each costs reading its lists of files.
+const MAX_PICTURED_SHOOTS: usize = 24;
+/// Pictures of a shoot that was deleted whole.
+const MAX_PICTURES: usize = 6;
 
 pub fn routes() -> Routes {
     let release = act(|_| {
@@ -28,6 +42,7 @@ pub fn routes() -> Routes {
     });
     Router::new()
         .route("/trash", get(trash))
+        .route("/trash/{id}/thumbnail", get(thumbnail))
         .route("/trash/back", act(take_back))
         .route("/trash/release", release)
 }
@@ -35,6 +50,13 @@ pub fn routes() -> Routes {
 async fn trash(page: Page) -> Shown {
     let trash = page.ask(ListTrash {}).await?;
     let (shown, pager) = paged(&page, &trash.trash, LINES_ON_A_PAGE);
+    let mut albums = BTreeMap::new();
+    for deleted in shown {
+        if albums.len() < MAX_PICTURED_SHOOTS && !albums.contains_key(&deleted.id) {
+            // The trash is of use without its pictures too.
+            albums.insert(&deleted.id, deleted_files(&page, &deleted.id).await.ok());
+        }
+    }
     let title = if shown.is_empty() { "The trash is empty" } else { "Trash" };
     let time = about(Duration::from_secs(trash.quarantine_seconds));
     let body = html! {
@@ -50,22 +72,57 @@ async fn trash(page: Page) -> Shown {
             @let shoot = lines[0].shoot.as_ref().unwrap_or(&lines[0].id);
             section.card.stack {
                 div.row { h2 { (shoot) } div.end { (page.button("Take back all", "/trash/back", &[("shoot", shoot)])) } }
-                ul.list { @for deleted in lines { li { (line(&page, shoot, deleted)) } } }
+                ul.list {
+                    @for deleted in lines {
+                        li { (line(&page, shoot, deleted, albums.get(&deleted.id).and_then(Option::as_deref), trash.braked)) }
+                    }
+                }
             }
         }
         (pager)
     };
-    page.show("Trash", body)
+    page.show_with("Trash", style(), body)
 }
 
-fn line(page: &Page, shoot: &str, deleted: &DeletedDoc) -> Markup {
+async fn deleted_files(page: &Page, id: &str) -> Result<Arc<Album>, Refusal> {
+    let id = id.parse().map_err(|_| WebError::NoSuchPage)?;
+    Ok(album::deleted(&page.app().library, id).await?.ok_or(WebError::NoSuchPage)?)
+}
+
+async fn thumbnail(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
+    let album = deleted_files(&page, &id).await?;
+    let file = album.file(page.query.exact("file")).ok_or(WebError::NoSuchPage)?;
+    files::thumbnail(page.app(), &album, file).await
+}
+
+/// The picture of a deleted file, or the first photos of a shoot.
+fn pictures<'a>(album: &'a Album, deleted: &DeletedDoc) -> Vec<&'a AlbumFile> {
+    let pictured = album.files.iter().filter(|file| file.has_thumbnail());
+    let Some(path) = &deleted.path else {
+        let mut photos = BTreeSet::new();
+        return pictured.filter(|file| photos.insert(file.photo)).take(MAX_PICTURES).collect();
+    };
+    let photo = album.file(path).map(|file| file.photo);
+    pictured.filter(|file| Some(file.photo) == photo).take(1).collect()
+}
+
+fn line(page: &Page, shoot: &str, deleted: &DeletedDoc, album: Option<&Album>, is_braked: bool) -> Markup {
+    let pictures = html! {
+        @for file in album.into_iter().flat_map(|album| pictures(album, deleted)) {
+            img.small-picture loading="lazy" alt="" src={ "/trash/" (deleted.id) "/thumbnail?file=" (in_url(&file.name)) };
+        }
+    };
     let about = html! {
         "Deleted " (moment(&deleted.deleted)) ". "
         @if let Some(seconds) = deleted.running_seconds_left { "Erased here in " (about(Duration::from_secs(seconds))) "." }
-        @if let Some(why) = &deleted.stays { (sentence(why)) }
+        // The reason that the brake gives is a command. The card above says the same with a button.
+        @if let Some(why) = deleted.stays.as_ref().filter(|_| !is_braked) { " " (sentence(why)) }
     };
     html! {
-        (item(deleted.path.clone().unwrap_or_else(|| counted(deleted.files, "file", "files")), about))
+        div.with-picture {
+            (pictures)
+            (item(deleted.path.clone().unwrap_or_else(|| counted(deleted.files, "file", "files")), about))
+        }
         @if let Some(path) = &deleted.path {
             (page.button("Take back", "/trash/back", &[("shoot", shoot), ("file", path)]))
         }

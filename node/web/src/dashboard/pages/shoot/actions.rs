@@ -12,37 +12,38 @@ use maud::{Markup, html};
 use safelight_commands::accounts::Role;
 use safelight_commands::shoot::{Move, Part, ShootMove};
 use safelight_commands::trash::delete::Delete;
+use safelight_common::units::counted;
 use safelight_library::cache::albums::AlbumFile;
-use safelight_library::listing::kind::Kind;
 use safelight_library::restore::{Restore, Selection};
 
-use super::Opened;
+use super::search::Search;
+use super::{Opened, send, style};
 use crate::dashboard::page::Page;
-use crate::dashboard::pages::{links, recover, settings, shoots};
+use crate::dashboard::pages::{recover, settings, shoots};
 use crate::dashboard::task::{Asked, Task};
 use crate::dashboard::{Dashboard, Routes};
 use crate::fields::{Fields, wrong};
-use crate::forms::{checkbox, hidden, input};
+use crate::forms::{hidden, input};
 use crate::frame::Refusal;
 use crate::text::in_url;
 use crate::widgets::{files_and_bytes, fold, heading};
 
 pub fn routes() -> Routes {
     Router::new()
-        .route("/shoots/{id}/send", asking("Send to client", send_form))
+        .route("/shoots/{id}/send", asking("Send to client", send::form))
         .route("/shoots/{id}/restore", asking("Restore", restore_form))
         .route("/shoots/{id}/change", asking("Organize", change_forms))
-        .route("/shoots/{id}/do/send", doing(send))
+        .route("/shoots/{id}/do/send", doing(send::send))
         .route("/shoots/{id}/do/restore", doing(restore))
         .route("/shoots/{id}/do/move", doing(move_to))
         .route("/shoots/{id}/do/delete", doing(delete))
 }
 
-struct Choice {
-    shoot: Opened,
+pub(super) struct Choice {
+    pub shoot: Opened,
     /// Places of photos in the album; none for the whole shoot.
     photos: BTreeSet<usize>,
-    fields: Fields,
+    pub fields: Fields,
 }
 
 impl Choice {
@@ -52,20 +53,28 @@ impl Choice {
         // Encoded, since browsers change line ends in what they send.
         let ticked = BTreeSet::from_iter(fields.all("photo"));
         let photos = shoot.album.files.iter().filter(|file| ticked.contains(&in_url(&file.name)));
-        let photos: BTreeSet<usize> = photos.map(|file| file.photo).collect();
+        let mut photos: BTreeSet<usize> = photos.map(|file| file.photo).collect();
+        if fields.has("results") {
+            let (groups, search) = (shoot.groups(), Search::of(&fields));
+            photos.extend(groups.iter().filter(|group| search.fits(group)).map(|group| group.files[0].photo));
+        }
         // An empty choice must never come to mean everything.
-        if photos.is_empty() && (fields.has("chosen") || !ticked.is_empty()) {
+        if photos.is_empty() && (fields.has("chosen") || fields.has("results") || !ticked.is_empty()) {
             return Err(wrong("choice", "no photo of this shoot is ticked"));
         }
         Ok(Self { shoot, photos, fields })
     }
 
-    fn is_all(&self) -> bool {
+    pub fn includes(&self, file: &AlbumFile) -> bool {
+        self.is_all() || self.photos.contains(&file.photo)
+    }
+
+    pub fn is_all(&self) -> bool {
         self.photos.is_empty()
     }
 
     fn files(&self) -> impl Iterator<Item = &AlbumFile> {
-        self.shoot.album.files.iter().filter(|file| self.is_all() || self.photos.contains(&file.photo))
+        self.shoot.album.files.iter().filter(|file| self.includes(file))
     }
 
     /// As commands take them: none for the whole shoot.
@@ -73,11 +82,11 @@ impl Choice {
         self.files().filter(|_| !self.is_all()).map(|file| file.name.clone()).collect()
     }
 
-    fn title(&self, doing: &str) -> String {
+    pub fn title(&self, doing: &str) -> String {
         format!("{doing} {}{}", if self.is_all() { "" } else { "photos of " }, self.shoot.name)
     }
 
-    fn form(&self, page: &Page, action: &str, body: Markup) -> Markup {
+    pub fn form(&self, page: &Page, action: &str, body: Markup) -> Markup {
         let photos = html! { @for at in &self.photos { (hidden("photo", &in_url(&self.shoot.album.files[*at].name))) } };
         page.form(&format!("{}/do/{action}", self.shoot.url()), html! { (photos) (body) })
     }
@@ -91,12 +100,12 @@ fn asking(title: &'static str, forms: fn(&Page, &Choice) -> Markup) -> MethodRou
             let bytes = choice.files().map(|file| file.entry.bytes).sum();
             let size = files_and_bytes(choice.files().count() as u64, bytes);
             let about = html! {
-                @if choice.is_all() { "All of " } @else { "Your choice from " }
+                @if choice.is_all() { "All of " } @else { (counted(choice.photos.len() as u64, "photo", "photos")) " of " }
                 a href=(choice.shoot.url()) { (choice.shoot.name) } ": " (size) "."
             };
             let forms =
                 html! { section.card.narrow { (forms(&page, &choice)) } (shoots::suggestions(&glance)) };
-            page.show(title, html! { (heading(title, about)) (forms) })
+            page.show_with(title, style(), html! { (heading(title, about)) (forms) })
         },
     )
 }
@@ -106,31 +115,6 @@ fn doing(read: fn(&Choice) -> Asked) -> MethodRouter<Arc<Dashboard>> {
         let task = read(&Choice::of(&page, &id, fields).await?)?;
         task.begin(&page).await
     })
-}
-
-fn is_finished(file: &AlbumFile) -> bool {
-    matches!(Kind::of(file.name.as_bytes()), Kind::Photo | Kind::Video)
-}
-
-fn send_form(page: &Page, choice: &Choice) -> Markup {
-    let body = html! {
-        @if choice.files().any(is_finished) && !choice.files().all(is_finished) {
-            (checkbox("Leave out RAW files, sidecars and documents", "finished", "yes", true))
-        }
-        (links::terms_fields(page))
-    };
-    choice.form(page, "send", body)
-}
-
-fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
-    let wanted =
-        choice.files().filter(|file| !file.is_earlier && (!fields.has("finished") || is_finished(file)));
-    let files: Vec<String> = wanted.map(|file| file.name.clone()).collect();
-    if files.is_empty() {
-        return Err(wrong("choice", "it has no file to send"));
-    }
-    let files = if choice.is_all() && !fields.has("finished") { Vec::new() } else { files };
-    links::making(choice.title("Making a link to"), &shoot.url(), &shoot.name, files, fields)
 }
 
 fn restore_form(page: &Page, choice: &Choice) -> Markup {

@@ -1,44 +1,56 @@
 //! One shoot: its contact sheet, with one picture for each photo and all that belongs to it.
 
 mod actions;
+mod choosing;
 mod photo;
+pub mod search;
+mod send;
+pub mod sheet;
 mod whereabouts;
 
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::Path;
-use axum::routing::get;
+use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
 use safelight_commands::status::Status;
 use safelight_common::Verdict;
-use safelight_common::units::counted;
+use safelight_common::units::{counted, number};
 use safelight_library::browse::album;
 use safelight_library::browse::index::summaries;
+use safelight_library::browse::search::marks_of;
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::listing::date::{Date, clock};
 use safelight_library::shoots::ShootDoc;
-use safelight_library::spelling::contains_loosely;
+use safelight_proto::catalog::Marks;
 
+use self::search::Search;
+use self::sheet::{PHOTOS_ON_A_PAGE, sheet};
 use super::shoots::paged;
 use super::to_do::why_and_remedy;
+use crate::assets::{CSS, SCRIPT, asset};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::error::WebError;
-use crate::forms::{hidden, input};
 use crate::frame::Refusal;
 use crate::text::in_url;
 use crate::widgets::{badge, files_and_bytes, fold, verdict_words};
 
-const PHOTOS_ON_A_PAGE: usize = 4200;
-/// Browsers lay out only the blocks in sight. With so many, the rows of a block are full for one to seven columns.
-const PHOTOS_IN_A_BLOCK: usize = 420;
-/// These pictures are asked for while the rest of the page still comes.
-const FIRST_PHOTOS: usize = 14;
-
 pub fn routes() -> Routes {
-    Router::new().route("/shoots/{id}", get(shoot)).merge(photo::routes()).merge(actions::routes())
+    Router::new()
+        .route("/assets/shoots.css", asset(CSS, include_str!("shoots.css")))
+        .route("/assets/choosing.js", asset(SCRIPT, include_str!("choosing.js")))
+        .route("/shoots/{id}", get(shoot))
+        .route("/shoots/{id}/choose", post(choosing::choose))
+        .merge(photo::routes())
+        .merge(actions::routes())
+}
+
+/// For the head of a page with photos.
+pub fn style() -> Markup {
+    html! { link rel="stylesheet" href="/assets/shoots.css"; }
 }
 
 /// The name goes into the query, where no browser takes its dots and slashes for folders.
@@ -68,16 +80,19 @@ impl Opened {
     fn groups(&self) -> Vec<Group<'_>> {
         let files = &self.album.files;
         let mut groups: Vec<Group<'_>> =
-            files.iter().map(|photo| Group { photo, files: Vec::new() }).collect();
+            files.iter().map(|photo| Group { at: 0, photo, files: Vec::new() }).collect();
         files.iter().for_each(|file| groups[file.photo].files.push(file));
         groups.retain(|group| !group.files.is_empty());
         groups.sort_by_cached_key(|group| Date::of(&group.photo.entry).clock);
+        groups.iter_mut().enumerate().for_each(|(at, group)| group.at = at);
         groups
     }
 }
 
 /// A photo with its RAW, JPEG, sidecars and versions.
 struct Group<'a> {
+    /// Its place among the shoot's photos.
+    at: usize,
     photo: &'a AlbumFile,
     files: Vec<&'a AlbumFile>,
 }
@@ -87,10 +102,16 @@ impl Group<'_> {
         self.files.iter().copied().filter(|file| file.has_thumbnail()).min_by_key(|file| file.is_earlier)
     }
 
-    fn fits(&self, word: &str) -> bool {
-        self.files.iter().any(|file| contains_loosely(&file.name, word))
-            || contains_loosely(&self.photo.entry.details.camera, word)
-            || Date::of(&self.photo.entry).clock.to_string().contains(word)
+    fn current(&self) -> impl Iterator<Item = &AlbumFile> {
+        self.files.iter().copied().filter(|file| !file.is_earlier)
+    }
+
+    fn marks(&self) -> Option<&Marks> {
+        marks_of(self.current().map(|file| (&file.entry, file.ingested_ms)))
+    }
+
+    fn stars(&self) -> u8 {
+        self.marks().map_or(0, |marks| marks.stars)
     }
 }
 
@@ -99,11 +120,9 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
     let status = page.ask(Status { shoot: Some(shoot.name.clone()) }).await?;
     let doc = status.shoots.first().ok_or(WebError::NoSuchPage)?;
     let drawing = whereabouts::drawing(&page, &shoot.album.shoot, doc, &status).await?;
-    let (mut groups, url) = (shoot.groups(), shoot.url());
+    let (groups, url, search) = (shoot.groups(), shoot.url(), Search::of(&page.query));
     let summary = summaries(&page.app().library, vec![shoot.album.shoot.clone()]).await?.pop();
     let date = summary.and_then(|(_, summary)| summary.middle_ms).map(clock);
-    groups.retain(|group| page.query.exact("q").split_whitespace().all(|word| group.fits(word)));
-    let (shown, pager) = paged(&page, &groups, PHOTOS_ON_A_PAGE);
     let is_choosing = page.is_owner() && page.query.has("choose");
     let body = html! {
         section.verdict {
@@ -119,7 +138,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
                 @if page.is_owner() {
                     a.button.main href={ (url) "/send" } { "Send to client" }
                     a.button href={ (url) "/restore" } { "Restore" }
-                    a.button href=(page.query.with("choose", "yes")) { "Choose" }
+                    a.button href={ "?" (search.query("choose=yes")) } { "Choose" }
                 }
                 @if page.visitor.role >= Role::Assistant { a.button href={ "/add?shoot=" (in_url(&shoot.name)) } { "Add photos" } }
                 @if page.is_owner() { a.button href={ (url) "/change" } { "More" } }
@@ -127,19 +146,12 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
         }
         section.card { (fold("kept", "Where it is kept", drawing)) }
         section.stack aria-label="Photos" {
-            form.row.narrow role="search" {
-                (input("Name, date or camera", "q").kind("search").value(page.query.exact("q")).optional())
-                (hidden("choose", page.query.exact("choose")))
-                button.button { "Search" }
-            }
-            @if shown.is_empty() { p.soft { "No photo fits that." } }
-            @if is_choosing { (choosing(&page, &shoot, shown)) } @else {
-                (sheet(&shoot, shown, |photo, tile| html! { a href=(file_url(&shoot.id, "photo", &photo.name)) { (tile) } }))
-            }
-            (pager)
+            @if is_choosing { (choosing::form(&page, &shoot, &groups, &search)) }
+            @else { (looking(&page, &shoot, &groups, &search)) }
         }
     };
-    page.show(&shoot.name, body)
+    let script = html! { @if is_choosing { script src="/assets/choosing.js" defer {} } };
+    page.show_with(&shoot.name, html! { (style()) (script) }, body)
 }
 
 fn survives(shoot: &ShootDoc) -> String {
@@ -150,43 +162,26 @@ fn survives(shoot: &ShootDoc) -> String {
     }
 }
 
-fn sheet(shoot: &Opened, groups: &[Group<'_>], around: impl Fn(&AlbumFile, Markup) -> Markup) -> Markup {
-    html! {
-        div {
-            @for (number, block) in groups.chunks(PHOTOS_IN_A_BLOCK).enumerate() {
-                div.sheet {
-                    @for (at, group) in block.iter().enumerate() {
-                        (around(group.photo, tile(shoot, group, number > 0 || at >= FIRST_PHOTOS)))
-                    }
-                }
-            }
-        }
-    }
-}
-
-fn tile(shoot: &Opened, group: &Group<'_>, is_lazy: bool) -> Markup {
-    html! {
-        @match group.pictured() {
-            Some(file) => {
-                img loading=[is_lazy.then_some("lazy")] src=(file_url(&shoot.id, "thumbnail", &file.name)) alt=(group.photo.short_name());
-            }
-            None => { (group.photo.short_name()) }
-        }
-        @if group.files.len() > 1 { b { (group.files.len()) " files" } }
-    }
-}
-
-fn choosing(page: &Page, shoot: &Opened, groups: &[Group<'_>]) -> Markup {
-    let url = shoot.url();
-    let body = html! {
-        (hidden("chosen", "yes"))
-        (sheet(shoot, groups, |photo, tile| html! { label { (tile) input type="checkbox" name="photo" value=(in_url(&photo.name)); } }))
-        div.card.row.chosen {
-            button.button.main { "Send these" }
-            button.button formaction={ (url) "/restore" } { "Restore these" }
-            button.button formaction={ (url) "/change" } { "Move or delete" }
-            a.end href=(url) { "Cancel" }
-        }
+fn looking(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &Search) -> Markup {
+    let found: Vec<&Group<'_>> = groups.iter().filter(|group| search.fits(group)).collect();
+    let (shown, pager) = paged(page, &found, PHOTOS_ON_A_PAGE);
+    let query = search.query("");
+    let tile = |group: &Group<'_>, picture: Markup| {
+        html! { a id={ "p" (group.at) } href=(photo::url(shoot, group, &query)) { (picture) } }
     };
-    page.form(&format!("{url}/send"), body)
+    html! {
+        form.row.search role="search" action=(shoot.url()) { (search.fields()) }
+        @if found.is_empty() { p.soft { "No photo fits that." } } @else if !search.is_empty() {
+            div.row {
+                p { "Found " (number(found.len() as u64)) " of " (counted(groups.len() as u64, "photo", "photos")) "." }
+                @if page.is_owner() { (send_results(&shoot.id, search)) }
+            }
+        }
+        (sheet(shoot, shown, tile))
+        (pager)
+    }
+}
+
+fn send_results(shoot_id: &str, search: &Search) -> Markup {
+    html! { a.button.main href={ "/shoots/" (shoot_id) "/send?" (search.query("results=yes")) } { "Send these results" } }
 }

@@ -1,0 +1,82 @@
+//! The search within a shoot.
+
+use std::ops::Range;
+
+use maud::{Markup, html};
+use safelight_library::browse::search::WrittenDate;
+use safelight_library::listing::date::Date;
+use safelight_library::spelling::contains_loosely;
+use safelight_proto::catalog::Marks;
+
+use super::Group;
+use crate::fields::Fields;
+use crate::forms::{input, select};
+use crate::text::in_url;
+
+pub struct Search {
+    pub words: Vec<String>,
+    /// At least so many.
+    pub stars: u8,
+    date: Option<(WrittenDate, Range<usize>)>,
+}
+
+impl Search {
+    pub fn of(fields: &Fields) -> Self {
+        let words = fields.exact("q").split_whitespace().map(str::to_owned).collect();
+        Self::new(words, fields.exact("stars").parse().unwrap_or(0))
+    }
+
+    pub fn new(words: Vec<String>, stars: u8) -> Self {
+        Self { date: WrittenDate::among(&words), words, stars }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.words.is_empty() && self.stars == 0
+    }
+
+    /// The query of an address that repeats this search, followed by `more` where that is not empty.
+    pub fn query(&self, more: &str) -> String {
+        let words = (!self.words.is_empty()).then(|| format!("q={}", in_url(&self.words.join(" "))));
+        let stars = (self.stars > 0).then(|| format!("stars={}", self.stars));
+        let more = (!more.is_empty()).then(|| more.to_owned());
+        [words, stars, more].into_iter().flatten().collect::<Vec<_>>().join("&")
+    }
+
+    pub(super) fn fits(&self, group: &Group<'_>) -> bool {
+        let (marks, clock) = (group.marks(), Date::of(&group.photo.entry).clock);
+        let has = |word: &str| {
+            let names = group.files.iter().map(|file| file.name.as_str());
+            let mut texts = names.chain(marks.into_iter().flat_map(Marks::texts));
+            texts.any(|text| contains_loosely(text, word))
+                || contains_loosely(&group.photo.entry.details.camera, word)
+        };
+        // "15" in "15 June" is the day, and must not match a quarter past.
+        let fits = |(at, word): (usize, &String)| match &self.date {
+            Some((date, taken)) if taken.contains(&at) => {
+                date.has(clock) || self.words[taken.clone()].iter().all(|word| has(word))
+            }
+            _ => has(word) || clock.to_string().contains(word),
+        };
+        marks.map_or(0, |marks| marks.stars) >= self.stars && self.words.iter().enumerate().all(fits)
+    }
+
+    pub(super) fn fields(&self) -> Markup {
+        html! {
+            (input("Name, keyword, date or camera", "q").kind("search").value(self.words.join(" ")).optional())
+            (self.stars_field())
+            button.button { "Search" }
+        }
+    }
+
+    pub fn stars_field(&self) -> Markup {
+        let options = [
+            ("", "Any"),
+            ("1", "1 star and more"),
+            ("2", "2 stars and more"),
+            ("3", "3 stars and more"),
+            ("4", "4 stars and more"),
+            ("5", "5 stars"),
+        ];
+        select("Stars", "stars", &options, &self.stars.to_string())
+    }
+}
