@@ -1,8 +1,9 @@
-//! Advice on pages: a step is a button, or a command set apart where no page can do it or the visitor may not.
+//! Advice on pages: a step is a button, or plain words where no page can do it or the visitor may not.
 
 use maud::{Markup, html};
 use safelight_common::{Advice, Step};
 
+use crate::labels::label;
 use crate::text::sentence;
 
 /// Returns the label of a step's button and the page that it opens.
@@ -12,7 +13,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Status => ("See the overview", "/"),
         Shoots | Files | FilesOfShoot | MergeShoots => ("See your shoots", "/shoots"),
         Ingest | IngestCard | IngestFolder => ("Add photos", "/add"),
-        Inbox | DecideInbox { .. } => ("Review the photos", "/add"),
+        Inbox | AcceptInbox | DecideInbox { .. } => ("Review the photos", "/add"),
         Nodes
         | NodeAddress
         | AddressOf { .. }
@@ -22,43 +23,83 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | Moved { .. }
         | Remove
         | RemoveNode { .. }
+        | RemoveStudio
+        | RemoveWithPhrase { .. }
+        | RemoveStolen { .. }
         | Retire => ("See your places", "/places"),
-        Volumes | RetireVolume | EjectVolume | LostVolume { .. } => ("See your drives", "/places"),
-        AddVolume | PlanAdd => ("Add a drive", "/places#drive"),
+        Volumes | RetireVolume | EjectVolume | LostVolume { .. } | ReplaceVolume { .. } | Verify => {
+            ("See your drives", "/places")
+        }
+        AddVolume | AddFolder { .. } | PlanAdd | PlanDrive { .. } => ("Add a drive", "/places#drive"),
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
         Doctor => ("Check the connections", "/places#connections"),
         Invite | InviteStudio => ("Add a place", "/places/add"),
-        AnswerInvite => ("Answer it", "/places/add"),
+        AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
         RefuseInvite => ("Refuse it", "/places/add"),
         Trash => ("See the trash", "/trash"),
         ReleaseBrake => ("Confirm it", "/trash"),
         Undelete => ("Take photos back", "/trash"),
         Restore | RestoreAll => ("Bring photos back", "/recover"),
-        EndLink => ("See your links", "/links"),
+        Drill { .. } => ("Run a drill", "/recover"),
+        SupportBundle => ("Get a report", "/settings"),
+        Links | EndLink => ("See your links", "/links"),
         History | RestoreFolder { .. } | RestoreWorking => ("Bring files back", "/recover/history"),
         AcceptChanges => ("Accept the changes", "/recover/history"),
         Versions { .. } => ("See your shoots", "/shoots"),
+        Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {
+            ("Change the setting", "/settings/access")
+        }
         Config | Setting { .. } | Announce | AnnouncePort => ("Change the setting", "/settings/all"),
         People => ("See who has access", "/settings/access"),
         CheckPhrase => ("Check the words", "/settings/phrase"),
         Alerts | AddAlert | RemoveAlert | TestAlerts => ("See your alerts", "/settings/alerts"),
-        Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {
+        NamingHelp | Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {
             ("See the folders", "/settings/folders")
         }
         _ => return None,
     })
 }
 
-/// Rewords advice for a page: a button's label replaces its command, and other commands get backticks.
+/// What a sentence on a page says in place of a step's command.
+pub fn words_of(step: &Step) -> String {
+    use Step::*;
+    let setting = |key| label(key).map(|label| format!("the setting “{label}”"));
+    let words = match step {
+        Setting { key } => setting(key.as_str()),
+        Announce | AnnouncePort => setting("announce"),
+        WorkingFolder => setting("working.folder"),
+        Remote { there } => Some(words_of(there)),
+        _ => None,
+    };
+    words.or_else(|| page_of(step).map(|(label, _)| format!("“{label}”"))).unwrap_or_else(|| {
+        String::from(match step {
+            Run => "Safelight",
+            Open => "opening Safelight from the menu",
+            Join | JoinSeeding => "joining with an invite",
+            Recover | RecoverFromPeer => "a recovery on a new computer",
+            Salvage | SalvageDrives => "salvaging the drives on a new computer",
+            Rekey | RekeyWithPhrase => "a change of keys (see Details)",
+            CallNode => "calling the other computer (see Details)",
+            _ => "the command under Details",
+        })
+    })
+}
+
+/// Rewords advice for a page: a button's label replaces its command. Other commands get backticks, and
+/// [`sentence`] folds them away.
 pub fn worded(advice: &Advice, may_decide: bool) -> String {
     let (mut text, mut rest) = (String::new(), advice.text.as_str());
     for step in &advice.steps {
         let Some((before, after)) = rest.split_once(&step.to_string()) else { continue };
+        // A command that goes on within its backticks is left whole, for `sentence`.
+        if before.ends_with('`') && !after.starts_with('`') {
+            continue;
+        }
         let before = before.trim_end_matches('`');
         text += &match (page_of(step).filter(|_| may_decide), before.strip_suffix("type: ")) {
-            (Some((label, _)), Some(before)) => format!("{before}choose “{label}”"),
-            (Some((label, _)), None) => format!("{before}“{label}”"),
+            (Some(_), Some(before)) => format!("{before}choose {}", words_of(step)),
+            (Some(_), None) => format!("{before}{}", words_of(step)),
             (None, _) => format!("{before}`{step}`"),
         };
         rest = after.trim_start_matches('`');
@@ -85,6 +126,20 @@ mod tests {
     use safelight_common::advice;
 
     use super::*;
+
+    #[test]
+    fn no_step_shows_its_command_outside_details() {
+        for step in Step::examples("limit.up").into_iter().flat_map(|step| [step.clone().there(), step]) {
+            for may_decide in [true, false] {
+                for advice in [advice!("first `{}`, then wait", step.clone()), step.clone().into()] {
+                    let page = advised(&advice, may_decide, false).into_string();
+                    let shown = page.split("<details").next().unwrap();
+                    assert!(!shown.contains("safelight ") && !shown.contains("limit.up"), "{page}");
+                    assert!(page.contains("href") || page.contains("<code>safelight "), "{page}");
+                }
+            }
+        }
+    }
 
     #[test]
     fn a_step_is_a_button_only_here_and_for_who_may_decide() {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
+use axum::http::Uri;
 use safelight_bucket::access::{Access, Keys};
 use safelight_common::{Failure, PhraseText, RawPath};
 use serde::de::DeserializeOwned;
@@ -22,6 +23,16 @@ const MAX_OPEN_FORM: usize = 16 << 10;
 const MAX_FIELDS: usize = 20_000;
 pub const FORM_TIME: Duration = Duration::from_secs(60);
 
+/// Query fields that name a failed form and a finished job. They hold for one view, so links leave them out.
+pub const RETRY: &str = "retry";
+pub const DONE: &str = "done";
+
+/// Whether a field of this name is never kept or filled in again.
+pub fn is_secret(name: &str) -> bool {
+    ["word", "phrase", "secret", "token", "key_id", "csrf"].iter().any(|mark| name.contains(mark))
+        && !name.starts_with("keyword")
+}
+
 /// The query of a GET, or the body of a POST.
 #[derive(Clone, Default)]
 pub struct Fields(Vec<(String, Zeroizing<String>)>);
@@ -30,6 +41,22 @@ impl Fields {
     pub fn parse(encoded: &[u8]) -> Self {
         let pairs = form_urlencoded::parse(encoded).into_owned();
         Self(pairs.map(|(name, value)| (name, Zeroizing::new(value))).collect())
+    }
+
+    pub fn of_query(uri: &Uri) -> Self {
+        Self::parse(uri.query().unwrap_or_default().as_bytes())
+    }
+
+    pub fn without_secrets(&self) -> Self {
+        Self(self.0.iter().filter(|(name, _)| !is_secret(name)).cloned().collect())
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.0.iter().map(|(name, value)| name.len() + value.len()).sum()
+    }
+
+    pub fn contains(&self, name: &str, value: &str) -> bool {
+        self.0.iter().any(|(key, given)| key == name && given.as_str() == value)
     }
 
     pub async fn read(body: Body, most_bytes: usize) -> Result<Self, Refusal> {
@@ -93,7 +120,7 @@ impl Fields {
     }
 
     pub fn bucket_keys(&self) -> Result<Keys, Refusal> {
-        Keys::new(self.exact("key_id"), self.exact("secret_key")).map_err(|error| wrong("keys", error))
+        Keys::new(self.exact("key_id"), self.exact("secret_key")).map_err(|error| wrong("key_id", error))
     }
 
     pub fn bucket_access(&self) -> Result<Access, Refusal> {
@@ -103,7 +130,11 @@ impl Fields {
 
     /// A link to the same page with one field changed.
     pub fn with(&self, name: &str, value: &str) -> String {
-        let others = self.0.iter().filter(|(key, _)| key != name).map(|(key, value)| (key, value.as_str()));
+        let others = self
+            .0
+            .iter()
+            .filter(|(key, _)| ![name, RETRY, DONE].contains(&key.as_str()))
+            .map(|(key, value)| (key, value.as_str()));
         let mut query = form_urlencoded::Serializer::new(String::new());
         format!("?{}", query.extend_pairs(others).append_pair(name, value).finish())
     }
@@ -123,7 +154,7 @@ impl<S: Sync> FromRequest<S> for Fields {
 
     async fn from_request(mut request: Request, _: &S) -> Result<Self, Refusal> {
         if request.method().is_safe() {
-            return Ok(Self::parse(request.uri().query().unwrap_or_default().as_bytes()));
+            return Ok(Self::of_query(request.uri()));
         }
         // The check of its CSRF token has read it already.
         match request.extensions_mut().remove() {

@@ -3,10 +3,17 @@
 use maud::{Markup, Render, html};
 
 use crate::fields::Fields;
+use crate::tags::tags;
+
+/// A hidden field of forms with something to fill in. Their errors are shown at the form.
+pub const HAS_FIELDS: &str = "has_fields";
 
 /// A form that changes something.
 pub fn form(csrf: &str, action: &str, body: Markup) -> Markup {
-    html! { form.stack method="post" action=(action) { (hidden("csrf", csrf)) (body) } }
+    let has_fields = tags(&body.0).any(|tag| tag.is_control());
+    html! {
+        form.stack method="post" action=(action) { (hidden("csrf", csrf)) @if has_fields { (hidden(HAS_FIELDS, "yes")) } (body) }
+    }
 }
 
 pub fn hidden(name: &str, value: &str) -> Markup {

@@ -7,7 +7,7 @@ use maud::{DOCTYPE, Markup, html};
 use safelight_common::{Exit, Failure};
 
 use crate::advice::advised;
-use crate::text::sentence;
+use crate::text::{details_after_text, sentence};
 
 /// A whole page.
 pub fn document(title: &str, head: Markup, bar: Markup, main: Markup, foot: Markup) -> Markup {
@@ -29,7 +29,7 @@ pub fn document(title: &str, head: Markup, bar: Markup, main: Markup, foot: Mark
                     h1 { "Safelight " em { "does not answer" } "." }
                     p { "Check that its computer is on, and that this device is connected. This page keeps trying." }
                 }
-                main #main { (main) }
+                main #main { (details_after_text(main)) }
                 (foot)
             }
         }

@@ -11,7 +11,7 @@ use crate::words;
 const HOSTILE: &str = "=1+1\"'><marquee>&amp; #?%2e";
 
 /// Every page and picture that links lead to from the first page.
-fn crawl(http: &Http) -> BTreeMap<String, String> {
+pub fn crawl(http: &Http) -> BTreeMap<String, String> {
     let (mut pages, mut waiting) = (BTreeMap::new(), vec!["/".to_owned()]);
     while let Some(path) = waiting.pop() {
         if pages.contains_key(&path) {

@@ -16,6 +16,7 @@ use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::fields::Fields;
 use crate::frame::{Refusal, explained, plain};
+use crate::widgets::fold;
 
 pub(super) fn ways_in() -> Router<Arc<Access>> {
     Router::new()
@@ -39,7 +40,8 @@ fn password_page(fields: &Fields, failure: Option<&Failure>) -> Markup {
             label.field { "Name" input name="name" value=(fields.exact("name")) autocomplete="username" required; }
             label.field { "Password" input type="password" name="password" autocomplete="current-password" required; }
             button.button.main { "Sign in" }
-            small { "No password yet? On the computer itself, " code { (Step::Open.to_string()) } " lets you in. Add people in Settings there." }
+            small { "No password yet? Open Safelight from the menu of the computer that it runs on, and add people in Settings there." }
+            (fold("command", "Details", html! { p { "In a terminal there: " code { (Step::Open.to_string()) } } }))
         }
     };
     plain("Sign in", body)

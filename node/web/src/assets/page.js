@@ -30,7 +30,9 @@ async function refresh() {
 function replace(part, next) {
   const chosen = [...part.querySelectorAll(":checked")].map((input) => input.value);
   const focused = part.contains(document.activeElement) && document.activeElement.outerHTML;
+  const unfolded = [...part.querySelectorAll(".technical[open]")].map((details) => details.textContent);
   part.replaceChildren(...next.childNodes);
+  for (const details of part.querySelectorAll(".technical")) details.open = unfolded.includes(details.textContent);
   for (const control of part.querySelectorAll("a, button, input")) {
     if (chosen.includes(control.value)) control.checked = true;
     if (control.outerHTML === focused) control.focus({ preventScroll: true });

@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::page::Page;
+use super::retry::Sent;
 use super::rights;
 use super::task::{Task, View};
 use crate::access::Visitor;
@@ -35,6 +36,8 @@ pub struct Begun {
     pub job: Job,
     /// See [`Reporter::card`].
     pub card: Arc<OnceLock<Places>>,
+    /// The form that began it, until that has been shown with its error.
+    pub form: Mutex<Option<Arc<Sent>>>,
 }
 
 impl Begun {
@@ -83,7 +86,8 @@ impl Jobs {
             card = Arc::clone(&reporter.card);
             self.running.track_future(async move { command.perform(&app, &reporter).await })
         });
-        all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job, card }));
+        let form = Mutex::new(page.sent.clone().filter(|sent| sent.has_fields()));
+        all.insert(0, Arc::new(Begun { id, title, back, view, by, at_ms: wall_millis(), job, card, form }));
         Ok(Arc::clone(&all[0]))
     }
 

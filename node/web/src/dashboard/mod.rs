@@ -10,30 +10,37 @@ mod glance;
 mod jobs;
 mod page;
 mod pages;
+mod refill;
+mod retry;
 mod rights;
 mod task;
 
 use std::sync::Arc;
 
 use axum::Router;
+use axum::middleware::from_fn_with_state;
 use safelight_commands::App;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use self::glance::Glances;
 use self::jobs::Jobs;
+use self::retry::Retries;
 
 pub struct Dashboard {
     app: Arc<App>,
     jobs: Jobs,
     glances: Glances,
+    retries: Retries,
 }
 
 type Routes = Router<Arc<Dashboard>>;
 
 /// For people who are signed in. `stop` ends their jobs, and `jobs` waits for that.
 pub fn routes(app: &Arc<App>, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
+    let (glances, retries) = Default::default();
     let dashboard =
-        Dashboard { app: Arc::clone(app), jobs: Jobs::new(stop, jobs), glances: Glances::default() };
-    pages::routes().merge(api::routes()).with_state(Arc::new(dashboard))
+        Arc::new(Dashboard { app: Arc::clone(app), jobs: Jobs::new(stop, jobs), glances, retries });
+    let pages = pages::routes().route_layer(from_fn_with_state(Arc::clone(&dashboard), retry::lead_back));
+    pages.merge(api::routes()).with_state(dashboard)
 }

@@ -12,12 +12,15 @@ use safelight_engine::rights::RightsError;
 
 use super::glance::Glance;
 use super::jobs::Begun;
+use super::refill::refilled;
+use super::retry::Sent;
 use super::{Dashboard, rights};
 use crate::access::Visitor;
 use crate::error::WebError;
-use crate::fields::Fields;
+use crate::fields::{DONE, Fields};
 use crate::forms::{form, hidden};
 use crate::frame::{Refusal, document};
+use crate::text::sentence;
 
 /// Address, name, who sees it, and whether a vault has it.
 type Link = (&'static str, &'static str, Role, bool);
@@ -42,6 +45,8 @@ pub struct Page {
     pub dashboard: Arc<Dashboard>,
     pub visitor: Visitor,
     pub query: Fields,
+    /// The form that led here, if a browser sent one.
+    pub sent: Option<Arc<Sent>>,
     path: String,
 }
 
@@ -52,7 +57,8 @@ impl FromRequestParts<Arc<Dashboard>> for Page {
         let page = Self {
             dashboard: Arc::clone(dashboard),
             visitor: parts.extensions.get().cloned().ok_or(WebError::NotSignedIn)?,
-            query: Fields::parse(parts.uri.query().unwrap_or_default().as_bytes()),
+            query: Fields::of_query(&parts.uri),
+            sent: parts.extensions.get().cloned(),
             path: parts.uri.path().to_owned(),
         };
         // What is not in somebody's navigation is closed to them, with all that is below it.
@@ -132,12 +138,15 @@ impl Page {
             a.name href="/" { "Safelight" }
             nav aria-label="Main" { (self.links(&ABOVE)) }
         };
-        let done =
-            self.job(self.query.exact("done")).ok().filter(|begun| begun.job.exit() == Some(Exit::Done));
+        let done = self.job(self.query.exact(DONE)).ok().filter(|begun| begun.job.exit() == Some(Exit::Done));
+        let body = match self.dashboard.retries.find(&self.visitor, &self.query) {
+            Some(retry) => refilled(body, &retry, self.may_decide()),
+            None => body,
+        };
         let main = html! {
             @if let Some(begun) = done {
                 div.card.safe role="status" {
-                    (begun.title) ": done." @for notice in begun.job.now().notices { " " (notice) }
+                    (begun.title) ": done." @for notice in begun.job.now().notices { " " (sentence(&notice)) }
                 }
             }
             (body)

@@ -1,4 +1,4 @@
-// What is wrong with the page, as a list. The body of a function that the driver calls.
+// What is wrong with the page, as a list. The body of a function that the driver calls, after it has defined SETTING_KEYS.
 const root = document.documentElement;
 
 async function audit() {
@@ -8,6 +8,15 @@ async function audit() {
   for (const image of document.images) {
     if (image.getBoundingClientRect().top < innerHeight) await image.decode().catch(() => findings.push(image.src));
   }
+  // Commands, keys of settings, peer ids and error numbers belong into a folded "Details".
+  const shown = document.body.cloneNode(true);
+  for (const part of shown.querySelectorAll("details, script, noscript")) {
+    if (!part.matches("details") || (part.querySelector("summary").textContent === "Details" && !part.open)) part.remove();
+  }
+  for (const part of shown.querySelectorAll("*")) part.before(" "), part.after(" ");
+  const keys = SETTING_KEYS.map((key) => key.replaceAll(".", "\\.")).join("|");
+  const jargon = new RegExp(`(?<![\\w/.-])(safelight [a-z-]+|--[a-z]+|(${keys})\\b)|/p2p|/ip[46]/|12D3KooW|os error`, "g");
+  for (const { index } of shown.textContent.matchAll(jargon)) findings.push(`jargon: ${shown.textContent.substr(index, 80)}`);
   for (const size of ["200%", ""]) {
     root.style.fontSize = size;
     if (root.scrollWidth > innerWidth) findings.push(`too wide at text size ${size}`);

@@ -11,6 +11,7 @@ use crate::support::http::Http;
 use crate::support::process::Job;
 use crate::support::{Cluster, eventually};
 use crate::web::access::between;
+use crate::web::wording::setting_keys;
 
 pub const PHONE: u32 = 390;
 pub const DESKTOP: u32 = 1280;
@@ -176,7 +177,11 @@ impl Browser {
                 self.run("return document.body.scrollHeight").as_u64().unwrap().clamp(700, 2400),
                 scheme,
             );
-            let findings = self.run(include_str!("audit.js"));
+            let findings = self.run(&format!(
+                "const SETTING_KEYS = {};\n{}",
+                json!(setting_keys()),
+                include_str!("audit.js")
+            ));
             self.screenshot(&format!("{name}-{width}"));
             assert_eq!(findings, json!([]), "{name} at {width} pixels");
         }

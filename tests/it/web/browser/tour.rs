@@ -30,9 +30,9 @@ pub fn other_settings(cluster: &Cluster, browser: &Browser) {
     browser.click("Remove").see("Removing an alert: done");
     subject("All settings")
         .look("settings-all")
-        .fill("limit.up", "2MB")
-        .click("Save limit.up")
-        .see("limit.up: done");
+        .fill("Upload speed limit", "2MB")
+        .click("Save Upload speed limit")
+        .see("“Upload speed limit”: done");
     subject("Protection")
         .look("settings-rule")
         .fill("Drives that may", "1")
@@ -125,6 +125,36 @@ fn an_upload_shrinks_its_pieces_to_the_limit_of_a_proxy() {
             tree(&cluster.restore_all("studio", "back", &[]).join("Phone")) == tree(&cluster.place("phone"))
         );
         assert!((1..8).contains(&nginx.said().matches("too large body").count()), "{}", nginx.said());
+    }
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn an_error_stands_beside_its_field_with_and_without_a_script() {
+    let cluster = Cluster::easily_safe();
+    add_person(&cluster, "owner");
+    for has_script in [true, false] {
+        let browser = Browser::start(&cluster, PHONE, has_script);
+        browser
+            .go(&Http::of(&cluster, "studio").base)
+            .fill("Name", "owner")
+            .fill("Password", PASSWORD)
+            .click("Sign in");
+        let assert_at = |typed: &str| {
+            let focused = "const one = document.activeElement; return one.ariaInvalid && one.value";
+            eventually(|| (browser.run(focused) == typed).then_some(()).ok_or(browser.text("main")));
+        };
+        browser.click("Settings").click("All settings").look("settings-choices");
+        browser.fill("Upload speed limit", "fast").click("Save Upload speed limit");
+        assert_at("fast");
+        browser
+            .look("error-setting")
+            .fill("Upload speed limit", "2MB")
+            .click("Save Upload speed limit")
+            .see(": done");
+        browser.click("Add photos").tap("A folder on").press(&format!("{TAB}/no/such/card{TAB}Film{ENTER}"));
+        assert_at("/no/such/card");
+        browser.look("error-folder");
     }
 }
 

@@ -14,6 +14,7 @@ use crate::dashboard::page::Page;
 use crate::dashboard::task::View;
 use crate::frame::{Refusal, failed};
 use crate::job::JobDoc;
+use crate::text::sentence;
 use crate::widgets::{Tone, answer, heading, how_far, list, reloading};
 
 pub fn routes() -> Routes {
@@ -23,6 +24,14 @@ pub fn routes() -> Routes {
 async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
     let begun = page.job(&id)?;
     let now = begun.job.now();
+    // A job that failed before it moved any data has most likely been given a wrong value.
+    if let Some(failure) =
+        now.failure().filter(|_| now.progress.as_ref().is_none_or(|progress| progress.bytes_done == 0))
+        && begun.by.name == page.visitor.name
+        && let Some(sent) = begun.form.lock().take()
+    {
+        return Ok(page.dashboard.retries.lead_back(sent, failure).into_response());
+    }
     let story = match (&begun.view, &now.done, now.failure()) {
         (View::Card(card), ..) => card::story(&page, &begun, card, &now).await?,
         (.., Some(failure)) => failed(&failure, page.may_decide()),
@@ -43,7 +52,7 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
         div #job .parts data-live[runs || is_card]
             data-events=[runs.then(|| format!("/api/v1{}/events", begun.url()))] {
             (story)
-            (list("Along the way", &notices, |notice| html! { p.soft { (notice) } }))
+            (list("Along the way", &notices, |notice| html! { p.soft { (sentence(notice)) } }))
             @if runs { (page.button("Stop", &begun.url(), &[])) } @else { a.button href=(begun.back) { "Close" } }
         }
     };
@@ -61,6 +70,8 @@ fn under_way(page: &Page, begun: &Begun, now: &JobDoc) -> Markup {
 
 async fn stop(page: Page, Path(id): Path<String>) -> Result<Redirect, Refusal> {
     let begun = page.job(&id)?;
+    // Being stopped is no error of its form.
+    begun.form.lock().take();
     begun.job.stop();
     Ok(Redirect::to(&begun.url()))
 }

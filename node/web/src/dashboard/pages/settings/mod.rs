@@ -2,6 +2,7 @@
 
 mod access;
 pub(crate) mod alerts;
+mod control;
 mod folders;
 mod phrase;
 
@@ -10,13 +11,15 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use maud::{Markup, html};
-use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet};
+use safelight_commands::config::{ConfigDoc, ConfigGet, ConfigSet, SettingDoc};
+use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::rule::{RuleSet, RuleShow};
 use safelight_commands::support_bundle::SupportBundle;
 use safelight_common::units::odds;
 use safelight_proto::vocabulary::Rule;
 
 use self::alerts::no_alerts;
+use self::control::control;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
@@ -24,6 +27,7 @@ use crate::fields::{Fields, wrong};
 use crate::files::attachment;
 use crate::forms::{checkbox, hidden, input, select};
 use crate::frame::Refusal;
+use crate::labels;
 use crate::text::{in_url, sentence};
 use crate::widgets::heading;
 
@@ -71,26 +75,37 @@ async fn support(page: Page) -> Result<Response, Refusal> {
 }
 
 async fn all(page: Page) -> Shown {
-    let config = page.ask(ConfigGet { key: None }).await?;
+    let mut settings = page.ask(ConfigGet { key: None }).await?.settings;
+    settings.sort_by_key(|one| labels::position(&one.key));
+    let glance = page.glance().await?;
+    let members: Vec<_> = glance.status.nodes.iter().collect();
     let body = html! {
         (heading("All settings", "They hold for this computer, and work at once."))
-        section.cards { @for one in &config.settings { div.card { (setting(&page, &config, "all", &one.key, &one.key)) } } }
+        section.cards {
+            @for one in &settings {
+                div.card { (setting_form(&page, one, "all", labels::label(&one.key).unwrap_or(&one.key), &members)) }
+            }
+        }
     };
     page.show("All settings", body)
 }
 
 /// The form for one setting, on the page of `subject`.
 fn setting(page: &Page, config: &ConfigDoc, subject: &str, key: &str, label: &str) -> Markup {
-    html! {
-        @for one in config.settings.iter().filter(|one| one.key == key) {
-            (page.form("/settings", html! {
-                (hidden("subject", subject)) (hidden("key", key))
-                div.row { (input(label, "value").value(&one.value)) button.button aria-label={ "Save " (label) } { "Save" } }
-                small { (sentence(&one.about)) @if let Some(meaning) = &one.meaning { " Now: " (meaning) "." } }
-                @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
-            }))
+    html! { @for one in config.settings.iter().filter(|one| one.key == key) { (setting_form(page, one, subject, label, &[])) } }
+}
+
+fn setting_form(page: &Page, one: &SettingDoc, subject: &str, label: &str, members: &[&NodeDoc]) -> Markup {
+    let body = html! {
+        (hidden("subject", subject)) (hidden("key", &one.key))
+        div.row { (control(one, label, members)) button.button aria-label={ "Save " (label) } { "Save" } }
+        small {
+            (sentence(labels::hint(&one.key).unwrap_or(&one.about)))
+            @if let Some(meaning) = one.meaning.as_ref().filter(|_| !one.default) { " Now: " (meaning) "." }
         }
-    }
+        @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
+    };
+    page.form("/settings", body)
 }
 
 fn set(fields: &Fields) -> Asked {
@@ -100,7 +115,11 @@ fn set(fields: &Fields) -> Asked {
     };
     let (key, back): (String, _) =
         (fields.required("key")?, format!("/settings/{}", in_url(fields.exact("subject"))));
-    Ok(Task::new(format!("Changing {key}"), &back, ConfigSet { key, value }))
+    Ok(Task::new(
+        format!("Changing “{}”", labels::label(&key).unwrap_or("a setting")),
+        &back,
+        ConfigSet { key, value },
+    ))
 }
 
 async fn rule(page: Page) -> Shown {

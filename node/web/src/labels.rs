@@ -1,0 +1,137 @@
+//! What pages call each setting, and how they explain it.
+
+/// Key, label, and a sentence about it.
+const LABELS: &[(&str, &str, &str)] = &[
+    ("limit.up", "Upload speed limit", "Such as 2MB for 2 megabytes a second, or none."),
+    (
+        "limit.down",
+        "Download speed limit",
+        "Such as 5MB for 5 megabytes a second, or none. Restores are not limited.",
+    ),
+    (
+        "limit.hours",
+        "Hours for copying",
+        "Such as 22:00-07:00, or none for all day. Restores and photos in danger do not wait.",
+    ),
+    (
+        "limit.yield",
+        "Leave room for calls",
+        "Photos on their way slow down while something else uses the connection.",
+    ),
+    ("edits.gather", "Collect small edits for", "They then go to other places together."),
+    (
+        "working.folder",
+        "Working folder",
+        "New photos are also put there for Lightroom. What you add or edit there is backed up.",
+    ),
+    (
+        "keep.local",
+        "Keep recent shoots at hand",
+        "Shoots taken within this time are fetched into the working folder.",
+    ),
+    (
+        "quarantine",
+        "Keep deleted photos for",
+        "They can be taken back so long. Only time in which Safelight runs counts.",
+    ),
+    (
+        "brake",
+        "Ask before erasing more than",
+        "A share of the library deleted within a day, such as 5%. With 0% it never asks.",
+    ),
+    ("notify.at-risk", "Alert when a shoot is at risk for", "Shorter trouble sends no alert."),
+    ("notify.silent", "Alert when a place or drive is silent for", "Shorter silence sends no alert."),
+    ("notify.repeat", "Repeat an alert after", "Further reminders come less and less often."),
+    ("grace.node", "Wait for a silent computer", "After that, its photos are copied again elsewhere."),
+    ("grace.site", "Wait for a silent place", "The same, for a place where no computer answers."),
+    ("scrub.period", "Check this computer's drives every", "Everything on them is read and checked."),
+    ("audit.period", "Check the vaults every", "They have to prove that they still have your photos."),
+    (
+        "drill.period",
+        "Run a drill every",
+        "A studio rehearses the loss of each place with some of the files.",
+    ),
+    (
+        "phrase.period",
+        "Ask for the recovery words every",
+        "A studio asks for three of your 24 words, to see that you still have them.",
+    ),
+    ("volume.age", "Suggest replacing a drive after", "Old drives fail more often."),
+    (
+        "limit.inbox",
+        "Room for photos added at a vault",
+        "On each drive, until a studio accepts them: a size such as 300GB, quarter, or none.",
+    ),
+    (
+        "keyring",
+        "Lock this computer's key in the keyring",
+        "Safelight then starts only while you are logged in.",
+    ),
+    (
+        "announce",
+        "Public address of this computer",
+        "A name or forwarded port, such as studio.example.org:3210, or none. Separate several with commas.",
+    ),
+    (
+        "web.listen",
+        "Address for phones and other computers",
+        "Where they reach these pages, such as 0.0.0.0:3212, or none.",
+    ),
+    ("web.name", "Domain name", "What browsers call this computer, such as photos.example.org, or none."),
+    (
+        "web.proxy",
+        "Reverse proxy in front of this computer",
+        "Only the proxy named here is trusted to say who is calling.",
+    ),
+    ("web.acme", "Get certificates automatically", "Switching this on accepts the terms of Let's Encrypt."),
+    ("web.acme.trust", "Certificate of your own ACME server", "The path of a PEM file, or none."),
+    (
+        "web.certificate",
+        "Your own certificate",
+        "The path of a PEM file with the domain's certificate and its chain, or none.",
+    ),
+    ("web.key", "Key of your own certificate", "The path of its file, if it has one of its own, or none."),
+    ("web.gateway", "This studio's gateway", "The computer through which clients anywhere open your links."),
+    (
+        "gateway.listen",
+        "Where this gateway listens",
+        "It takes clients' connections there, such as 0.0.0.0:443, or none.",
+    ),
+    (
+        "gateway.address",
+        "Public address of this gateway",
+        "Only needed if clients find it under another address or port.",
+    ),
+    (
+        "gateway.room",
+        "Room for deliveries left here",
+        "How much studios may leave at this gateway for their clients, such as 20GB.",
+    ),
+];
+
+fn find(key: &str) -> Option<&'static (&'static str, &'static str, &'static str)> {
+    LABELS.iter().find(|(known, ..)| *known == key)
+}
+
+pub fn label(key: &str) -> Option<&'static str> {
+    find(key).map(|(_, label, _)| *label)
+}
+
+pub fn hint(key: &str) -> Option<&'static str> {
+    find(key).map(|(.., hint)| *hint)
+}
+
+/// Sorts settings by subject.
+pub fn position(key: &str) -> Option<usize> {
+    LABELS.iter().position(|(known, ..)| *known == key)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_setting_has_a_label() {
+        for setting in safelight_engine::settings::list::SETTINGS {
+            assert!(super::label(setting.key).is_some(), "{}", setting.key);
+        }
+    }
+}
