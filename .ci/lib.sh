@@ -9,7 +9,7 @@ RUST_TEST_THREADS=$((3 * $(nproc)))
 export RUST_TEST_THREADS
 # The scripts look for programs in ./target.
 unset CARGO_TARGET_DIR SAFELIGHT_PROGRAM SAFELIGHT_TEST_PROGRAM
-export PATH=$PWD/target/tools/bin:$PWD/target/minio-server/bin:$PWD/target/promtool/usr/bin:$PATH:/usr/sbin:/sbin
+export PATH=$PWD/target/tools/bin:$PWD/target/minio-server/bin:$PWD/target/promtool/usr/bin:$PWD/target/proxies/usr/bin:$PWD/target/proxies/usr/sbin:$PATH:/usr/sbin:/sbin
 
 # Data that is not in the repository.
 photos=${SAFELIGHT_PHOTOS:-../shared/photos}
@@ -183,6 +183,7 @@ install_tools() {
   debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip shellcheck:shellcheck \
     ip:iproute2 nft:nftables losetup:mount mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools mkfs.btrfs:btrfs-progs bindfs:bindfs \
     strace:strace perl:perl systemd-analyze:systemd rclone:rclone pebble:pebble \
+    WebKitWebDriver:webkit2gtk-driver xvfb-run:xvfb xauth:xauth certutil:libnss3-tools \
     chromium:chromium chromedriver:chromium-driver /usr/share/fonts/opentype/inter:fonts-inter
   if ! cmp --silent .ci/tools.txt target/tools/tools.txt; then
     rm -rf target/tools
@@ -190,6 +191,14 @@ install_tools() {
     cp .ci/tools.txt target/tools/
   fi
   if machine_has micromamba; then conda minio-server; fi
+  # Their packages would start them, so nginx and Caddy are only unpacked.
+  local server
+  for server in nginx caddy; do
+    command -v "$server" >/dev/null && continue
+    apt-get update -qq || true
+    mkdir -p target/proxies
+    (cd target/proxies && apt-get download -qq "$server" && dpkg-deb --extract "$server"_*.deb .)
+  done
   # Debian's package would start a Prometheus server, so promtool is only unpacked from it. Debian 13 has it separately.
   if ! command -v promtool >/dev/null; then
     local package=prometheus

@@ -45,12 +45,10 @@ pub struct Offer<'a> {
 }
 
 impl<'a> Offer<'a> {
-    /// Whatever a file is, no browser shows or runs it.
     pub fn of(file: &'a AlbumFile) -> Self {
-        let media_type = if is_jpeg(file) { "image/jpeg" } else { "application/octet-stream" };
         Self {
             name: file.short_name(),
-            media_type,
+            media_type: download_type(&file.name),
             bytes: file.entry.bytes,
             tag: file.entry.hash,
             modified_ms: Some(modified_ms(file)),
@@ -160,12 +158,16 @@ pub fn attachment(name: &str) -> HeaderValue {
 /// A film for a `<video>`, or the part of it that is asked for. No other file is served inline.
 pub async fn film(app: &Arc<App>, file: &AlbumFile, headers: &HeaderMap) -> Result<Response, Refusal> {
     let media_type = film_type(&file.name).ok_or(WebError::NoSuchPage)?;
-    let mut answer = download(app, file, headers).await?;
+    Ok(play(download(app, file, headers).await?, media_type))
+}
+
+/// Turns the download of a film into an answer that a `<video>` plays.
+pub fn play(mut answer: Response, media_type: &'static str) -> Response {
     if answer.status().is_success() {
         answer.headers_mut().remove(CONTENT_DISPOSITION);
         answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     }
-    Ok(answer)
+    answer
 }
 
 /// The media type of a film that browsers may play. Whether one does depends on the codec.
@@ -206,15 +208,21 @@ pub async fn preview_jpeg(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Re
     }
 }
 
-fn picture(jpeg: Result<Option<Bytes>, Failure>) -> Result<Response, Refusal> {
+/// A JPEG as an answer.
+pub fn picture(jpeg: Result<Option<Bytes>, Failure>) -> Result<Response, Refusal> {
     match jpeg.map_err(unavailable)? {
         Some(jpeg) => Ok((PICTURE, jpeg).into_response()),
         None => Err(Refusal(StatusCode::NOT_FOUND, Failure::new("there is no picture of this file"))),
     }
 }
 
-pub fn is_jpeg(file: &AlbumFile) -> bool {
-    let ending = file.name.rsplit_once('.').map_or("", |(_, ending)| ending);
+/// Whatever a file is, no browser shows or runs it under this type.
+pub fn download_type(name: &str) -> &'static str {
+    if is_jpeg(name) { "image/jpeg" } else { "application/octet-stream" }
+}
+
+pub fn is_jpeg(name: &str) -> bool {
+    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
     ["jpg", "jpeg"].iter().any(|known| ending.eq_ignore_ascii_case(known))
 }
 

@@ -8,6 +8,7 @@ use crate::support::Cluster;
 use crate::support::camera::{jpeg, shoot};
 use crate::support::http::Http;
 use crate::support::photos::{one, write};
+use crate::support::process::command;
 use crate::words;
 
 const SHOOT: &str = "Smith <b>wedding";
@@ -37,7 +38,11 @@ fn a_client_looks_and_downloads() {
     let files = client.addresses(view, "/file");
     assert_eq!(files.len(), 3, "JPEG, RAW and sidecar");
     for file in &files[..2] {
-        assert!(client.get(&file.replace("file", "large")).body == jpeg("Nikon Z8", TIME));
+        let large = client.get(&file.replace("file", "large")).body;
+        assert!(
+            large.starts_with(b"\xff\xd8") && large != jpeg("Nikon Z8", TIME),
+            "a picture, and not the file"
+        );
     }
     assert_eq!(client.ask("HEAD", "/zip").status, 200);
     assert_eq!(listed(&cluster)["downloads"], 0, "looking is not counted");
@@ -64,6 +69,65 @@ fn a_client_looks_and_downloads() {
     assert_eq!(client.with("if-range", "\"another\"").part(text, "2-").status, 200);
     assert_eq!(client.with("if-match", "\"another\"").part(text, "2-").status, 412);
     assert_eq!(listed(&cluster)["downloads"], 1);
+}
+
+#[test]
+fn a_gallery_has_the_studios_name_a_cover_and_a_message_as_text() {
+    let cluster = studio();
+    let first = Client::open(
+        &cluster,
+        &send(&cluster, &[SHOOT, "--from", "<i>Lena</i>", "--message", "Dear <b>\nAnn"]),
+    );
+    let page = first.get("").text();
+    assert!(
+        page.contains("&lt;i&gt;Lena") && page.contains("Dear &lt;b&gt;\nAnn") && !page.contains("<b>"),
+        "{page}"
+    );
+    let tiles = first.addresses("", "/view");
+    assert_eq!(first.addresses("", "/large"), [tiles[0].replace("view", "large")]);
+    let second = Client::open(&cluster, &send(&cluster, &[SHOOT, "*.JPG", "--cover", "DCIM/IMG_2.NEF"]));
+    assert_eq!(second.addresses("", "/large"), [tiles[1].replace("view", "large")]);
+    let page = second.get("").text();
+    assert!(page.contains("Lena") && !page.contains("Dear"), "only the name is remembered");
+    cluster
+        .ask("studio", &words!["send", SHOOT, "*1.JPG", "--cover", "DCIM/IMG_2.JPG"])
+        .refused(&["not among"]);
+    cluster.ask("studio", &words!["send", SHOOT, "--message", "x".repeat(2001)]).failed(2);
+}
+
+#[test]
+fn a_film_plays_unless_that_would_get_around_a_limit() {
+    let cluster = studio();
+    write(&cluster.place("card"), "Vows.mp4", b"0123456789");
+    cluster.ingest("studio", &cluster.place("card"), SHOOT);
+    let client = Client::open(&cluster, &send(&cluster, &[SHOOT, "*.mp4", "*.html"]));
+    assert!(client.get("").text().contains("1 film and 1 other file"));
+    let film = &client.addresses(&client.addresses("", "/view")[0], "/film")[0];
+    let part = client.part(film, "2-4");
+    assert_eq!(
+        (part.text().as_str(), part.header("content-type"), part.header("content-disposition")),
+        ("234", "video/mp4", "")
+    );
+    assert_eq!(client.get(&client.addresses("", "/file")[0].replace("file", "film")).status, 404);
+    assert_eq!(listed(&cluster)["downloads"], 0);
+    let limited = Client::open(&cluster, &send(&cluster, &[SHOOT, "*.mp4", "--max-downloads", "1"]));
+    assert_eq!(limited.get(film).status, 404);
+    limited.get("/zip");
+    assert_eq!(limited.get(film).status, 200);
+}
+
+#[test]
+fn a_link_that_opens_only_here_says_so_wherever_it_is_shown() {
+    let cluster = studio();
+    let says = |text: &str| {
+        assert!(text.contains("opens only on this computer") && !text.contains(">ready<"), "{text}")
+    };
+    for words in [&["send", SHOOT][..], &["links"]] {
+        let printed = command(Some(&cluster.home("studio")), words).output().expect("it runs");
+        says(&String::from_utf8_lossy(&printed.stdout));
+    }
+    says(&Http::of(&cluster, "studio").get("/links").text());
+    assert_eq!(listed(&cluster)["opened"], false);
 }
 
 #[test]
@@ -187,7 +251,7 @@ fn a_limit_holds_and_lets_a_download_go_on() {
     let link = send(&cluster, &[SHOOT, "--max-downloads", "1"]);
     let (mut first, mut second) = (Client::open(&cluster, &link), Client::open(&cluster, &link));
     let photo = &second.addresses("", "/view")[0];
-    assert_eq!(second.get(&photo.replace("view", "large")).status, 404, "that would be the file itself");
+    assert_eq!(second.get(&photo.replace("view", "large")).status, 200, "looking is free");
     let start = first.part("/zip", "0-999");
     cluster.kill("studio");
     cluster.start("studio");

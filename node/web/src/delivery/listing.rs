@@ -58,7 +58,7 @@ impl Listing {
             groups.entry(file.photo).or_default().push(at);
         }
         for group in groups.values_mut() {
-            group.sort_by_key(|at| (!files[*at].is_shown(), !files::is_jpeg(&all[*at])));
+            group.sort_by_key(|at| (!files[*at].is_shown(), !files::is_jpeg(&all[*at].name)));
         }
         let (mut photos, others): (Vec<_>, Vec<_>) =
             groups.into_values().partition(|group| files[group[0]].is_shown());

@@ -1,5 +1,6 @@
 //! Headless Chromium, driven as a person would: by the words on the page.
 
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
@@ -15,6 +16,8 @@ use crate::web::wording::setting_keys;
 
 pub const PHONE: u32 = 390;
 pub const DESKTOP: u32 = 1280;
+/// `tests/web/run` gives it to the loopback device of its own network.
+pub const PUBLIC_IP: &str = "203.0.113.7";
 
 /// The first visible control with these words; one that has no others goes before one that only begins with them.
 const FIND: &str = "const [selector, words] = arguments, text = (one) => one.ariaLabel ?? (one.querySelector('img')?.alt || one.innerText.trim());
@@ -32,24 +35,66 @@ pub struct Browser {
 
 impl Browser {
     pub fn start(cluster: &Cluster, width: u32, has_script: bool) -> Self {
+        Self::chromium(cluster, width, has_script, None)
+    }
+
+    /// A client's Chromium. It trusts the authority in the PEM file `root`, passes no warning, and saves into "downloads".
+    pub fn of_client(cluster: &Cluster, root: &Path) -> Self {
+        Self::chromium(cluster, PHONE, true, Some(root))
+    }
+
+    /// The same in WebKit, the engine of every iPhone. It has no [`Self::devtools`].
+    pub fn of_client_in_webkit(cluster: &Cluster, root: &Path) -> Self {
+        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        // The mount is this browser's own, and its processes end with the first.
+        let script = "mount --bind \"$0\" /etc/ssl/certs/ca-certificates.crt && xvfb-run --auto-servernum WebKitWebDriver --port=$1";
+        let mut command = Command::new("unshare");
+        command
+            .args(["--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", script])
+            .arg(root)
+            .arg(address.port().to_string());
+        command.env("HOME", cluster.place("webkit")).env("WEBKIT_DISABLE_SANDBOX_THIS_IS_DANGEROUS", "1");
+        command.env("GIO_USE_PROXY_RESOLVER", "dummy");
+        let driver = Job::spawn(&cluster.place("logs"), command);
+        eventually(|| TcpStream::connect(address).map_err(|_| driver.said()));
+        let browser = Self::connect(driver, &address.port().to_string(), json!({}), PHONE, true);
+        browser.call("/window/rect", json!({"width": PHONE, "height": 900})).unwrap();
+        browser
+    }
+
+    fn chromium(cluster: &Cluster, width: u32, has_script: bool, root: Option<&Path>) -> Self {
         let mut command = Command::new("sh");
-        command.args(["-c", "exec chromedriver --port=0 >&2"]);
+        let trust =
+            "db=$HOME/.pki/nssdb && mkdir -p $db && certutil -d sql:$db -A -t C,, -n root -i \"$0\" &&";
+        command
+            .arg("-c")
+            .arg(format!("{} exec chromedriver --port=0 >&2", root.map_or("", |_| trust)))
+            .args(root);
+        command.envs(root.map(|_| ("HOME", cluster.place("chromium"))));
         let driver = Job::spawn(&cluster.place("logs"), command);
         let said = eventually(|| {
             Some(driver.said()).filter(|said| said.contains("successfully on port")).ok_or(driver.said())
         });
-        let session =
-            Http::at(&format!("http://127.0.0.1:{}/session", between(&said, "successfully on port ", ".")));
-        let mut browser = Self { session, width, has_script, _driver: driver };
         let options = json!({
             "args": ["--headless", "--no-sandbox", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
-            "prefs": {"profile.managed_default_content_settings.javascript": if has_script { 1 } else { 2 }},
+                format!("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE {PUBLIC_IP}")],
+            "prefs": {
+                "profile.managed_default_content_settings.javascript": if has_script { 1 } else { 2 },
+                "download.default_directory": cluster.place("downloads"),
+            },
         });
-        let wishes = json!({"acceptInsecureCerts": true, "goog:chromeOptions": options, "timeouts": {"script": 100_000}});
+        let wishes = json!({"acceptInsecureCerts": root.is_none(), "goog:chromeOptions": options, "timeouts": {"script": 100_000}});
+        let browser =
+            Self::connect(driver, between(&said, "successfully on port ", "."), wishes, width, has_script);
+        browser.screen(width, 844, "light");
+        browser
+    }
+
+    fn connect(driver: Job, port: &str, wishes: Value, width: u32, has_script: bool) -> Self {
+        let session = Http::at(&format!("http://127.0.0.1:{port}/session"));
+        let mut browser = Self { session, width, has_script, _driver: driver };
         let made = browser.call("", json!({"capabilities": {"alwaysMatch": wishes}})).unwrap();
         browser.session.base += &format!("/{}", made["sessionId"].as_str().unwrap());
-        browser.screen(width, 844, "light");
         browser
     }
 
@@ -154,8 +199,8 @@ impl Browser {
 
     /// Saves the screen as `NAME.png`.
     pub fn screenshot(&self, name: &str) {
-        let picture = self.devtools("Page.captureScreenshot", json!({}));
-        let picture = BASE64.decode(picture["data"].as_str().unwrap().as_bytes()).unwrap();
+        let picture = serde_json::from_slice::<Value>(&self.session.get("/screenshot").body).unwrap();
+        let picture = BASE64.decode(picture["value"].as_str().unwrap().as_bytes()).unwrap();
         fs::write(format!("{}/{name}.png", setting("SAFELIGHT_SCREENSHOTS")), picture).unwrap();
     }
 

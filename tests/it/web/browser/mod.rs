@@ -2,6 +2,7 @@
 
 mod driver;
 mod jobs;
+mod month;
 mod places;
 mod readme;
 mod shoots;

@@ -61,7 +61,7 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
         .look("shoot-send")
         .click("Make the link");
     let (link, dashboard) =
-        (browser.see("The link is ready").look("link").text("code"), browser.run("return origin"));
+        (browser.see("opens only on this computer").look("link").text("code"), browser.run("return origin"));
     browser
         .go(&link)
         .fill("Password", PASSWORD)

@@ -7,15 +7,17 @@ use rustls::pki_types::pem::PemObject;
 use super::*;
 use crate::support::process::Job;
 
-struct Pebble {
+pub struct Pebble {
     ip: String,
     root: Root,
+    /// The same as PEM.
+    pub root_text: String,
     _jobs: [Job; 2],
 }
 
 impl Pebble {
     /// An authority that takes `port` for port 443.
-    fn start(cluster: &Cluster, port: Port) -> Self {
+    pub fn start(cluster: &Cluster, port: Port) -> Self {
         // It cannot tell a port that it chose. So it gets a loopback address that no other test has, as none has `port`.
         let [high, low] = port.0.port().to_be_bytes();
         let ip = format!("127.{high}.{low}.2");
@@ -39,14 +41,26 @@ impl Pebble {
         let at = |port: u16| Port(format!("{ip}:{port}").parse().expect("an address"));
         until("both listen", || at(18053).connect().and(at(14000).connect()).ok());
         let root = until("its root", || at(15000).get(&ip, Some(&own), "/roots/0").ok());
-        Self { ip, root: Root::from_pem_slice(root.as_bytes()).expect("a certificate"), _jobs: jobs }
+        let root_text = root[root.find("-----BEGIN").expect("a certificate")..].to_owned();
+        Self {
+            ip,
+            root: Root::from_pem_slice(root.as_bytes()).expect("a certificate"),
+            root_text,
+            _jobs: jobs,
+        }
+    }
+
+    /// Its directory, and the file with its server's certificate.
+    pub fn settings(&self, cluster: &Cluster) -> (String, std::path::PathBuf) {
+        (format!("https://{}:14000/dir", self.ip), cluster.place(&format!("{}.pem", self.ip)))
     }
 
     fn switch_on(&self, cluster: &Cluster, node: &str, name: &str) {
         set(cluster, node, "web.name", name);
-        set(cluster, node, "web.acme", format!("https://{}:14000/dir", self.ip));
+        let (directory, trust) = self.settings(cluster);
+        set(cluster, node, "web.acme", directory);
         until("an unknown server is refused", || troubled(&web(cluster, node), "was issued").then_some(()));
-        set(cluster, node, "web.acme.trust", cluster.place(&format!("{}.pem", self.ip)));
+        set(cluster, node, "web.acme.trust", trust);
     }
 }
 
@@ -78,4 +92,21 @@ fn gateway_and_studio_each_get_their_own_on_one_port() {
     assert!(
         port.get("door.test", Some(&pebble.root), &link).expect("an answer").contains("https://photos.test:")
     );
+}
+
+#[test]
+#[ignore = "needs pebble"]
+fn a_gateway_gets_one_for_its_address_also_when_its_account_is_gone() {
+    let (cluster, port, _) = behind_gateway();
+    let pebble = Pebble::start(&cluster, port);
+    pebble.switch_on(&cluster, "cloud", "none");
+    until("it is issued", || port.serves("127.0.0.1", Some(&pebble.root)).then_some(()));
+    until("links lead there", || {
+        (web(&cluster, "studio")["gateway"] == format!("https://{}", port.0)).then_some(())
+    });
+    // Pebble forgets all accounts when it ends.
+    drop(pebble);
+    let pebble = Pebble::start(&cluster, port);
+    set(&cluster, "cloud", "web.name", "door.test");
+    until("a new account orders", || port.serves("door.test", Some(&pebble.root)).then_some(()));
 }

@@ -1,9 +1,12 @@
 //! The pages from other devices. Whatever name a URL has, the connection goes to its port on this machine.
 
-mod acme;
+pub mod acme;
 mod bounds;
 mod certificates;
+mod deposits;
+mod expiry;
 mod gateway;
+mod proxy;
 mod setup;
 mod takeover;
 
@@ -32,12 +35,12 @@ type Root = CertificateDer<'static>;
 
 /// Changes a setting, and says where the node is found then.
 #[track_caller]
-fn set(cluster: &Cluster, node: &str, key: &str, value: impl Word) -> Value {
+pub fn set(cluster: &Cluster, node: &str, key: &str, value: impl Word) -> Value {
     cluster.ask(node, &words!["config", key, value]).done();
     web(cluster, node)
 }
 
-fn web(cluster: &Cluster, node: &str) -> Value {
+pub fn web(cluster: &Cluster, node: &str) -> Value {
     cluster.ask(node, &words!["open", "--print"]).done()
 }
 
@@ -46,7 +49,7 @@ fn troubled(web: &Value, words: &str) -> bool {
 }
 
 #[track_caller]
-fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + DEADLINE;
     loop {
         if let Some(found) = look() {
@@ -98,7 +101,7 @@ fn name(cluster: &Cluster, node: &str, name: &str) -> Root {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Port(SocketAddr);
+pub struct Port(pub SocketAddr);
 
 impl Port {
     #[track_caller]
