@@ -10,7 +10,7 @@ mod service;
 mod setup;
 
 use safelight_common::screen;
-use safelight_library::ingest::describe;
+use safelight_library::media;
 use safelight_platform::{desktop, memory, process, secrets};
 
 fn main() -> std::process::ExitCode {
@@ -20,7 +20,7 @@ fn main() -> std::process::ExitCode {
             "safelight: after a crash the system may store the keys that this program works with: {error}"
         ));
     }
-    if std::env::args_os().nth(1).is_some_and(|word| word == describe::CHILD) {
+    if std::env::args_os().nth(1).is_some_and(|word| word == media::CHILD) {
         return u8::from(safelight_media::serve().is_err()).into();
     }
     memory::limit_arenas();

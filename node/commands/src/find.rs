@@ -107,10 +107,11 @@ impl Action for Find {
     type Document = FindDoc;
     const MEMBERS_ONLY: bool = false;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<FindDoc>, Failure> {
+    async fn perform(mut self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<FindDoc>, Failure> {
         if app.reading_key.is_none() {
             return Err(RightsError::VaultCannotRead.into());
         }
+        self.words = self.words.iter().flat_map(|word| split_date(word)).map(str::to_owned).collect();
         let (mut shoots, app) = (list_shoots(&app.engine).await?, Arc::clone(app));
         blocking(move || {
             shoots
@@ -127,6 +128,13 @@ impl Action for Find {
         })
         .await
     }
+}
+
+/// A date in quotes becomes its words. Any other phrase stays whole.
+fn split_date(phrase: &str) -> Vec<&str> {
+    let words: Vec<&str> = phrase.split_whitespace().collect();
+    let is_date = WrittenDate::among(&words).is_some_and(|(_, taken)| taken.len() == words.len());
+    if is_date { words } else { vec![phrase] }
 }
 
 /// A word in each of its spellings.

@@ -15,12 +15,12 @@ use safelight_platform::fs::times::{modified_ns, nanoseconds};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::ingest::describe::examiner;
 use crate::ingest::listed::Listed;
 use crate::ingest::survey::{Found, sources};
 use crate::listing::date::clock;
 use crate::listing::kind::Kind as FileKind;
 use crate::lookup::locate::shoots_with;
+use crate::media::examiner;
 use crate::walk::{Kind, walk};
 
 /// Where cameras keep photos: every stills camera.

@@ -27,6 +27,7 @@ pub mod journal;
 pub mod landing;
 pub mod listing;
 pub mod lookup;
+pub mod media;
 pub mod naming;
 pub mod pending;
 pub mod remedy;

@@ -9,7 +9,7 @@ use safelight_platform::process;
 
 use crate::span::{Memory, Span};
 use crate::wire::Request;
-use crate::{Want, formats, thumbnail, wire};
+use crate::{Examined, Want, formats, thumbnail, wire};
 
 /// Room for the program itself and for pictures that are decoded in one piece, at up to 6 bytes a pixel.
 const MEMORY_BYTES_MAX: u64 = 768 << 20;
@@ -33,7 +33,9 @@ pub fn serve() -> io::Result<()> {
             }
             Request::Marks { file_bytes } => {
                 let file = receive(&mut requests, file_bytes)?;
-                let facts = formats::read(Span::new(&Memory(&file), file_bytes)).facts();
+                let xml = String::from_utf8_lossy(&file);
+                let marks = xml.contains("<rdf:RDF").then(|| formats::xmp::marks(&xml));
+                let facts = Examined { marks, ..Examined::default() };
                 wire::write_frame(&mut answers, &wire::encode_facts(facts))?;
             }
         }

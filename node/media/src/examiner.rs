@@ -70,7 +70,7 @@ impl Examiner {
         Examined { thumbnail, ..facts.unwrap_or_default() }
     }
 
-    /// Reads the marks of a file that is in memory. Discards a `begin` that was not finished.
+    /// Reads the marks of a sidecar that is in memory, however it begins. Discards a `begin` that was not finished.
     pub fn marks(&mut self, file: &[u8]) -> Option<Marks> {
         if self.pending.take().is_some() || self.worker.as_mut().is_none_or(Worker::has_exited) {
             self.stop();

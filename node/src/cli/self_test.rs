@@ -9,7 +9,7 @@ use safelight_commands::volumes::{Volumes, VolumesDoc};
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
 use safelight_common::{Failure, Outcome};
-use safelight_library::ingest::describe::examiner;
+use safelight_library::media::examiner;
 use safelight_media::Want;
 use safelight_platform::contract::{self, Check};
 use safelight_platform::fs::file;

@@ -37,7 +37,9 @@ fn a_client_looks_and_downloads() {
     let files = client.addresses(view, "/file");
     assert_eq!(files.len(), 3, "JPEG, RAW and sidecar");
     for file in &files[..2] {
-        assert!(client.get(&file.replace("file", "large")).body == jpeg("Nikon Z8", TIME));
+        let large = client.get(&file.replace("file", "large")).body;
+        assert_eq!(mozjpeg::Decompress::new_mem(&large).unwrap().size(), (640, 480));
+        assert!(large != jpeg("Nikon Z8", TIME), "looking does not hand out the original");
     }
     assert_eq!(client.ask("HEAD", "/zip").status, 200);
     assert_eq!(listed(&cluster)["downloads"], 0, "looking is not counted");

@@ -61,7 +61,7 @@ fn marks_and_written_dates_are_searched_and_the_latest_sidecar_counts() {
     let page = http.get(&format!("{shoot}/photo?file=DCIM/B.NEF")).text();
     assert!(page.contains("2 stars") && page.contains("Grün &amp; &lt;marquee&gt;, first dance"), "{page}");
     assert_eq!(found(&cluster, &["dance"])[0]["keywords"], json!(["Grün & <marquee>", "first dance"]));
-    assert_eq!(found(&cluster, &["3", "June", "2024"])[0]["label"], "Red");
+    assert_eq!(found(&cluster, &["3 June 2024"])[0]["label"], "Red");
 
     photos::write(&cluster.place("card"), "DCIM/A.xmp", &camera::xmp(5, "", &["later"]));
     photos::write(&cluster.place("card"), "DCIM/E.xmp", &camera::xmp(0, "", &["later"]));
@@ -132,4 +132,19 @@ fn the_large_view_is_screen_sized_and_only_films_are_served_inline() {
     assert_eq!((part.status, part.text().as_str()), (206, "012"));
     assert_eq!((part.header("content-type"), part.header("content-disposition")), ("video/mp4", ""));
     assert_eq!(http.get(&format!("{shoot}/film?file=DCIM/A.xmp")).status, 404);
+}
+
+#[test]
+fn a_sidecar_whose_entry_has_no_marks_is_read_in_the_background() {
+    let (cluster, http, shoot) = wedding();
+    // Earlier versions recorded no marks. Neither does this one for a sidecar that it did not recognise by its start.
+    let sidecar = [&b"<?xml version='1.0'?>"[..], &[b' '; 600], &camera::xmp(5, "", &[])].concat();
+    photos::write(&cluster.place("card"), "DCIM/A.xmp", &sidecar);
+    cluster.ingest("studio", &cluster.place("card"), "Wedding");
+    eventually(|| {
+        Some(pictured(&http.get(&format!("{shoot}?stars=5")).text()))
+            .filter(|all| all != "AE")
+            .map_or(Ok(()), Err)
+    });
+    assert_eq!(found(&cluster, &["--stars", "5"]).len(), 2);
 }

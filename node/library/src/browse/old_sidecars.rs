@@ -1,5 +1,5 @@
-//! Marks of XMP sidecars whose catalog entries have none, because an earlier version took them in. They are read from
-//! the pieces once, in the background, and cached for each roll.
+//! Marks of XMP sidecars whose catalog entries have none, because an earlier version took them in or their start
+//! was not recognised. They are read from the pieces once, in the background, and cached for each roll.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,8 +9,8 @@ use safelight_proto::catalog::{Catalog, Entry, Marks};
 use safelight_proto::id::RollId;
 
 use crate::context::Library;
-use crate::ingest::describe::examiner;
 use crate::listing::{Listed, Place};
+use crate::media::examiner;
 use crate::restore::files::parts;
 use crate::restore::slices::Slice;
 use crate::restore::work::Work;

@@ -11,8 +11,8 @@ use safelight_media::{PREVIEW_SOURCE_BYTES_MAX, THUMBNAIL_PIXELS};
 use super::stream::bytes;
 use crate::cache::albums::AlbumFile;
 use crate::context::Library;
-use crate::ingest::describe::examiner;
 use crate::listing::kind::Kind;
+use crate::media::examiner;
 
 /// Whether a picture larger than the thumbnail can be made of a file.
 pub fn has_preview(file: &AlbumFile) -> bool {

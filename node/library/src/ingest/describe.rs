@@ -6,20 +6,13 @@ use std::path::{Path, PathBuf};
 
 use safelight_media::{Examined, Examiner, Want};
 use safelight_platform::device::label;
-use safelight_platform::process::own_program;
 use safelight_proto::catalog::{Details, Marks, Position, Taken};
 
 use super::options::Options;
 use super::survey::Source;
+use crate::media::examiner;
 use crate::naming::of_camera;
 use crate::spelling;
-
-/// The word that makes this program that child.
-pub const CHILD: &str = "--examine-photos";
-
-pub fn examiner() -> Examiner {
-    Examiner::new(own_program(), vec![CHILD.into()])
-}
 
 /// Blocks.
 pub struct Describer {

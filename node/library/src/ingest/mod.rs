@@ -28,7 +28,7 @@ mod ahead;
 mod batch;
 mod beside;
 pub mod card;
-pub mod describe;
+mod describe;
 pub mod document;
 pub mod error;
 mod file;

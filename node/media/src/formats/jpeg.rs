@@ -11,6 +11,7 @@ use crate::span::Span;
 const STEPS_MAX: usize = 8192;
 /// Cameras pad previews after their end mark.
 const PADDING_BYTES_MAX: u64 = 64 << 10;
+const PROFILE_SEGMENTS_MAX: usize = 16;
 const APPENDED_PICTURES_MAX: u64 = 8;
 /// By how much the proportions of a preview may differ from the photo's.
 const SHAPE_TOLERANCE: f64 = 0.02;
@@ -45,6 +46,15 @@ fn read_metadata<'a>(jpeg: Span<'a>, found: &mut Findings<'a>) {
     if let Some(block) = find(b"Exif\0").and_then(|rest| rest.skip(1)) {
         exif::read_block(block, found);
     }
+}
+
+/// The segments that hold the colour profile of a JPEG with three channels. No other profile fits an RGB copy.
+pub fn colour_profile(jpeg: Span) -> Vec<Vec<u8>> {
+    let has_three_channels =
+        segments(jpeg).any(|(kind, frame)| matches!(kind, 0xc0..=0xc2) && frame.be::<1>(5) == Some(3));
+    let parts = segments(jpeg)
+        .filter(|(kind, body)| has_three_channels && *kind == APP2 && body.after(b"ICC_PROFILE\0").is_some());
+    parts.take(PROFILE_SEGMENTS_MAX).filter_map(|(_, body)| body.bytes()).collect()
 }
 
 /// The picture in `span`, if that is a whole JPEG that a browser can show.

@@ -1,6 +1,6 @@
 //! Decodes JPEG at a fraction of its size, and encodes thumbnails.
 
-use mozjpeg::{ColorSpace, Compress, Decompress};
+use mozjpeg::{ColorSpace, Compress, Decompress, Marker};
 
 use super::canvas::{Canvas, Image};
 use crate::span::Span;
@@ -29,12 +29,13 @@ pub fn decode(jpeg: Span, longer_side: u32) -> Option<Canvas> {
     Some(canvas)
 }
 
-pub fn encode(image: &Image, quality: f32) -> Option<Vec<u8>> {
+pub fn encode(image: &Image, quality: f32, profile: &[Vec<u8>]) -> Option<Vec<u8>> {
     let mut encoder = Compress::new(ColorSpace::JCS_RGB);
     encoder.set_fastest_defaults();
     encoder.set_size(image.width, image.height);
     encoder.set_quality(quality);
     let mut encoder = encoder.start_compress(Vec::new()).ok()?;
+    profile.iter().for_each(|segment| encoder.write_marker(Marker::APP(2), segment));
     encoder.write_scanlines(image.pixels.as_flattened()).ok()?;
     encoder.finish().ok()
 }

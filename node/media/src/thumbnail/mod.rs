@@ -10,6 +10,7 @@ mod strips;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::formats::findings::{Findings, Picture, PictureData};
+use crate::formats::jpeg::colour_profile;
 use crate::{THUMBNAIL_BYTES_MAX, THUMBNAIL_PIXELS};
 
 /// The second is for pictures that are mostly noise.
@@ -20,10 +21,13 @@ const QUALITIES: [f32; 2] = [75.0, 40.0];
 pub struct Size {
     longer_side: u32,
     pub bytes_max: usize,
+    /// Without its colour profile, a photo in Adobe RGB or Display P3 looks dull.
+    keeps_profile: bool,
 }
 
-pub const THUMBNAIL: Size = Size { longer_side: THUMBNAIL_PIXELS, bytes_max: THUMBNAIL_BYTES_MAX };
-pub const PREVIEW: Size = Size { longer_side: 2048, bytes_max: 2 << 20 };
+pub const THUMBNAIL: Size =
+    Size { longer_side: THUMBNAIL_PIXELS, bytes_max: THUMBNAIL_BYTES_MAX, keeps_profile: false };
+pub const PREVIEW: Size = Size { longer_side: 2048, bytes_max: 2 << 20, keeps_profile: true };
 
 pub fn make(found: &Findings, size: Size) -> Option<Vec<u8>> {
     let mut pictures: Vec<_> = found.pictures.iter().collect();
@@ -49,8 +53,12 @@ fn render(picture: &Picture, orientation: u8, size: Size) -> Option<Vec<u8>> {
         }
         PictureData::Heif { file, meta, item } => heic::decode_upright(*file, *meta, *item, side)?,
     };
+    let profile = match picture.data {
+        PictureData::Jpeg(span) if size.keeps_profile => colour_profile(span),
+        _ => Vec::new(),
+    };
     QUALITIES
         .into_iter()
-        .filter_map(|quality| jpeg::encode(&image, quality))
+        .filter_map(|quality| jpeg::encode(&image, quality, &profile))
         .find(|jpeg| jpeg.len() <= size.bytes_max)
 }

@@ -85,8 +85,9 @@ fn marks_are_read_from_sidecars_and_from_inside_a_file() {
     let film = [samples::mp4(&[]), samples::boxed(&[b"uuid"], &[&uuid, xmp.as_bytes()].concat())].concat();
     for file in [xmp.as_bytes(), &film] {
         assert_eq!(examine_bytes(file).marks.as_ref(), Some(&marks));
-        assert_eq!(examiner().marks(file).as_ref(), Some(&marks));
     }
+    assert_eq!(examiner().marks(format!("<rdf:RDF>{xmp}").as_bytes()), Some(marks));
+    assert_eq!(examiner().marks(b"as shot"), None);
     assert_eq!(examine_bytes(b"<x:xmpmeta xmp:Rating='-1'/>").marks, Some(Marks::default()));
 }
 

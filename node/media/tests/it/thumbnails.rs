@@ -92,3 +92,12 @@ fn previews_are_screen_sized_and_upright() {
     assert_eq!(preview(&[7; 500_000], None), None);
     assert_eq!(examiner().preview(9, None, [b"short"].iter()), None);
 }
+
+#[test]
+fn a_preview_keeps_the_colour_profile_and_no_other_metadata() {
+    let segment = b"\xff\xe2\0\x14ICC_PROFILE\0\x01\x01wide";
+    let file = [b"\xff\xd8", &segment[..], &samples::jpeg(48, 32, 1)[2..]].concat();
+    let preview = examiner().preview(file.len() as u64, None, [&file].iter()).unwrap();
+    let has = |part: &[u8]| preview.windows(part.len()).any(|window| window == part);
+    assert!(has(segment) && !has(b"Exif"));
+}

@@ -136,7 +136,8 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
             // These mean the whole shoot, whatever is ticked.
             div.row hidden[is_choosing] {
                 @if page.is_owner() {
-                    a.button.main href={ (url) "/send" } { "Send to client" }
+                    @if search.is_empty() { a.button.main href={ (url) "/send" } { "Send to client" } }
+                    @else { a.button href={ (url) "/send" } { "Send the whole shoot" } }
                     a.button href={ (url) "/restore" } { "Restore" }
                     a.button href={ "?" (search.query("choose=yes")) } { "Choose" }
                 }
