@@ -1,90 +1,11 @@
 //! Advice on pages: a step is a button, or plain words where no page can do it or the visitor may not.
 
 use maud::{Markup, html};
-use safelight_common::{Advice, Step};
+use safelight_common::Advice;
 
-use crate::labels::label;
+pub use crate::steps::page_of;
+use crate::steps::words_of;
 use crate::text::sentence;
-
-/// Returns the label of a step's button and the page that it opens.
-pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
-    use Step::*;
-    Some(match step {
-        Status => ("See the overview", "/"),
-        Shoots | Files | FilesOfShoot | MergeShoots => ("See your shoots", "/shoots"),
-        Ingest | IngestCard | IngestFolder => ("Add photos", "/add"),
-        Inbox | AcceptInbox | DecideInbox { .. } => ("Review the photos", "/add"),
-        Nodes
-        | NodeAddress
-        | AddressOf { .. }
-        | Lost
-        | LostNode { .. }
-        | LostSite { .. }
-        | Moved { .. }
-        | Remove
-        | RemoveNode { .. }
-        | RemoveStudio
-        | RemoveWithPhrase { .. }
-        | RemoveStolen { .. }
-        | Retire => ("See your places", "/places"),
-        Volumes | RetireVolume | EjectVolume | LostVolume { .. } | ReplaceVolume { .. } | Verify => {
-            ("See your drives", "/places")
-        }
-        AddVolume | AddFolder { .. } | PlanAdd | PlanDrive { .. } => ("Add a drive", "/places#drive"),
-        Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
-        AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
-        Doctor => ("Check the connections", "/places#connections"),
-        Invite | InviteStudio => ("Add a place", "/places/add"),
-        AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
-        RefuseInvite => ("Refuse it", "/places/add"),
-        Trash => ("See the trash", "/trash"),
-        ReleaseBrake => ("Confirm it", "/trash"),
-        Undelete => ("Take photos back", "/trash"),
-        Restore | RestoreAll => ("Bring photos back", "/recover"),
-        Drill { .. } => ("Run a drill", "/recover"),
-        SupportBundle => ("Get a report", "/settings"),
-        Links | EndLink => ("See your links", "/links"),
-        History | RestoreFolder { .. } | RestoreWorking => ("Bring files back", "/recover/history"),
-        AcceptChanges => ("Accept the changes", "/recover/history"),
-        Versions { .. } => ("See your shoots", "/shoots"),
-        Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {
-            ("Change the setting", "/settings/access")
-        }
-        Config | Setting { .. } | Announce | AnnouncePort => ("Change the setting", "/settings/all"),
-        People => ("See who has access", "/settings/access"),
-        CheckPhrase => ("Check the words", "/settings/phrase"),
-        Alerts | AddAlert | RemoveAlert | TestAlerts => ("See your alerts", "/settings/alerts"),
-        NamingHelp | Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {
-            ("See the folders", "/settings/folders")
-        }
-        _ => return None,
-    })
-}
-
-/// What a sentence on a page says in place of a step's command.
-pub fn words_of(step: &Step) -> String {
-    use Step::*;
-    let setting = |key| label(key).map(|label| format!("the setting “{label}”"));
-    let words = match step {
-        Setting { key } => setting(key.as_str()),
-        Announce | AnnouncePort => setting("announce"),
-        WorkingFolder => setting("working.folder"),
-        Remote { there } => Some(words_of(there)),
-        _ => None,
-    };
-    words.or_else(|| page_of(step).map(|(label, _)| format!("“{label}”"))).unwrap_or_else(|| {
-        String::from(match step {
-            Run => "Safelight",
-            Open => "opening Safelight from the menu",
-            Join | JoinSeeding => "joining with an invite",
-            Recover | RecoverFromPeer => "a recovery on a new computer",
-            Salvage | SalvageDrives => "salvaging the drives on a new computer",
-            Rekey | RekeyWithPhrase => "a change of keys (see Details)",
-            CallNode => "calling the other computer (see Details)",
-            _ => "the command under Details",
-        })
-    })
-}
 
 /// Rewords advice for a page: a button's label replaces its command. Other commands get backticks, and
 /// [`sentence`] folds them away.
@@ -123,7 +44,7 @@ pub fn buttons(advice: &Advice, may_decide: bool, is_urgent: bool) -> Markup {
 
 #[cfg(test)]
 mod tests {
-    use safelight_common::advice;
+    use safelight_common::{Step, advice};
 
     use super::*;
 

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 
 use safelight_common::Step;
 
-use crate::advice::words_of;
 use crate::labels::label;
+use crate::steps::words_of;
 
 const PROGRAM: &str = "safelight ";
 const PEER_ID: &str = "12D3KooW";

@@ -27,6 +27,7 @@ mod job;
 mod labels;
 pub mod network;
 pub mod setup;
+mod steps;
 mod tags;
 mod text;
 mod upload;

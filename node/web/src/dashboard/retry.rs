@@ -34,6 +34,10 @@ pub struct Sent {
 
 impl Sent {
     fn of(request: &Request) -> Option<Self> {
+        // Pictures and scripts want the error, not a page.
+        if request.headers().get("sec-fetch-mode").is_some_and(|mode| mode != "navigate") {
+            return None;
+        }
         let page: Uri = request.headers().get(REFERER)?.to_str().ok()?.parse().ok()?;
         // Browsers read `//host` and `/\host` as another site.
         if !page.path().starts_with('/') || page.path().starts_with("//") || page.path().contains('\\') {
