@@ -29,6 +29,7 @@ mod labels;
 pub mod network;
 mod pass;
 pub mod setup;
+mod steps;
 mod tags;
 mod text;
 mod upload;
