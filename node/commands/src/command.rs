@@ -15,7 +15,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::thin;
 use crate::{
-    archive, bucket, cards, config, doctor, eject, files, find, history, inbox, invite, landing, links,
+    archive, bucket, cards, config, doctor, eject, files, find, history, inbox, invite, kit, landing, links,
     lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire,
     rule, shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch, working,
 };
@@ -136,6 +136,7 @@ commands! {
     LandingRemove(landing::LandingRemove),
     PhraseQuestion(phrase_check::PhraseQuestion),
     PhraseCheck(phrase_check::PhraseCheck),
+    KitMade(kit::KitMade),
 }
 
 /// `VolumeAdd` as requests name it: `volume-add`.

@@ -1,14 +1,19 @@
 //! `kit`: the recovery kit. The command line and the dashboard print the same text.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
+use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_net::is_local_network;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::action::Action;
+use crate::app::App;
 use crate::overview::document::StatusDoc;
-use crate::overview::nodes::NodeDoc;
+use crate::overview::nodes::{NodeDoc, NodeState};
+use crate::status::{Shoots, snapshot};
 
 /// `kit`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -19,6 +24,76 @@ pub struct KitDoc {
     pub text: Option<String>,
     /// Where it was written.
     pub out: Option<String>,
+}
+
+/// Under which the store has what the last kit says.
+const KEY: &str = "recovery-kit";
+
+/// Notes that a kit was made just now, so that the overview asks for another only when its addresses are out of date.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KitMade {}
+
+/// What a kit says.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct KitMadeDoc {
+    /// By node id, the addresses of each computer and bucket that work from anywhere.
+    pub addresses: BTreeMap<String, Vec<String>>,
+}
+
+impl Action for KitMade {
+    type Document = KitMadeDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<KitMadeDoc>, Failure> {
+        let (status, store) = (snapshot(app, Shoots::None).await?, Arc::clone(&app.store));
+        let addresses = status.nodes.iter().map(|node| (node.id.clone(), ways_in(&status, node))).collect();
+        let made = KitMadeDoc { addresses };
+        Ok(Outcome::done(blocking(move || store.keep_document(KEY, &made).map(|()| made)).await?))
+    }
+}
+
+/// Whether the last kit that was made here would still lead to the library.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum KitState {
+    NeverMade,
+    /// The names of the computers and buckets that it does not lead to.
+    Lacks(Vec<String>),
+    Current,
+}
+
+pub fn state_of_kit(app: &App, status: &StatusDoc) -> KitState {
+    let Some(made) = app.store.document::<Option<KitMadeDoc>>(KEY) else { return KitState::NeverMade };
+    let me = app.me.to_string();
+    let others = status
+        .nodes
+        .iter()
+        .filter(|node| node.id != me && matches!(node.state, NodeState::Online | NodeState::Away));
+    let lacking =
+        others.filter(|node| !made.leads_to(&node.id, node.role == "studio", &ways_in(status, node)));
+    let names: Vec<_> = lacking.map(|node| node.name.clone()).collect();
+    if names.is_empty() { KitState::Current } else { KitState::Lacks(names) }
+}
+
+impl KitMadeDoc {
+    /// One address that still holds is enough. Studios are often laptops, whose addresses change wherever they go.
+    fn leads_to(&self, node: &str, is_studio: bool, now: &[String]) -> bool {
+        let holds = |printed: &Vec<String>| {
+            is_studio || now.is_empty() || now.iter().any(|one| printed.contains(one))
+        };
+        self.addresses.get(node).is_some_and(holds)
+    }
+}
+
+/// Local addresses are left out: a recovery finds computers on its own network by itself.
+fn ways_in(status: &StatusDoc, node: &NodeDoc) -> Vec<String> {
+    match status.bucket_of(node) {
+        Some(bucket) => vec![bucket.address.clone()],
+        None => addresses(node)
+            .into_iter()
+            .filter(|(_, is_local)| !is_local)
+            .map(|(address, _)| address)
+            .collect(),
+    }
 }
 
 /// Explains which computers a recovery needs. Kits, help and pages all say it in these words; the lines fit on paper.

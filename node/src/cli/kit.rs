@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use safelight_commands::kit::{
-    self, BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, KitDoc, ONLY_LOCAL, WARNING,
+    self, BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, KitDoc, KitMade, ONLY_LOCAL, WARNING,
 };
 use safelight_commands::overview::buckets::BucketDoc;
 use safelight_commands::overview::document::StatusDoc;
@@ -56,8 +56,12 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         ))
         .next("take the phrase that was written down when this library was created; for the other one, name its folder with --home"));
     }
+    // A page without addresses does not count as made.
+    let listed = home.filter(|_| known.as_ref().is_some_and(|known| !known.nodes.is_empty()));
+    let note_made = || listed.into_iter().for_each(|home| note_made(home, global.timeout));
     let text = written(&phrase, &known.unwrap_or_else(|| Known::of(library.clone())));
     let Some(out) = args.out else {
+        note_made();
         return Ok(Shown::done(KitDoc { library, text: Some(text.to_string()), out: None }, page));
     };
     phrase::write_new(&out, text.as_bytes()).map_err(|error| match error.kind() {
@@ -67,7 +71,17 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         }
         _ => Failure::new(format!("the page cannot be written to {}: {error}", out.display())),
     })?;
+    note_made();
     Ok(Shown::done(KitDoc { library, text: None, out: Some(out.display().to_string()) }, page))
+}
+
+/// The kit is good even if the node, which may be of an older version, does not take note of it.
+fn note_made(home: &Path, timeout: Duration) {
+    if let Err(failure) =
+        Client::find(home, timeout).and_then(|client| client.perform(KitMade {}.into(), |_| ()))
+    {
+        tracing::info!(%failure, "the node has not noted the kit");
+    }
 }
 
 /// Computers whose address is in the picture.

@@ -24,6 +24,7 @@ mod frame;
 pub mod http;
 mod job;
 pub mod network;
+mod picker;
 pub mod setup;
 mod text;
 mod upload;
@@ -44,7 +45,10 @@ use crate::access::shield;
 pub fn routes(app: &Arc<App>, token: Token, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
     let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
     let private = dashboard::routes(app, stop, jobs).merge(for_phones);
-    let public = assets::routes().merge(setup::afterwards()).merge(delivery::routes(Arc::clone(app)));
+    let public = assets::routes()
+        .merge(picker::assets())
+        .merge(setup::afterwards())
+        .merge(delivery::routes(Arc::clone(app)));
     access::behind_sign_in(private, app, token)
         .merge(public)
         .layer(from_fn(dav::announce))

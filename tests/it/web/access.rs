@@ -30,7 +30,7 @@ fn with_cookie(stranger: &Http, signed_in: &Answer) -> Http {
     stranger.with("cookie", between(signed_in.header("set-cookie"), "", ";"))
 }
 
-fn signed_in(cluster: &Cluster, role: &str) -> Http {
+pub fn signed_in(cluster: &Cluster, role: &str) -> Http {
     add_person(cluster, role);
     let stranger = Http::of(cluster, "studio").anonymous();
     let browser =

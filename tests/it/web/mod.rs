@@ -8,6 +8,7 @@ mod links;
 mod network;
 mod pages;
 mod phones;
+mod setup;
 mod typed;
 mod upload;
 mod zip;

@@ -64,8 +64,11 @@ impl Action for VolumeAdd {
         let marked = arg.clone();
         blocking(move || mark(&marked)).await.map_err(failed)?;
         arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
-        if app.volumes.get(&id).is_some() && (arg.media.is_some() || arg.capacity.is_some()) {
-            reporter.notice("This drive is in use: a new limit or kind applies once Safelight is restarted.");
+        if let Some(open) = app.volumes.get(&id) {
+            arg.capacity.into_iter().for_each(|capacity| open.set_capacity(capacity));
+            if arg.media.is_some_and(|media| media != open.marker().media) {
+                reporter.notice("This drive is in use: a new kind applies once Safelight is restarted.");
+            }
         }
         if app.volumes.get(&id).is_none() {
             let (store, path) = (Arc::clone(&app.store), arg.path.clone());

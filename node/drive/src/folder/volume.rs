@@ -62,6 +62,8 @@ pub(super) struct Inner {
     pub(super) suspect: AtomicBool,
     /// Calls under way.
     pub(super) calls: AtomicUsize,
+    /// The most that shards may take, in bytes.
+    capacity: AtomicU64,
     reserved: Arc<AtomicU64>,
     reserving: Mutex<()>,
     drafts: AtomicU64,
@@ -176,6 +178,7 @@ impl FsVolume {
         let inner = Inner {
             dir,
             folders,
+            capacity: AtomicU64::new(marker.capacity.unwrap_or(u64::MAX)),
             marker,
             device,
             state: Mutex::new(state),
@@ -232,6 +235,16 @@ impl FsVolume {
         self.0.check()
     }
 
+    /// The limit that holds now, in bytes.
+    pub fn capacity(&self) -> Option<u64> {
+        Some(self.0.capacity.load(Ordering::Relaxed)).filter(|capacity| *capacity != u64::MAX)
+    }
+
+    /// Applies a new limit, in bytes, while the volume is open. [`Marker::set_terms`] makes it last.
+    pub fn set_capacity(&self, capacity: u64) {
+        self.0.capacity.store(capacity, Ordering::Relaxed);
+    }
+
     /// Returns the used and free space.
     pub fn usage(&self) -> Result<Usage> {
         let space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
@@ -243,7 +256,7 @@ impl FsVolume {
         let receiving = size_of(&self.0.folders.drafts(), ".part");
         let reserved = self.0.reserved.load(Ordering::Relaxed) + receiving;
         let by_disk = space.free.saturating_sub(RESERVE.min(space.total / 50));
-        let by_capacity = self.0.marker.capacity.map_or(u64::MAX, |c| c.saturating_sub(shards + bad));
+        let by_capacity = self.0.capacity.load(Ordering::Relaxed).saturating_sub(shards + bad);
         let room = by_disk.min(by_capacity).saturating_sub(reserved);
         Ok(Usage { shards, bad, reserved, room, space })
     }

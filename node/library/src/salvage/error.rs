@@ -29,7 +29,7 @@ impl Explain for SalvagingError {
             Self::NothingFound => "name the drives that kept photos, or copies of them".into(),
             Self::OtherLibrary { .. } => "use the recovery phrase of that library".into(),
             Self::TargetFull => "make room and run it again: what is there already is kept".into(),
-            Self::Target { .. } => "name another folder with --to".into(),
+            Self::Target { .. } => "choose another folder for the photos".into(),
             Self::Interrupted => "run it again: what is there already is kept".into(),
         })
     }

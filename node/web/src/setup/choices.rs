@@ -2,13 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
+use futures::future::join_all;
+use safelight_common::blocking;
 use safelight_library::cards::may_be_card;
-use safelight_platform::device::{Device, Space, mounted};
+use safelight_platform::device::{Device, Space, label, mounted};
 use safelight_platform::fs::dir::check_writable;
 use safelight_proto::vocabulary::Media;
 
+use crate::picker::probe::probe;
+
 /// Less free room is not worth the question, in bytes.
 const LEAST_FREE: u64 = 1_000_000_000;
+/// Mounted drives that pages look at.
+const MAX_MOUNTS: usize = 64;
+const OWN_DRIVE: &str = "Built-in drive";
 
 /// A folder that could keep photos.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,21 +28,62 @@ pub struct DriveChoice {
     pub media: Option<Media>,
 }
 
+impl DriveChoice {
+    /// What people call its drive.
+    pub fn name(&self) -> String {
+        let parent = self.folder.parent().unwrap_or(&self.folder);
+        if std::env::home_dir().is_some_and(|own| own == parent) { OWN_DRIVE.into() } else { name_of(parent) }
+    }
+}
+
+/// What people call the drive at `mount`.
+pub(crate) fn name_of(mount: &Path) -> String {
+    Some(label(mount)).filter(|name| !name.is_empty()).unwrap_or_else(|| OWN_DRIVE.into())
+}
+
+pub(crate) async fn mounts() -> Vec<PathBuf> {
+    blocking(mounted).await.into_iter().take(MAX_MOUNTS).collect()
+}
+
+/// The drive that has `path`: the mount that leads the furthest to it.
+pub(crate) fn mount_of<'a>(mounts: &'a [PathBuf], path: &Path) -> Option<&'a PathBuf> {
+    mounts.iter().filter(|mount| path.starts_with(mount)).max_by_key(|mount| mount.components().count())
+}
+
 /// A folder on each mounted drive that this user may write to, the one with the most room first. On the drive of the `own`
 /// folder it is below that one. Camera cards are left out: they get formatted.
 pub fn drives(own: &Path) -> Vec<DriveChoice> {
-    let mounts = mounted();
-    // The drive with the user's own folder is the mount that leads the furthest to it.
-    let at_home =
-        mounts.iter().filter(|mount| own.starts_with(mount)).max_by_key(|mount| mount.components().count());
-    let parents = mounts.iter().map(|mount| if Some(mount) == at_home { own } else { mount });
-    let mut choices: Vec<_> =
-        parents.filter(|parent| *parent == own || !may_be_card(parent)).filter_map(choice).collect();
+    by_room(parents(&mounted(), own, &[]).iter().filter_map(|parent| choice(parent, own)))
+}
+
+/// The same for pages, without drives that hang or that have one of the folders `in_use`.
+pub(crate) async fn offered(in_use: &[PathBuf]) -> Vec<DriveChoice> {
+    let own = std::env::home_dir().unwrap_or_default();
+    let parents = parents(&mounts().await, &own, in_use);
+    let looks = parents.iter().map(|parent| {
+        let own = own.clone();
+        probe(parent, move |parent| choice(parent, &own))
+    });
+    by_room(join_all(looks).await.into_iter().flatten().flatten())
+}
+
+/// Where Safelight's folder would be made on each drive.
+fn parents(mounts: &[PathBuf], own: &Path, in_use: &[PathBuf]) -> Vec<PathBuf> {
+    let has = |mount: &PathBuf, path: &Path| mount_of(mounts, path) == Some(mount);
+    let unused = mounts.iter().filter(|mount| !in_use.iter().any(|folder| has(mount, folder)));
+    unused.map(|mount| if has(mount, own) { own.to_owned() } else { mount.clone() }).collect()
+}
+
+fn by_room(choices: impl Iterator<Item = DriveChoice>) -> Vec<DriveChoice> {
+    let mut choices: Vec<_> = choices.collect();
     choices.sort_by_key(|choice| std::cmp::Reverse(choice.space.free));
     choices
 }
 
-fn choice(parent: &Path) -> Option<DriveChoice> {
+fn choice(parent: &Path, own: &Path) -> Option<DriveChoice> {
+    if parent != own && may_be_card(parent) {
+        return None;
+    }
     let folder = parent.join("Safelight");
     // A drive is typed with its options after a comma.
     let is_fit =

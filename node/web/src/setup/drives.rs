@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use maud::{Markup, html};
+use safelight_common::container;
 use safelight_common::units::bytes;
-use safelight_common::{blocking, container};
 
-use super::choices::drives;
+use super::choices::offered;
 use crate::fields::{Fields, wrong};
 use crate::forms::{checkbox, drive_options, input};
 use crate::frame::Refusal;
+use crate::picker;
 use crate::widgets::item;
 
 /// The options that the form has fields for.
@@ -61,7 +62,7 @@ fn value_of<'a>(option: &'a str, key: &str) -> Option<&'a str> {
 /// The fields: as they were `typed`, or as they are proposed before the form was first sent.
 pub async fn fieldset(home: &Path, typed: &Fields) -> Markup {
     let (first, others) = Preset::all();
-    let mut found = blocking(|| drives(&std::env::home_dir().unwrap_or_default())).await;
+    let mut found = offered(&[]).await;
     // A second folder on a preset drive would get around its limit.
     let is_preset =
         |mount: &Path| others.iter().chain([&first]).any(|one| Path::new(&one.folder).starts_with(mount));
@@ -72,15 +73,15 @@ pub async fn fieldset(home: &Path, typed: &Fields) -> Markup {
         .extend_pairs(others.iter().map(|one| ("drive", &one.folder)))
         .finish();
     let shown = if typed.has("name") { typed.clone() } else { Fields::parse(proposed.as_bytes()) };
-    let tick = |folder: &String, about: String| {
-        checkbox(item(folder, about), "drive", folder, shown.all("drive").contains(folder))
+    let tick = |name: &str, folder: &String, about: String| {
+        checkbox(item(name, about), "drive", folder, shown.all("drive").contains(folder))
     };
     html! {
         fieldset.stack {
             legend { "Drives that keep the photos" }
-            @for one in &others { (tick(&one.folder, format!("From this container's settings. {}", one.options.join(", ")))) }
-            @for drive in found { (tick(&drive.folder.display().to_string(), format!("{} free", bytes(drive.space.free)))) }
-            (input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else."))
+            @for one in &others { (tick(&one.folder, &one.folder, format!("From this container's settings. {}", one.options.join(", ")))) }
+            @for drive in found { (tick(&drive.name(), &drive.folder.display().to_string(), format!("{} free, in {}", bytes(drive.space.free), drive.folder.display()))) }
+            (picker::folder(input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else.")))
             (drive_options(&shown))
             @if let Some(limit) = first.option("capacity") {
                 small { "This container's settings allow " (limit) ". That holds unless you type another limit." }
@@ -103,5 +104,5 @@ pub fn chosen(fields: &Fields) -> Result<Vec<String>, Refusal> {
     if fields.has("folder") {
         drives.push(first.at(fields.path("folder")?.as_path().display().to_string(), |key| fields.text(key)));
     }
-    if drives.is_empty() { Err(wrong("drives", "tick one, or type a folder")) } else { Ok(drives) }
+    if drives.is_empty() { Err(wrong("folder", "tick a drive, or choose a folder")) } else { Ok(drives) }
 }

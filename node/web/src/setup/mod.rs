@@ -1,11 +1,13 @@
-//! The first pages of a computer that has no library: create one, join one, or recover one.
+//! The first pages of a computer that has no library: create one, join one, recover one, or rescue photos from drives.
 //!
 //! One browser gets in, with a one-time code. When the home stands, this server makes way for the node, on the same port, and
 //! that browser is signed in there.
 
 pub mod choices;
 mod drives;
+mod mistake;
 mod pages;
+mod salvage;
 mod steps;
 
 use std::net::SocketAddr;
@@ -40,7 +42,7 @@ use crate::fields::Fields;
 use crate::frame::Refusal;
 use crate::http::connections::{self, Limits};
 use crate::job::Job;
-use crate::{assets, network};
+use crate::{assets, network, picker};
 
 /// Between two looks whether the home stands.
 const LOOK: Duration = Duration::from_millis(250);
@@ -75,6 +77,9 @@ struct Course {
     typed: Fields,
     draft: Option<Draft>,
     job: Option<Job>,
+    /// The form that began the job.
+    form: &'static str,
+    salvaging: Option<salvage::Salvaging>,
     wishes: Wishes,
 }
 
@@ -133,7 +138,7 @@ impl Setup {
     ) -> Result<(), Failure> {
         let _stop = self.stop.drop_guard_ref();
         let made = async {
-            while Home::open(&self.dir).is_err() || self.course().is_working() {
+            while Home::open(&self.dir).is_err() || self.course().is_busy() {
                 tokio::time::sleep(LOOK).await;
             }
             // For a moment nobody listens. Right after a look, the browser does not run into that.
@@ -182,10 +187,15 @@ impl Setup {
             .route("/setup/recover", get(pages::recover).post(steps::recover))
             .route(WORKING, get(pages::working).post(steps::give_up))
             .route(RECOVERING, get(pages::working))
+            .route(salvage::FORM, get(salvage::page).post(salvage::begin))
+            .route(salvage::PROGRESS, get(salvage::progress).post(salvage::stop))
+            .route(picker::FOLDERS, get(picker::list))
+            .layer(from_fn_with_state(Arc::clone(self), mistake::show_again))
             .layer(from_fn_with_state(Arc::clone(self), admit))
             .route("/enter", get(sign_in::code_page).post(enter))
             .with_state(Arc::clone(self))
             .merge(assets::routes())
+            .merge(picker::assets())
             .layer(from_fn(shield::shield))
     }
 
@@ -214,6 +224,14 @@ impl Course {
             .filter(|notice| !notice.contains(&Step::Lost.to_string()))
             .chain(broke_off)
             .collect()
+    }
+
+    fn is_busy(&self) -> bool {
+        self.is_working() || self.is_salvaging()
+    }
+
+    fn is_salvaging(&self) -> bool {
+        self.salvaging.as_ref().is_some_and(|one| one.job.exit().is_none())
     }
 
     fn is_working(&self) -> bool {

@@ -6,20 +6,24 @@ use axum::Extension;
 use axum::extract::State;
 use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
-use safelight_common::{Step, container};
+use safelight_common::container;
 
-use super::{RELOAD_SECONDS, Setup, WORKING, drives};
+use super::mistake::{beside_field, form_at};
+use super::{RELOAD_SECONDS, Setup, WORKING, drives, salvage};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::forms::{bucket_access, checkbox, form, input, phrase};
 use crate::frame::{Refusal, failure_page, plain, plain_with};
+use crate::text::sentence;
 use crate::widgets::{self, heading, how_far, reloading};
 
-pub async fn first() -> Markup {
+pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
+    let salvage = if setup.course().is_salvaging() { "salvaging" } else { "salvage" };
     let ways = [
         ("create", "Create a library", "This is your first computer with Safelight."),
         ("join", "Join a library", "You have a code from a computer of that library."),
         ("recover", "Recover a library", "The studio is gone, and you have your 24 words."),
+        (salvage, "Rescue photos from drives", "No computer is left, but drives and your 24 words are."),
     ];
     let body = html! {
         section.verdict.large {
@@ -31,7 +35,7 @@ pub async fn first() -> Markup {
     plain("Welcome", body)
 }
 
-fn step(title: &str, about: &str, body: Markup) -> Markup {
+pub fn step(title: &str, about: &str, body: Markup) -> Markup {
     plain(title, html! { div.parts.narrow { (heading(title, about)) section.card.stack { (body) } } })
 }
 
@@ -105,7 +109,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
     let fields = html! {
         (phrase(typed.exact("phrase")))
         (input("Address of a computer that is left", "address").typed(&typed).optional()
-            .hint("It is on your recovery kit. Leave it empty if one is in this home or office."))
+            .hint("It is on your recovery kit, and on that computer's overview. Leave it empty if one is in this home or office."))
         details #bucket open[typed.has("bucket")] {
             summary { "No computer is left, but a storage bucket is" }
             div.stack {
@@ -118,7 +122,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         (this_computer(&setup, caller, "studio").await)
         (checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
         button.button.main { "Find my library" }
-        small { "No computer is left, but drives are? " code { (Step::Salvage.to_string()) " --help" } " shows the way." }
+        small { "No computer is left, but drives are? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
     };
     let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
                  those switched on. Next you choose what comes back first.";
@@ -132,7 +136,9 @@ pub async fn working(
     setup.looked.notify_waiters();
     let now = setup.course().job.as_ref().ok_or(WebError::NoSuchPage)?.now();
     if let Some(failure) = now.failure().filter(|_| !setup.course().wishes.has_made_home) {
-        return Ok(failure_page(&failure, false));
+        let path = setup.course().form;
+        let form = form_at(path, setup, caller).await;
+        return Ok(form.map_or_else(|| failure_page(&failure, false), |form| beside_field(form, &failure)));
     }
     let body = html! {
         // From another computer a script would not get past the node's new certificate, so the browser reloads.
@@ -141,7 +147,7 @@ pub async fn working(
                 "The dashboard opens when it is done."
                 @if caller.via != Via::Loopback { " It has another certificate, so your browser will warn you once more." }
             }))
-            section.card.stack { @for notice in &now.notices { p { strong { (notice) } } } (how_far(&now)) }
+            section.card.stack { @for notice in &now.notices { p { strong { (sentence(notice)) } } } (how_far(&now)) }
             (form(&setup.csrf(), WORKING, html! { button.button { "Stop" } }))
         }
     };

@@ -69,6 +69,7 @@ async fn read(setup: &Setup, fields: &Fields, caller: Caller) -> Result<(NodePla
 /// Begins the work, unless a first click has done so.
 fn begin<T, F>(
     setup: &Arc<Setup>,
+    form: &'static str,
     wishes: Wishes,
     patience: Duration,
     work: impl FnOnce(Reporter) -> F + Send + 'static,
@@ -79,6 +80,7 @@ fn begin<T, F>(
     if course.is_working() || Home::open(&setup.dir).is_ok() {
         return;
     }
+    course.form = form;
     course.job = Some(Job::start(&setup.stop, patience, |reporter| {
         // Making a home blocks on the disk in between.
         blocking(move || {
@@ -111,11 +113,13 @@ pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
     let Draft { plan, wishes, phrase, asked } = setup.course().draft.clone().ok_or(WebError::StaleForm)?;
     for (at, word) in phrase.words().enumerate().filter(|(at, _)| asked.contains(at)) {
         if !fields.exact(&format!("word_{}", at + 1)).trim().eq_ignore_ascii_case(word) {
-            return Err(wrong("words on your sheet", format!("number {} is not right", at + 1)));
+            return Err(wrong(&format!("word_{}", at + 1), "it is not the one that was shown"));
         }
     }
     let (phrase, dir) = (parse_phrase(&phrase)?, setup.dir.clone());
-    begin(&setup, wishes, DEFAULT_TIMEOUT, |_| async move { found_library(&dir, &plan, &phrase).await });
+    begin(&setup, "/setup/create", wishes, DEFAULT_TIMEOUT, |_| async move {
+        found_library(&dir, &plan, &phrase).await
+    });
     Ok(Redirect::to(WORKING))
 }
 
@@ -125,7 +129,7 @@ pub async fn join(
     fields: Fields,
 ) -> Next {
     let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
-    begin(&setup, wishes, JOIN_PATIENCE, |reporter| async move {
+    begin(&setup, "/setup/join", wishes, JOIN_PATIENCE, |reporter| async move {
         plan.limits().for_each(|limit| reporter.notice(limit));
         let joining = Joining::begin(dir, plan, fields.exact("code").trim(), &reporter).await?;
         if let Some(compare) = joining.knock(&reporter).await? {
@@ -156,10 +160,16 @@ pub async fn recover(
         name_template: None,
         stolen: fields.has("stolen"),
     };
-    begin(&setup, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
-        recovery.plan.limits().for_each(|limit| reporter.notice(limit));
-        recover::recover(recovery, &phrase, &reporter).await
-    });
+    begin(
+        &setup,
+        "/setup/recover",
+        Wishes { is_recovery: true, ..wishes },
+        DEFAULT_TIMEOUT,
+        |reporter| async move {
+            recovery.plan.limits().for_each(|limit| reporter.notice(limit));
+            recover::recover(recovery, &phrase, &reporter).await
+        },
+    );
     Ok(Redirect::to(RECOVERING))
 }
 

@@ -1,5 +1,7 @@
 //! The three jobs without a terminal: a new library, a place for it, a card, a fire, and every photo back.
 
+use std::path::Path;
+
 use super::card;
 use super::driver::{Browser, DESKTOP, PHONE};
 use crate::buckets::server::{KEY_ID, SECRET, Server};
@@ -9,14 +11,14 @@ use crate::web::access::{PASSWORD, between};
 
 const LOOPBACK: [&str; 4] = ["--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"];
 
-fn said(job: &Job, words: &str) -> String {
+pub(super) fn said(job: &Job, words: &str) -> String {
     eventually(|| {
         Some(job.said()).filter(|said| said.contains(words) && said.ends_with('\n')).ok_or(job.said())
     })
 }
 
 /// `safelight open` on a new computer, and the browser at its first page.
-fn new_computer(cluster: &Cluster, browser: &Browser, name: &str) -> Job {
+pub(super) fn new_computer(cluster: &Cluster, browser: &Browser, name: &str) -> Job {
     let job = Job::spawn(
         &cluster.place("logs"),
         command(Some(&cluster.home(name)), &[&["open", "--print"], &LOOPBACK[..]].concat()),
@@ -29,13 +31,39 @@ fn new_computer(cluster: &Cluster, browser: &Browser, name: &str) -> Job {
     job
 }
 
-fn describe(cluster: &Cluster, browser: &Browser, name: &str, kind: &str) {
+/// Gives the field `label` a folder by clicks in its picker, and names what does not exist yet. Without a script it is typed.
+pub(super) fn choose<'a>(browser: &'a Browser, label: &str, folder: &Path) -> &'a Browser {
+    if browser.run("return document.documentElement.classList.contains('scripted')") == false {
+        return browser.fill(label, folder);
+    }
+    // The tests' folders are below no usual place, so the picker is opened one level above.
+    let known = folder.ancestors().find(|above| above.is_dir()).unwrap();
+    let fresh = folder.strip_prefix(known).unwrap();
+    if fresh.components().count() > 1 {
+        std::fs::create_dir_all(folder.parent().unwrap()).unwrap();
+        return choose(browser, label, folder);
+    }
+    let (above, name) = (known.parent().unwrap(), known.file_name().unwrap().to_str().unwrap());
+    browser.fill(label, above).press("\u{e004}\u{e007}").see("Use this folder");
+    let is_at = |path: &Path| {
+        eventually(|| Some(browser.text("dialog p")).filter(|at| Path::new(at) != path).map_or(Ok(()), Err))
+    };
+    is_at(above);
+    let row = format!(
+        "[...document.querySelectorAll('dialog li button')].find((one) => one.innerText === {name:?})"
+    );
+    browser.run(&format!("{row}.click()"));
+    is_at(known);
+    browser.fill("New folder", fresh).tap("Use this folder")
+}
+
+pub(super) fn describe(cluster: &Cluster, browser: &Browser, name: &str, kind: &str) {
     browser.fill("Name of this computer", name).fill("Place", name);
-    browser.fill("A folder of your choice", cluster.volume(name, kind)).fill("Kind of drive", kind);
+    choose(browser, "A folder of your choice", &cluster.volume(name, kind)).fill("Kind of drive", kind);
 }
 
 /// Gives the recovery phrase.
-fn write_the_words_down(browser: &Browser) -> String {
+pub(super) fn write_the_words_down(browser: &Browser) -> String {
     let phrase = browser.click("Continue").look("setup-words").text("ol");
     let asked = browser.click("I have them on paper").look("setup-check").text("form");
     for (at, word) in phrase.split_whitespace().enumerate() {
@@ -55,16 +83,14 @@ fn three_jobs(width: u32, has_script: bool) {
     describe(&cluster, &browser, "studio", "SSD");
     let phrase = write_the_words_down(&browser);
     browser.look("overview-empty").click("Places").tap("Add a drive to this computer");
-    browser
-        .fill("A folder on it", cluster.volume("studio", "hdd"))
+    choose(browser.look("places-drive"), "A folder on it", &cluster.volume("studio", "hdd"))
         .fill("Kind of drive", "Hard")
         .click("Add the drive");
     let add = |day, shoot| {
-        browser
-            .click("Add photos")
-            .tap("A folder on the studio computer")
-            .fill("Folder", card(&cluster, day));
-        browser.fill("Into the shoot", shoot).click("Add this folder")
+        browser.click("Add photos").tap("A folder on the studio computer");
+        choose(&browser, "Folder", &card(&cluster, day))
+            .fill("Into the shoot", shoot)
+            .click("Add this folder")
     };
     browser.see("Hard disk of studio");
     add(18, "Miller family").see("Not safe yet").look("card-keep");
@@ -99,13 +125,13 @@ fn three_jobs(width: u32, has_script: bool) {
     recover(&cluster, &browser, &phrase);
 }
 
-fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
+pub(super) fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
     let _new = new_computer(cluster, browser, "attic");
     browser.click("Recover a library").look("setup-recover").fill("Your 24 words", "a slip of the pen");
     browser.fill("Address of a computer", cluster.address("friend"));
     describe(cluster, browser, "attic", "SSD");
-    let form = browser.run("return location.href");
-    browser.click("Find my library").see("did not work").go(form.as_str().unwrap());
+    browser.click("Find my library").see("did not work").look("setup-mistake");
+    assert_eq!(browser.run("return document.querySelector('[aria-invalid]').name"), "phrase");
     assert_eq!(
         browser.run("return document.forms[0].phrase.value"),
         "a slip of the pen",
@@ -121,15 +147,14 @@ fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
         .click("I need my photos back")
         .see("Every shoot can come back")
         .look("recover-photos");
-    browser
-        .fill("First", "Miller family")
-        .fill("Into the folder", cluster.place("back"))
+    choose(browser.fill("First", "Miller family"), "Into the folder", &cluster.place("back"))
         .click("Bring everything back");
     let told = browser.see("Your photos are back").look("recover-done").text("main");
     assert!(between(&told, "Miller family is back", "Close").contains("Smith wedding is back"), "{told}");
     assert_same(&tree(&card(cluster, 21)), &cluster.place("back/Smith wedding"));
-    browser.click("Recover").click("I need my photos back").click("It is gone").click("Report it lost");
-    browser.click("Yes, it is gone").see("No longer in use");
+    browser.click("Overview").see("Is the old studio gone for good?").look("overview-recovered");
+    browser.click("Yes, start the repair").see("No longer in use");
+    assert!(!browser.click("Overview").text("main").contains("gone for good"));
 }
 
 #[test]
@@ -221,4 +246,29 @@ fn a_bucket_is_added_and_recovered_from() {
     browser.click("Recover").click("I need my photos back").fill("Into the folder", cluster.place("back"));
     browser.click("Bring everything back").see("Your photos are back");
     assert_same(&tree(&card(&cluster, 21)), &cluster.place("back/Smith wedding"));
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn photos_are_rescued_from_bare_drives() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.ingest("studio", &card(&cluster, 21), "Smith wedding");
+    cluster.stop("studio");
+    let (browser, back) = (Browser::start(&cluster, PHONE, true), cluster.place("back"));
+    let _new = new_computer(&cluster, &browser, "attic");
+    browser.click("Rescue photos from drives").look("salvage");
+    browser.fill("Your 24 words", std::fs::read_to_string(cluster.phrase()).unwrap());
+    choose(&browser, "Into the folder", &back).click("Bring the photos back").see("ick a drive, or choose");
+    choose(&browser, "Or a folder", &cluster.place("logs"))
+        .click("Bring the photos back")
+        .see("no Safelight photos");
+    browser
+        .fill("Or a folder", cluster.place(""))
+        .tap("Choose a folder")
+        .see("logs")
+        .look("picker")
+        .tap("Cancel");
+    choose(&browser, "Or a folder", &cluster.volume("studio", "hdd")).click("Bring the photos back");
+    browser.see("The photos on these drives are back").look("salvage-done");
+    assert_same(&tree(&card(&cluster, 21)), &back.join("Smith wedding"));
 }

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::driver::DESKTOP;
+use super::jobs::choose;
 use super::tour::other_settings;
 use super::{card, library, opened};
 use crate::support::{Cluster, eventually};
@@ -74,12 +75,8 @@ fn settings_are_changed_and_an_archive_is_added() {
     cluster.ask("studio", &words!["config", "web.listen", "127.0.0.1:0"]).done();
     let browser = opened(&cluster, DESKTOP);
     let folders = [card(&cluster, 11), card(&cluster, 12)];
-    browser
-        .click("Add photos")
-        .look("add")
-        .tap("An old archive")
-        .fill("The archive's", cluster.place("cards"))
-        .click("See what");
+    browser.click("Add photos").look("add").tap("An old archive");
+    choose(&browser, "The archive's", &cluster.place("cards")).click("See what");
     browser.see("Found 2 shoots").look("archive").click("Add these shoots").see("2 shoots are stored here");
     let subject = |title| browser.click("Settings").click(title);
     browser
@@ -95,21 +92,13 @@ fn settings_are_changed_and_an_archive_is_added() {
         .fill("Its name", "phone")
         .fill("Shoot", "Phone")
         .click("Make the folder");
-    browser
-        .see("/dav/drop/phone")
-        .tap("Watch a folder")
-        .fill("Folder", &folders[0])
+    browser.see("/dav/drop/phone").tap("Watch a folder");
+    choose(&browser, "Folder", &folders[0])
         .fill("Shoot", "Tethered")
-        .click("Watch it");
-    fs::create_dir(cluster.place("edits")).unwrap();
-    browser
-        .see("Goes to Tethered")
-        .fill("Working folder", cluster.place("edits"))
-        .click("Save Working folder");
-    browser
-        .see("working.folder: done")
-        .look("settings-folders")
-        .click("Stop watching")
-        .see("Removing a watched folder: done");
+        .click("Watch it")
+        .see("Goes to Tethered");
+    choose(&browser, "Working folder", &cluster.place("edits")).click("Save the working folder");
+    browser.look("working").click("Put it into the working folder").see("The working folder is ready");
+    subject("Folders").look("settings-folders").click("Stop watching").see("Removing a watched folder: done");
     other_settings(&cluster, &browser);
 }

@@ -46,10 +46,13 @@ fn landscape(colours: [u32; 3], seed: f32) -> Vec<u8> {
 #[ignore = "needs Chromium"]
 fn the_overview_of_a_safe_library_is_pictured() {
     let (cluster, hook) = (Cluster::three_sites(), WebServer::start());
-    // Without an alert the overview asks for one.
+    // Until the set-up is whole, the overview has its checklist.
     let key = cluster.place("key");
     std::fs::write(&key, "a key that only this test knows").unwrap();
     cluster.ask("studio", &words!["notify", "add", "webhook", hook.url("/"), "--secret-file", key]).done();
+    cluster.ask("studio", &words!["notify", "test"]).done();
+    cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
+    cluster.ask("studio", &words!["config", "working.folder", cluster.place("edits")]).done();
     for (seed, (shoot, day, colours)) in (1u8..).zip(SHOOTS) {
         let (card, pixels) = (cluster.place(shoot), landscape(colours, seed.into()));
         for number in 0..30 + 7 * seed {

@@ -152,7 +152,7 @@ fn a_limit_with_a_mistake_is_refused_until_it_is_corrected() {
 }
 
 #[test]
-fn no_camera_card_is_offered_as_a_drive() {
+fn drives_are_offered_but_no_camera_card_and_none_in_use() {
     const MOUNT: &str = r#"for top in disk/Weddings stills/DCIM sony/PRIVATE/M4ROOT red/A001.RDM EOS_DIGITAL/MISC; do
         at=$0/${top%%/*}; mkdir -p "$at"; mkfs.ext4 -qF -O ^has_journal -N 100 "$at.image" 1200M
         mount -o loop "$at.image" "$at"; mkdir -p "$0/$top"
@@ -167,8 +167,27 @@ fn no_camera_card_is_offered_as_a_drive() {
     let (inner, mut run) = (container(&cluster), Command::new("unshare"));
     run.args(mounting).arg(&media).arg(inner.get_program()).args(inner.get_args());
     run.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let page = Nas::start(&cluster, run).ask("/setup/create", &[]);
-    let offer = format!("value=\"{}/", media.display());
-    let offered: Vec<_> = page.split(&offer).skip(1).map(|rest| between(rest, "", "/")).collect();
-    assert_eq!(offered, ["disk"]);
+    let (mut nas, offer) = (Nas::start(&cluster, run), format!("value=\"{}/", media.display()));
+    let offered = |nas: &Nas, path| -> Vec<String> {
+        let page = nas.ask(path, &[]);
+        page.split(&offer).skip(1).map(|rest| rest.split(['/', '"']).next().unwrap().to_owned()).collect()
+    };
+    assert_eq!(offered(&nas, "/setup/create"), ["disk"]);
+    assert_eq!(offered(&nas, "/setup/salvage"), ["disk"]);
+    let cookie = std::mem::take(&mut nas.cookie);
+    assert_eq!(status(&nas.ask("/folders", &[])), "303", "folders are for whoever has the code");
+    nas.cookie = cookie;
+
+    let mut cluster = cluster;
+    cluster.found("studio", &["hdd"]);
+    nas.submit(
+        "/setup/join",
+        &[("code", &cluster.invite("studio")), ("folder", cluster.place("first").to_str().unwrap())],
+    );
+    nas.until_set_up(&cluster, 1);
+    assert_eq!(offered(&nas, "/places"), ["disk"]);
+    let csrf = between(&nas.ask("/", &[]), "name=\"csrf\" content=\"", "\"").to_owned();
+    nas.ask("/places/drives", &[("csrf", &csrf), ("folder", media.join("disk/Safelight").to_str().unwrap())]);
+    drives(&cluster, 2);
+    assert!(offered(&nas, "/places").is_empty(), "it is in use now");
 }

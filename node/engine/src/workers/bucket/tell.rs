@@ -102,7 +102,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         waits: 0,
         bucket: Some(bucket),
     };
-    drives::publish(engine, info).await?;
+    drives::publish(engine, info, true).await?;
     let then = match problem {
         Some(problem) if problem.is_total_loss() => {
             engine.core.ask(move |node| node.dead_volume_record(&volume)).await?

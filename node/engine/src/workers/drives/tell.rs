@@ -55,7 +55,7 @@ pub(super) async fn volume(
     let (site, drive) = read.ok().flatten().map_or((None, None), |marker| (marker.site, marker.drive));
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
-    let capacity = marker.capacity.unwrap_or(used + usage.room);
+    let capacity = volume.capacity().unwrap_or(used + usage.room);
     let info = VolumeInfo {
         volume: marker.volume,
         media: marker.media,
@@ -72,11 +72,12 @@ pub(super) async fn volume(
         waits: 0,
         bucket: None,
     };
-    publish(engine, info).await
+    publish(engine, info, volume.capacity().is_some()).await
 }
 
-/// Fills in what the core knows of a volume, and publishes its record if that is news.
-pub(crate) async fn publish(engine: &Engine, info: VolumeInfo) -> Result<(), Stopped> {
+/// Fills in what the core knows of a volume, and publishes its record if that is news. Without a limit, its
+/// capacity follows the free room.
+pub(crate) async fn publish(engine: &Engine, info: VolumeInfo, has_limit: bool) -> Result<(), Stopped> {
     let (id, capacity) = (info.volume, info.capacity);
     let told = move |node: &Node| node.manifest().volume(&id).map_or(0, |(_, info)| info.inbox);
     let asked = engine.core.ask(move |node| {
@@ -96,7 +97,7 @@ pub(crate) async fn publish(engine: &Engine, info: VolumeInfo) -> Result<(), Sto
             };
             let room_moved = moved(said.free, info.free)
                 || moved(said.waits, info.waits)
-                || info.bucket.is_some() && said.capacity != capacity;
+                || has_limit && said.capacity != capacity;
             let VolumeInfo { free, capacity, waits, .. } = *said;
             room_moved || VolumeInfo { free, capacity, waits, ..info } != *said
         }

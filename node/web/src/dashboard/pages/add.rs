@@ -20,7 +20,7 @@ use safelight_library::ingest::{Ingest, Wait};
 use safelight_library::restore::Selection;
 use safelight_platform::device::label;
 
-use super::{card, shoots};
+use super::{card, shoots, working};
 use crate::caller::{Caller, Via};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -28,6 +28,7 @@ use crate::dashboard::task::{Asked, Card, Task, View, act};
 use crate::fields::{Fields, wrong};
 use crate::forms::{checkbox, hidden, input};
 use crate::frame::Refusal;
+use crate::picker;
 use crate::text::sentence;
 use crate::upload;
 use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
@@ -78,6 +79,7 @@ fn plugged_in(page: &Page, card: &CardDoc) -> Markup {
         small { (files_and_bytes(card.files, card.bytes)) @for camera in &card.cameras { " · " (camera) } }
         (hidden("card", &serde_json::json!(card.path).to_string()))
         (options(&shoot))
+        (working::offer(page))
         div.row {
             button.button.main { "Add this card" }
             button.button formaction="/add/eject" formnovalidate { "Eject" }
@@ -107,11 +109,11 @@ fn from_folders(page: &Page, shoot: &str) -> Markup {
     html! {
         section.card {
             (fold("folder", "A folder on the studio computer", page.form("/add/card", html! {
-                (input("Folder", "folder").hint("Such as ~/Pictures/Smith")) (options(shoot))
+                (picker::folder(input("Folder", "folder"))) (options(shoot))
                 button.button.main { "Add this folder" }
             })))
             (fold("archive", "An old archive, a shoot for each folder", page.form("/add/archive", html! {
-                (input("The archive's folder", "folder")) button.button.main { "See what is in it" }
+                (picker::folder(input("The archive's folder", "folder"))) button.button.main { "See what is in it" }
             })))
             (fold("automatic", "Phones and cards that add by themselves", html! {
                 a.button href="/settings/folders" { "Set that up" }
@@ -135,6 +137,7 @@ async fn take_in(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
         options.clocks.insert(fields.required("camera")?, i64::from(minutes) * 60);
     }
     let shoot = fields.required("shoot")?;
+    working::set(&page, &fields).await?;
     with_lights(&page, Ingest { paths: vec![path], shoot, wait: Wait::Safe, by_listing: false, options })
         .await
 }

@@ -10,6 +10,7 @@ use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
 use serde::Deserialize;
 
+use super::working;
 use crate::dashboard::jobs::Begun;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::Card;
@@ -50,7 +51,12 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
     let judged = judge(&page.app().engine, &mut begun.card.get().cloned().unwrap_or_default()).await?;
-    Ok(ended(&which, card, &done, &judged, again))
+    Ok(html! {
+        (ended(&which, card, &done, &judged, again))
+        @if done.stored && working::is_lacking(page) {
+            (page.button("Get plain files for editing", working::HERE, &[("shoot", &done.shoot)]))
+        }
+    })
 }
 
 fn under_way(which: &str, now: &JobDoc) -> Markup {
@@ -96,7 +102,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             }
             @if let Some(copy) = &done.working_copy {
                 @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
-                @if let Some(problem) = &copy.problem { p { "The working folder: " (problem) } }
+                @if let Some(problem) = &copy.problem { p { "The working folder: " (sentence(problem)) } }
             }
             div.row {
                 @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }

@@ -4,21 +4,19 @@ use axum::Router;
 use axum::response::Redirect;
 use axum::routing::{get, post};
 use maud::{Markup, html};
-use safelight_commands::config::ConfigSet;
 use safelight_commands::history::{FolderHistory, HistoryDoc};
 use safelight_commands::takeover::TakeoverDoc;
 use safelight_commands::watch::WatchAccept;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
 use safelight_common::Step;
 use safelight_common::units::counted;
-use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_engine::settings::working_folder;
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
 use safelight_library::folders::refill::Goal;
 
-use super::{job, recover};
+use super::{job, recover, working};
 use crate::advice::{buttons, worded};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -26,6 +24,7 @@ use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::{hidden, input, select};
 use crate::frame::Refusal;
+use crate::picker;
 use crate::text::sentence;
 use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, list};
 
@@ -116,7 +115,7 @@ fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: 
             }
             (fold(&format!("copy-{number}"), "Restore it into another folder", page.form(RESTORE, html! {
                 (hidden("of", &history.folder)) (when)
-                (input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over."))
+                (picker::folder(input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over.")))
                 button.button.main { "Restore it" }
             })))
         }
@@ -186,10 +185,7 @@ fn preview(done: &WorkingDoc, page: &Page, from: &str) -> Markup {
 }
 
 async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
-    if fields.has("working") {
-        let value = fields.path("working")?.as_path().display().to_string();
-        page.ask(ConfigSet { key: WORKING_FOLDER.into(), value }).await?;
-    }
+    working::set(&page, &fields).await?;
     let restore = WorkingRestore { first: fields.all("begin"), ..WorkingRestore::default() };
     Task::shown(
         "Restoring the working folder",
@@ -232,10 +228,8 @@ pub fn taken_over(page: &Page) -> Markup {
             section.card { (page.form(REFILL, html! {
                 h2 { "Your working folder, as it last was" }
                 p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }
-                div.row {
-                    (input("Where it is to be", "working").value(folder))
-                    (input("Begin with this shoot", "begin").of_shoots().optional())
-                }
+                (picker::folder(input("Where it is to be", "working").value(folder)))
+                (input("Begin with this shoot", "begin").of_shoots().optional())
                 button.button.main { "Restore the working folder" }
             })) }
         }

@@ -3,6 +3,7 @@
 mod activity;
 mod add;
 mod card;
+mod checklist;
 mod history;
 mod job;
 mod links;
@@ -14,12 +15,18 @@ mod shoot;
 mod shoots;
 mod to_do;
 mod trash;
+mod working;
 
 use axum::Router;
+use axum::response::IntoResponse;
 use axum::routing::get;
+use safelight_commands::accounts::Role;
 
 use super::Routes;
+use super::page::Page;
 use super::task::act;
+use crate::frame::Refusal;
+use crate::picker;
 
 pub fn routes() -> Routes {
     Router::new()
@@ -27,6 +34,8 @@ pub fn routes() -> Routes {
         .route("/shoots", get(shoots::shoots))
         .route("/activity", get(activity::activity))
         .route(to_do::LEAVE_OUT, act(to_do::leave_out))
+        .route(picker::FOLDERS, get(folders))
+        .merge(working::routes())
         .merge(shoot::routes())
         .merge(add::routes())
         .merge(places::routes())
@@ -36,4 +45,9 @@ pub fn routes() -> Routes {
         .merge(trash::routes())
         .merge(settings::routes())
         .merge(job::routes())
+}
+
+async fn folders(page: Page) -> Result<impl IntoResponse, Refusal> {
+    page.visitor.must_be(Role::Owner)?;
+    Ok(picker::list(page.query).await)
 }

@@ -12,8 +12,7 @@ use safelight_common::units::{about, ago, bytes, counted, moment, number};
 use safelight_library::drill::document::CertificateDoc;
 use safelight_library::shoots::ShootDoc;
 
-use super::settings::alerts;
-use super::{job, places, shoots, to_do};
+use super::{checklist, job, places, shoots, to_do};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
 use crate::widgets::{Tone, badge, bar, files_and_bytes, reloading, verdict_words};
@@ -40,20 +39,19 @@ pub async fn overview(page: Page) -> Shown {
     let latest: Vec<&Shoot> =
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
+    let checklist = checklist::checklist(&page, &glance.status).await?;
     let body = html! {
         div #overview .parts data-live {
             section.verdict.large.(tone) {
                 h1 { (lead) " " em { (answer) } "." }
                 p { (about) }
                 @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
-                    div.row {
-                        a.button.main href="/add" { "Add photos" }
-                        @if page.is_owner() { a.button href="/places/add" { "Add a place" } }
-                    }
+                    a.button.main href="/add" { "Add photos" }
                 }
             }
+            (checklist::old_studio(&page, &glance.status))
             (to_do::to_do(&page, &glance))
-            @if page.may_decide() { (alerts::no_alerts(&page)) }
+            (checklist)
             @if !latest.is_empty() { (what_if(&glance)) }
             (places::cards(&glance.status))
             (job::running(&page))
@@ -68,6 +66,7 @@ pub async fn overview(page: Page) -> Shown {
                 small { "This is a demonstration: places and drives are taken as declared, and prove nothing." }
             }
         }
+        @if page.is_vault() { (places::own::vault(&page, &glance.status)) }
     };
     page.show_with(&format!("{lead} {answer}"), reloading(60), body)
 }

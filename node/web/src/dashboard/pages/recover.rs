@@ -17,7 +17,7 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{history, job, places, settings, shoots};
+use super::{checklist, history, job, places, settings, shoots};
 use crate::dashboard::Routes;
 use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
@@ -25,9 +25,9 @@ use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::{checkbox, input, select};
 use crate::frame::Refusal;
-use crate::setup;
 use crate::text::sentence;
 use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
+use crate::{picker, setup};
 
 /// Covers that are shown beside the question what comes first.
 const LATEST_SHOOTS: usize = 8;
@@ -103,8 +103,9 @@ async fn what_survives(page: Page) -> Shown {
                 (_, count) => (answer(Tone::Risk, &counted(count, "shoot is", "shoots are"), "out of reach for now", about)),
             }
             (cautions)
+            (checklist::old_studio(&page, &glance.status))
             (job::running(&page))
-            (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().unwrap_or_default())))
+            (list("Out of reach", &waiting, |shoot| item(shoot.name(), shoot.doc.reason.as_deref().map(sentence).unwrap_or_default())))
             (list("Not answering", &silent, |one| html! {
                 (item(&one.name, "If it still exists, turn it on. If not, say so: then repairs begin."))
                 a.button href={ "/places/computer/" (one.id) } { "It is gone" }
@@ -142,7 +143,7 @@ pub fn target(shoot: Option<&str>) -> Markup {
     let usual = if container::is_container() { String::new() } else { format!("~/Pictures/Restored{below}") };
     let hint = "On the studio computer. Every file is checked, and nothing there is written over.";
     html! {
-        (input("Into the folder", "folder").value(usual).hint(hint))
+        (picker::folder(input("Into the folder", "folder").value(usual).hint(hint)))
         (fold("names", "Other names than on the card", html! {
             (input("Naming rule", "naming_rule").optional().hint(settings::NAMING_HINT))
         }))

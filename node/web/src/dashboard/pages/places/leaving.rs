@@ -84,7 +84,7 @@ pub fn outlook(title: &str, plan: &PlanDoc) -> Markup {
             small { (bytes(link.bytes)) }
         }))
         (list("Shoots that would not be safe", &short, |shoot| {
-            item(shoot.name.as_deref().unwrap_or_default(), shoot.reason.as_deref().unwrap_or_default())
+            item(shoot.name.as_deref().unwrap_or_default(), shoot.reason.as_deref().map(sentence).unwrap_or_default())
         }))
     }
 }

@@ -10,7 +10,7 @@ use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
 use safelight_common::units::moment;
 use safelight_common::{Failure, Verdict, VolumeName};
 
-use super::{about_computer, about_drive, computer_state, drive_name, drive_state, room};
+use super::{about_computer, about_drive, computer_state, drive_name, drive_state, own, room};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
@@ -98,6 +98,7 @@ async fn drive(page: Page, Path(id): Path<String>) -> Shown {
         (heading(&name, html! { (badge(drive_state(drive))) " " (about_drive(drive)) }))
         section.card.stack {
             (room(drive, html! { small { "Last read and checked: " (drive.scrubbed.as_deref().map_or("not yet".into(), moment)) } }))
+            (own::limit(&page, drive))
             @if drive.path.is_some() && page.is_owner() { (page.button("Get it ready to unplug", "/places/eject", &[("drive", &id)])) }
         }
         @if page.may_decide() { section.cards { (retire(&query)) (lose(&query)) } }

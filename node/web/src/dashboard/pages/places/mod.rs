@@ -4,6 +4,7 @@ mod bucket;
 mod invite;
 mod leaving;
 mod member;
+pub mod own;
 
 use std::collections::BTreeSet;
 
@@ -22,12 +23,13 @@ use safelight_commands::volume::add::VolumeAdd;
 use safelight_common::Advice;
 use safelight_common::units::{age, bytes, counted, number, short};
 
-use crate::advice::{buttons, worded};
+use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::{drive_options, input};
+use crate::picker;
 use crate::text::{in_url, sentence};
 use crate::widgets::{Tone, answer, badge, bar, fold, heading, item, list};
 
@@ -38,6 +40,7 @@ pub fn routes() -> Routes {
     Router::new()
         .route("/places", get(places))
         .route("/places/drives", act(add_drive))
+        .route(own::LIMIT, act(own::set_limit))
         .route("/places/verify", verify)
         .route("/places/doctor", doctor)
         .merge(bucket::routes())
@@ -169,6 +172,7 @@ async fn places(page: Page) -> Shown {
     let drives =
         status.volumes.iter().map(|drive| (drive_name(drive), drive_state(drive), kind(drive), &drive.id));
     let gone: Vec<_> = computers.chain(drives).filter(|(_, (tone, _), ..)| *tone == Tone::Quiet).collect();
+    let offered = if page.is_owner() { Some(own::offered(&page, status).await) } else { None };
     let body = html! {
         section.verdict {
             h1 { "Places" }
@@ -180,7 +184,7 @@ async fn places(page: Page) -> Shown {
             @for name in names(status) { (place(&page, status, name)) }
             (list("No longer in use", &gone, |(name, state, kind, id)| html! { p { (name) " " (badge(*state)) } (manage(&page, kind, id)) }))
         }
-        @if page.is_owner() { (tools(&page)) }
+        @if let Some(offered) = offered { (tools(&page, offered)) }
     };
     page.show("Places", body)
 }
@@ -217,17 +221,17 @@ fn place(page: &Page, status: &StatusDoc, name: &str) -> Markup {
     }
 }
 
-fn tools(page: &Page) -> Markup {
+fn tools(page: &Page, offered: Markup) -> Markup {
     html! {
         section.card {
-            (fold("drive", "Add a drive to this computer", page.form("/places/drives", html! {
-                (input("A folder on it", "folder").hint("Safelight fills this folder and touches nothing else."))
+            (fold("drive", "Add a drive to this computer", html! { (offered) (page.form("/places/drives", html! {
+                (picker::folder(input("A folder on it", "folder").hint("For a drive that is not listed, or to set a limit. Safelight fills this folder and touches nothing else.")))
                 (drive_options(&Fields::default()))
                 div.row {
                     button.button.main { "Add the drive" }
                     @if page.may_decide() { button.button name="plan" value="yes" { "What would it change?" } }
                 }
-            })))
+            })) }))
             (fold("connections", "Check drives and connections", html! {
                 div.row {
                     (page.button("Read and check this computer's drives", "/places/verify", &[]))
@@ -267,8 +271,7 @@ fn diagnosed(done: &DoctorDoc, page: &Page) -> Markup {
         (heading("Connections", "The most important comes first."))
         (list("Findings", &done.findings, |finding| html! {
             @let next = Advice { text: finding.next.clone().unwrap_or_default(), steps: finding.steps.clone() };
-            p { (finding.text) @if !next.is_empty() { small { (sentence(&worded(&next, page.may_decide()))) } } }
-            (buttons(&next, page.may_decide(), false))
+            div.stack { p { (sentence(&finding.text)) } @if !next.is_empty() { (advised(&next, page.may_decide(), false)) } }
             (badge(match finding.severity {
                 Severity::Problem => (Tone::Risk, "problem"),
                 Severity::Note => (Tone::Quiet, "note"),

@@ -3,23 +3,23 @@
 use axum::Router;
 use axum::routing::get;
 use maud::{Markup, html};
-use safelight_commands::config::{ConfigDoc, ConfigGet};
 use safelight_commands::landing::{LandingAdd, LandingList, LandingRemove, LandingsDoc};
 use safelight_commands::naming::{NamingSet, NamingShow};
 use safelight_commands::watch::{WatchAdd, WatchCards, WatchDoc, WatchList, WatchRemove};
-use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
+use safelight_commands::working::{Working, WorkingDoc};
 use safelight_common::units::counted;
 use safelight_library::naming::Rules;
 use safelight_library::naming::template::TOKENS;
 use safelight_library::watches::{CardWatch, WatchedFolder};
 
-use super::super::history;
-use super::{NAMING_HINT, setting};
+use super::super::working;
+use super::NAMING_HINT;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
 use crate::forms::input;
+use crate::picker;
 use crate::text::{in_url, sentence};
 use crate::widgets::{fold, heading, item};
 
@@ -32,19 +32,18 @@ pub fn routes() -> Routes {
         .route("/settings/folders/watch", act(change_watch))
         .route("/settings/folders/cards", act(change_cards))
         .route("/settings/folders/naming", act(change_naming))
-        .route("/settings/folders/working", act(fill_working))
 }
 
 async fn folders(page: Page) -> Shown {
     let (landings, watches) = (page.ask(LandingList {}).await?, page.ask(WatchList {}).await?);
-    let (config, rules) = (page.ask(ConfigGet { key: None }).await?, page.ask(NamingShow {}).await?);
+    let rules = page.ask(NamingShow {}).await?;
     // It is refused while there is no working folder.
     let state = page.ask(Working { first: None }).await.ok();
     let body = html! {
         (heading("Folders, cards and phones", "What arrives in these ways is added without a question."))
         section.card.stack { (phones(&page, &landings)) }
         section.card.stack { (watched(&page, &watches)) }
-        section.card.stack { (working(&page, &config, &rules, state.as_ref())) }
+        section.card.stack { (working(&page, &rules, state.as_ref())) }
     };
     page.show("Folders, cards and phones", body)
 }
@@ -105,7 +104,7 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
             }
         }
         (fold("watch", "Watch a folder", page.form(action, html! {
-            (input("Folder", "folder")) (shoot_and_naming()) button.button.main { "Watch it" }
+            (picker::folder(input("Folder", "folder"))) (shoot_and_naming()) button.button.main { "Watch it" }
         })))
     }
 }
@@ -125,16 +124,16 @@ fn change_cards(fields: &Fields) -> Asked {
     Ok(Task::new("Changing how cards are added", HERE, WatchCards { cards }))
 }
 
-fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
-    let step = |label, step| page.button(label, "/settings/folders/working", &[("step", step)]);
+fn working(page: &Page, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
+    let step = |label, step| page.button(label, working::HERE, &[("step", step)]);
     html! {
         h2 { "Plain files for editing" }
-        (setting(page, config, "folders", "working.folder", "Working folder"))
+        (working::form(page, ""))
         @if let Some(state) = state.filter(|state| state.missing > 0) {
             p { (counted(state.missing, "file", "files")) " disappeared from there at once. Your library still has them." }
             div.row { (step("Put them back", "restore-missing")) (step("I meant that", "forget-missing")) }
         }
-        @if state.is_some() { a.button href="/recover/history" { "Go back to…" } }
+        @if state.is_some() { div.row { a.button href=(working::HERE) { "Put shoots there" } a.button href="/recover/history" { "Go back to…" } } }
         (fold("naming", "How files are named there", page.form("/settings/folders/naming", html! {
             @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
             (input("Naming rule", "naming_rule").value(&rules.template).optional()
@@ -149,10 +148,4 @@ fn working(page: &Page, config: &ConfigDoc, rules: &Rules, state: Option<&Workin
 fn change_naming(fields: &Fields) -> Asked {
     let request = NamingSet { template: fields.optional("naming_rule")?, camera: fields.text("camera") };
     Ok(Task::new("Changing the naming rule", HERE, request))
-}
-
-fn fill_working(fields: &Fields) -> Asked {
-    let step =
-        fields.text("shoot").map_or_else(|| fields.value("step"), |shoot| Ok(WorkingStep::Shoot(shoot)))?;
-    Ok(Task::shown("Updating the working folder", HERE, Working { first: Some(step) }, history::filled))
 }

@@ -4,7 +4,8 @@ use axum::Router;
 use axum::routing::{get, post};
 use maud::html;
 use safelight_commands::kit::{
-    BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, ONLY_LOCAL, WARNING, addresses, computers,
+    BUCKET_BLANKS, BUCKET_INSTRUCTIONS, Block, INSTRUCTIONS, KitMade, ONLY_LOCAL, WARNING, WHAT_MUST_SURVIVE,
+    addresses, computers,
 };
 use safelight_commands::phrase::phrase_of;
 use safelight_commands::phrase_check::{PhraseCheck, PhraseQuestion};
@@ -15,7 +16,7 @@ use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Task, act};
 use crate::fields::Fields;
 use crate::forms::{self, input};
-use crate::widgets::{heading, item, list, words};
+use crate::widgets::{fold, heading, item, list, words};
 
 const HERE: &str = "/settings/phrase";
 
@@ -38,7 +39,7 @@ async fn phrase(page: Page) -> Shown {
                 }
                 button.button.main { "Check the words" }
             })) }
-            div.card { (page.form("/settings/kit", html! {
+            div #kit .card { (page.form("/settings/kit", html! {
                 h2 { "One page for the drawer" } (forms::phrase("")) button.button { "Make the recovery kit" }
             })) }
         }
@@ -50,6 +51,7 @@ async fn phrase(page: Page) -> Shown {
 async fn kit(page: Page, fields: Fields) -> Shown {
     phrase_of(&fields.secret("phrase"), page.app())?;
     let status = snapshot(page.app(), Shoots::None).await?;
+    page.ask(KitMade {}).await?;
     let body = html! {
         (heading("Safelight recovery kit", WARNING))
         section.card.stack { (words(&fields.secret("phrase"))) }
@@ -62,12 +64,22 @@ async fn kit(page: Page, fields: Fields) -> Shown {
             (bucket.about_alone()) @for blank in BUCKET_BLANKS { br; br; (blank) }
         })))
         section.stack {
+            h2 { "If the studio is gone" }
+            p { "Install Safelight on a new computer, open it and choose “Recover a library”. Give it the words and one of the addresses." }
+            p { (WHAT_MUST_SURVIVE) }
+            @if !status.buckets.is_empty() {
+                p { "A bucket's address and keys are a way in, too. Write down keys that may read, or how you sign in at the provider. After a theft, first delete the old keys there." }
+            }
+            h2 { "If no computer runs any more, but drives are left" }
+            p { "Plug them into any computer with Safelight and no library, and choose “Rescue photos from drives”." }
+        }
+        (fold("commands", "Details", html! {
             @for block in BUCKET_INSTRUCTIONS.into_iter().filter(|_| !status.buckets.is_empty()).chain(INSTRUCTIONS) { @match block {
                 Block::Heading(text) => h2 { (text) },
                 Block::Text(text) => p { (text) },
                 Block::Command(text) => p { code { (text.replace("\\\n", "")) } },
             } }
-        }
+        }))
     };
     page.show("Recovery kit", body)
 }

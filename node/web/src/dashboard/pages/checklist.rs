@@ -1,0 +1,125 @@
+//! What is left until a studio's set-up is whole, and the question that follows a recovery.
+
+use maud::{Markup, html};
+use safelight_commands::kit::{KitState, state_of_kit};
+use safelight_commands::notify::NotifyList;
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::nodes::{NodeDoc, NodeState};
+use safelight_commands::overview::volumes::VolumeState;
+use safelight_engine::settings::working_folder;
+use safelight_library::journal::PREDECESSORS;
+use safelight_proto::id::NodeId;
+
+use super::settings::alerts;
+use super::{places, working};
+use crate::dashboard::page::{Page, Shown};
+use crate::frame::Refusal;
+use crate::widgets::item;
+
+/// The steps of a set-up, done or not.
+const STEPS: usize = 5;
+
+pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
+    if !page.may_decide() {
+        return Ok(html! {});
+    }
+    let steps: [_; STEPS] = [
+        working(page),
+        second_drive(page, status),
+        another_place(status),
+        alert(page).await?,
+        kit(page, status),
+    ];
+    let left: Vec<Markup> = steps.into_iter().flatten().collect();
+    Ok(html! {
+        @if !left.is_empty() {
+            section #checklist .card.stack.hint {
+                div.row { h2 { "Finish setting up" } small.end { (STEPS - left.len()) " of " (STEPS) " done" } }
+                ul.list { @for step in left { li { (step) } } }
+            }
+        }
+    })
+}
+
+fn step(name: &str, about: &str, label: &str, path: &str) -> Markup {
+    html! { (item(name, about)) a.button href=(path) { (label) } }
+}
+
+fn working(page: &Page) -> Option<Markup> {
+    const NAME: &str = "A working folder";
+    const ABOUT: &str = "Cards are also copied there as plain files, for Lightroom or any other editor.";
+    working_folder(&page.app().store).is_none().then(|| match working::proposed() {
+        Some(folder) => html! {
+            (item(NAME, html! { (ABOUT) " Proposed: " (folder) ", or " a href=(working::HERE) { "choose another" } "." }))
+            (page.button("Use this working folder", working::HERE, &[("working", &folder)]))
+        },
+        None => step(NAME, ABOUT, "Choose a working folder", working::HERE),
+    })
+}
+
+/// A laptop with one drive needs no second where the library has three, as the usual rule asks.
+fn second_drive(page: &Page, status: &StatusDoc) -> Option<Markup> {
+    let staying = || places::drives_in_use(status).filter(|drive| drive.state != VolumeState::Leaving);
+    let here = staying().filter(|drive| drive.site == page.app().site.name()).count();
+    let about = "Then one drive can fail, and your photos are still at hand.";
+    (here < 2 && staying().count() < 3).then(|| step("A second drive", about, "Add a drive", "/places#drive"))
+}
+
+fn another_place(status: &StatusDoc) -> Option<Markup> {
+    let about = "A friend's computer or a storage bucket keeps your photos through a fire or a burglary.";
+    (places::names(status).len() < 2).then(|| step("Another place", about, "Add a place", "/places/add"))
+}
+
+async fn alert(page: &Page) -> Result<Option<Markup>, Refusal> {
+    const NAME: &str = "An alert that arrives";
+    let ways = page.ask(NotifyList {}).await?.ways;
+    let speaking: Vec<_> =
+        page.app().notifier.ways().into_iter().filter(|way| way.how.carries_messages()).collect();
+    let has_arrived =
+        ways.iter().any(|way| way.arrived.is_some() && speaking.iter().any(|one| one.name == way.name));
+    Ok((!has_arrived).then(|| match speaking.first() {
+        None => step(NAME, alerts::lack(page).unwrap_or_default(), "Set up an alert", "/settings/alerts"),
+        Some(way) => html! {
+            (item(NAME, "An alert is set, but no message has arrived by it yet."))
+            (page.button("Send a test", "/settings/alerts/test", &[("name", &way.name)]))
+        },
+    }))
+}
+
+fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {
+    let (name, about) = match state_of_kit(page.app(), status) {
+        KitState::Current => return None,
+        KitState::NeverMade => (
+            "The recovery kit",
+            "One page with your words and the addresses that a recovery asks for.".into(),
+        ),
+        KitState::Lacks(names) => {
+            ("A new recovery kit", format!("Yours lacks the present address of {}.", names.join(", ")))
+        }
+    };
+    Some(step(name, &about, "Make the recovery kit", "/settings/phrase#kit"))
+}
+
+/// Repairs wait for a studio that is only silent, so the owner is asked about the one that this computer replaced.
+pub fn old_studio(page: &Page, status: &StatusDoc) -> Markup {
+    let replaced: Vec<[u8; 32]> = page.app().store.document(PREDECESSORS);
+    let is_asked = |node: &&NodeDoc| {
+        matches!(node.state, NodeState::Away | NodeState::Unseen)
+            && replaced.iter().any(|id| NodeId(*id).to_string() == node.id)
+    };
+    html! {
+        @if let Some(node) = status.nodes.iter().find(is_asked).filter(|_| page.may_decide()) {
+            section.card.stack.risk {
+                h2 { "Is the old studio gone for good?" }
+                p.soft {
+                    "This computer has replaced " (node.name) ". Once you say yes, what its drives kept is rebuilt from the others. "
+                    "If it still exists, turn it on instead."
+                }
+                div.row {
+                    (page.button("Yes, start the repair", "/places/plan", &[("computer", &node.id)]))
+                    a.button href={ "/places/stolen?computer=" (node.id) } { "It was stolen" }
+                }
+            }
+        }
+    }
+}

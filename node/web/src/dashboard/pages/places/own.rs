@@ -1,0 +1,86 @@
+//! This computer as its owner looks after it: its address, its limits, and drives that could be added.
+
+use std::path::PathBuf;
+
+use maud::{Markup, html};
+use safelight_commands::kit::{ONLY_LOCAL, addresses};
+use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
+use safelight_commands::volume::add::VolumeAdd;
+use safelight_common::units::bytes;
+
+use super::{drives_in_use, room};
+use crate::dashboard::page::Page;
+use crate::dashboard::task::{Asked, Task};
+use crate::fields::{Fields, wrong};
+use crate::forms::{hidden, input};
+use crate::setup::choices;
+use crate::widgets::item;
+
+pub const LIMIT: &str = "/places/limit";
+
+/// What the owner of a vault tells somebody who recovers, and how much room they give.
+pub fn vault(page: &Page, status: &StatusDoc) -> Markup {
+    let me = page.app().me.to_string();
+    let addresses = status.nodes.iter().find(|node| node.id == me).map(addresses).unwrap_or_default();
+    html! {
+        section #address .card.stack data-live {
+            h2 { "If the studio is ever gone" }
+            p.soft { "Leave this computer on, and tell the photographer its address. “Recover a library” asks for it, and for their 24 words." }
+            @for (address, is_near) in &addresses { p { strong translate="no" { (address) } @if *is_near { " " small { (ONLY_LOCAL) } } } }
+            @if addresses.iter().all(|(_, is_near)| *is_near) {
+                p.soft { "No address is known that works from elsewhere. The new computer can be brought here, or use the address of another place." }
+            }
+        }
+        @if page.is_owner() {
+            section.card.stack {
+                h2 { "The room that you give" }
+                @for drive in drives_in_use(status).filter(|drive| drive.node == me && drive.bucket.is_none()) {
+                    (room(drive, html! {})) (limit(page, drive))
+                }
+            }
+        }
+    }
+}
+
+/// The form for the limit of a drive that is plugged in here.
+pub fn limit(page: &Page, drive: &VolumeDoc) -> Markup {
+    let is_open = matches!(drive.state, VolumeState::Ok | VolumeState::Full) && drive.bucket.is_none();
+    html! {
+        @if let Some(path) = drive.path.as_ref().filter(|_| is_open && page.is_owner()) {
+            (page.form(LIMIT, html! {
+                (hidden("folder", path))
+                div.row { (input("New limit, such as 2TB", "capacity")) button.button { "Change the limit" } }
+                small { "A lower limit removes nothing that is there already." }
+            }))
+        }
+    }
+}
+
+pub fn set_limit(fields: &Fields) -> Asked {
+    if !fields.has("capacity") {
+        return Err(wrong("capacity", "it is empty"));
+    }
+    Ok(Task::new("Changing the limit", "/places", VolumeAdd { volume: fields.drive("folder")? }))
+}
+
+/// The drives that are plugged in and not in use, each with its button.
+pub async fn offered(page: &Page, status: &StatusDoc) -> Markup {
+    let in_use: Vec<PathBuf> =
+        drives_in_use(status).filter_map(|drive| Some(drive.path.as_ref()?.into())).collect();
+    let found = choices::offered(&in_use).await;
+    html! {
+        div #offered data-live {
+            @if found.is_empty() { p.soft { "No other drive is plugged in. Plug one in, and it shows here." } }
+            ul.list {
+                @for drive in found {
+                    @let folder = drive.folder.display().to_string();
+                    li {
+                        (item(drive.name(), format!("{} free. Safelight fills only {folder}.", bytes(drive.space.free))))
+                        (page.button(&format!("Add {}", drive.name()), "/places/drives", &[("folder", &folder)]))
+                    }
+                }
+            }
+        }
+    }
+}
