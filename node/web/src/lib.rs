@@ -28,6 +28,7 @@ mod job;
 mod labels;
 pub mod network;
 mod pass;
+mod picker;
 pub mod setup;
 mod steps;
 mod tags;
@@ -57,7 +58,10 @@ pub fn routes(
 ) -> Router {
     let for_phones = upload::routes(Arc::clone(app)).merge(dav::routes(Arc::clone(app)));
     let private = dashboard::routes(app, stop, jobs).merge(for_phones);
-    let public = assets::routes().merge(setup::afterwards()).merge(delivery::start(app, network, stop, jobs));
+    let public = assets::routes()
+        .merge(picker::assets())
+        .merge(setup::afterwards())
+        .merge(delivery::start(app, network, stop, jobs));
     access::behind_sign_in(private, app, token)
         .merge(public)
         .layer(from_fn(dav::announce))

@@ -10,6 +10,7 @@ mod looking;
 mod network;
 mod pages;
 mod phones;
+mod setup;
 mod typed;
 mod upload;
 mod wording;

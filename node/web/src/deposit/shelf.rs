@@ -67,6 +67,11 @@ impl Shelf {
             .cloned()
     }
 
+    /// False as long as that is not known.
+    pub fn is_empty(&self) -> bool {
+        self.writer.try_lock().is_some_and(|is_loaded| *is_loaded) && self.records.lock().is_empty()
+    }
+
     pub fn reader(&self, version: Version, secret: &str) -> Reader {
         Reader { folder: self.folder.join(&version.id), seal: Seal::new(secret, version) }
     }

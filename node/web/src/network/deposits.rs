@@ -77,6 +77,9 @@ pub fn limit(network: &Network) -> Limit {
 
 /// Removes what has expired, what is beyond the owner's limit, and what removed studios have left.
 pub async fn sweep(network: &Network, settings: &WebSettings) {
+    if network.shelf.is_empty() {
+        return;
+    }
     let members = network
         .engine
         .core
