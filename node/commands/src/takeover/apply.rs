@@ -197,7 +197,9 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
             taken.push(setting.key);
         }
     }
-    set_unless_set(library, web::WELCOME, parts.text(web::WELCOME)).await?;
+    for key in [web::WELCOME, web::SENDER] {
+        set_unless_set(library, key, parts.text(key)).await?;
+    }
     done.taken.extend(taken.contains(&web::GATEWAY).then(|| "the gateway for clients".to_owned()));
     done.taken.extend(taken.iter().any(|key| *key != web::GATEWAY).then(|| "how the pages are reached from other devices. Give this computer the name or address that the old one had".to_owned()));
     Ok(())

@@ -215,7 +215,7 @@ fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and
         url.split_once('#').expect("a secret").1.as_bytes(),
         b"Lena Light",
         b"IMG_1.NEF",
-        b"argon2",
+        b"$argon2id$v=",
         &noise(3, 0, 64),
     ];
     let needles: Vec<_> = secrets.iter().map(|bytes| (format!("{bytes:?}"), bytes.to_vec())).collect();

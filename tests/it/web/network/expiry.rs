@@ -46,7 +46,7 @@ fn a_certificate_that_runs_out_is_in_status_doctor_and_alerts_also_at_the_studio
     certify_until(&cluster, 1, true);
     until("it has expired", || is_told(&cluster, "cloud", "has expired"));
     until("the studio hears of it", || is_told(&cluster, "studio", "gateway's certificate"));
-    until_told(&server, "certificate-failing", "new");
+    until_told(&server, "certificate-failing", "begins");
     certify_until(&cluster, 60, false);
     until_told(&server, "certificate-failing", "over");
     assert!(cluster.status("cloud")["certificate_trouble"].is_null());
