@@ -56,7 +56,7 @@ fn a_shoot_from_before_the_working_folder_gets_there() {
 }
 
 #[test]
-fn a_vault_shows_its_address_and_takes_a_new_limit_at_once() {
+fn a_vault_takes_a_new_limit_at_once_and_its_address_leads_to_a_recovery() {
     let mut cluster = Cluster::easily_safe();
     cluster.join("friend", &["nas"]);
     let http = Http::of(&cluster, "friend");
@@ -72,9 +72,16 @@ fn a_vault_shows_its_address_and_takes_a_new_limit_at_once() {
         });
     }
     cluster.burn("studio");
-    cluster.ask("attic", &cluster.recover_words("attic", address)).json()["library"]
-        .as_str()
-        .expect("it was let in");
+    let recover = [cluster.recover_words("attic", address), cluster.volume_words("attic", &["ssd"])].concat();
+    cluster.ask("attic", &recover).done();
+    cluster.start("attic");
+    let attic = Http::of(&cluster, "attic");
+    until_overview(&attic, "Is the old studio gone for good?", true);
+    attic.post(
+        "/places/plan",
+        &[("computer", between(&attic.get("/").text(), "name=\"computer\" value=\"", "\""))],
+    );
+    until_overview(&attic, "gone for good?", false);
 }
 
 #[test]

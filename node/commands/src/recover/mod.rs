@@ -2,9 +2,11 @@
 
 mod bucket;
 mod error;
+pub mod former;
 mod survivor;
 mod theft;
 
+use self::former::note_silent_studios;
 use crate::accounts::People;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
@@ -149,6 +151,7 @@ pub async fn recover(
         let met = gather(&running.engine, &tending, &way, phrase, reporter).await?;
         let restored =
             restore_and_tell(&running.engine, &way, met, to.as_deref(), name_template, reporter).await?;
+        note_silent_studios(&running.engine, &restored.2).await;
         Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
     };
     let outcome = outcome.await;

@@ -7,9 +7,9 @@ use safelight_platform::device::label;
 use safelight_platform::path::existing;
 use serde::Serialize;
 
+use super::mounts::{mounts, name_of};
 use super::probe::probe;
 use crate::fields::Fields;
-use crate::setup::choices::{mounts, name_of};
 
 /// Entries of a folder that are read, and folders among them that are listed.
 const MAX_ENTRIES: usize = 50_000;

@@ -1,6 +1,7 @@
 //! The folder picker: a text field, and a dialog that fills it. Without a script the field is typed.
 
 mod listing;
+pub mod mounts;
 pub mod probe;
 
 use axum::Router;

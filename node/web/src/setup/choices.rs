@@ -3,19 +3,16 @@
 use std::path::{Path, PathBuf};
 
 use futures::future::join_all;
-use safelight_common::blocking;
 use safelight_library::cards::may_be_card;
-use safelight_platform::device::{Device, Space, label, mounted};
+use safelight_platform::device::{Device, Space, mounted};
 use safelight_platform::fs::dir::check_writable;
 use safelight_proto::vocabulary::Media;
 
+use crate::picker::mounts::{OWN_DRIVE, mount_of, mounts, name_of};
 use crate::picker::probe::probe;
 
 /// Less free room is not worth the question, in bytes.
 const LEAST_FREE: u64 = 1_000_000_000;
-/// Mounted drives that pages look at.
-const MAX_MOUNTS: usize = 64;
-const OWN_DRIVE: &str = "Built-in drive";
 
 /// A folder that could keep photos.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,20 +31,6 @@ impl DriveChoice {
         let parent = self.folder.parent().unwrap_or(&self.folder);
         if std::env::home_dir().is_some_and(|own| own == parent) { OWN_DRIVE.into() } else { name_of(parent) }
     }
-}
-
-/// What people call the drive at `mount`.
-pub(crate) fn name_of(mount: &Path) -> String {
-    Some(label(mount)).filter(|name| !name.is_empty()).unwrap_or_else(|| OWN_DRIVE.into())
-}
-
-pub(crate) async fn mounts() -> Vec<PathBuf> {
-    blocking(mounted).await.into_iter().take(MAX_MOUNTS).collect()
-}
-
-/// The drive that has `path`: the mount that leads the furthest to it.
-pub(crate) fn mount_of<'a>(mounts: &'a [PathBuf], path: &Path) -> Option<&'a PathBuf> {
-    mounts.iter().filter(|mount| path.starts_with(mount)).max_by_key(|mount| mount.components().count())
 }
 
 /// A folder on each mounted drive that this user may write to, the one with the most room first. On the drive of the `own`

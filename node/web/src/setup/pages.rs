@@ -109,7 +109,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
     let fields = html! {
         (phrase(typed.exact("phrase")))
         (input("Address of a computer that is left", "address").typed(&typed).optional()
-            .hint("It is on your recovery kit, and on that computer's overview. Leave it empty if one is in this home or office."))
+            .hint("It is on your recovery kit, and on a vault's overview. Leave it empty if one is in this home or office."))
         details #bucket open[typed.has("bucket")] {
             summary { "No computer is left, but a storage bucket is" }
             div.stack {

@@ -15,7 +15,6 @@ use safelight_library::salvage::{Wanted, salvage};
 use serde::Deserialize;
 
 use super::Setup;
-use super::choices::{mount_of, mounts, name_of};
 use super::mistake::beside_field;
 use super::pages::step;
 use crate::error::WebError;
@@ -23,6 +22,7 @@ use crate::fields::{Fields, wrong};
 use crate::forms::{checkbox, form, input, phrase};
 use crate::frame::{Refusal, plain_with};
 use crate::job::Job;
+use crate::picker::mounts::{mount_of, mounts, name_of};
 use crate::picker::{self, probe::probe};
 use crate::text::sentence;
 use crate::widgets::{Tone, answer, files_and_bytes, heading, how_far, item, list, reloading};

@@ -6,9 +6,8 @@ use safelight_commands::notify::NotifyList;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
 use safelight_commands::overview::volumes::VolumeState;
+use safelight_commands::recover::former::former_studios;
 use safelight_engine::settings::working_folder;
-use safelight_library::journal::PREDECESSORS;
-use safelight_proto::id::NodeId;
 
 use super::settings::alerts;
 use super::{places, working};
@@ -102,17 +101,16 @@ fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {
 
 /// Repairs wait for a studio that is only silent, so the owner is asked about the one that this computer replaced.
 pub fn old_studio(page: &Page, status: &StatusDoc) -> Markup {
-    let replaced: Vec<[u8; 32]> = page.app().store.document(PREDECESSORS);
+    let former = former_studios(&page.app().store);
     let is_asked = |node: &&NodeDoc| {
-        matches!(node.state, NodeState::Away | NodeState::Unseen)
-            && replaced.iter().any(|id| NodeId(*id).to_string() == node.id)
+        matches!(node.state, NodeState::Away | NodeState::Unseen) && former.contains(&node.id)
     };
     html! {
         @if let Some(node) = status.nodes.iter().find(is_asked).filter(|_| page.may_decide()) {
             section.card.stack.risk {
                 h2 { "Is the old studio gone for good?" }
                 p.soft {
-                    "This computer has replaced " (node.name) ". Once you say yes, what its drives kept is rebuilt from the others. "
+                    "“" (node.name) "” at " (node.site) " does not answer. Once you say yes, what its drives kept is rebuilt from the others. "
                     "If it still exists, turn it on instead."
                 }
                 div.row {

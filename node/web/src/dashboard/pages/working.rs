@@ -8,7 +8,7 @@ use safelight_commands::config::ConfigSet;
 use safelight_commands::working::{Working, WorkingStep};
 use safelight_common::container;
 use safelight_engine::rights::studio_only;
-use safelight_engine::settings::list::WORKING_FOLDER;
+use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_engine::settings::working_folder;
 
 use super::history;
@@ -85,7 +85,10 @@ async fn working(page: Page) -> Shown {
             (item(shoot.name(), files_and_bytes(shoot.doc.files, shoot.doc.bytes)))
             (page.button("Put it into the working folder", HERE, &[("shoot", shoot.name())]))
         }))
-        a.button href="/" { "Back to the overview" }
+        div.row {
+            a.button.main href="/" { "Back to the overview" }
+            (page.button("Do without a working folder", "/settings", &[("subject", "folders"), ("key", WORKING_FOLDER), ("value", NONE)]))
+        }
     };
     page.show("Working folder", body)
 }

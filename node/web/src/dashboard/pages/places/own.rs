@@ -50,8 +50,8 @@ pub fn limit(page: &Page, drive: &VolumeDoc) -> Markup {
         @if let Some(path) = drive.path.as_ref().filter(|_| is_open && page.is_owner()) {
             (page.form(LIMIT, html! {
                 (hidden("folder", path))
-                div.row { (input("New limit, such as 2TB", "capacity")) button.button { "Change the limit" } }
-                small { "A lower limit removes nothing that is there already." }
+                div.row { (input("New limit", "capacity")) button.button { "Change the limit" } }
+                small { "Such as 2TB. A lower limit removes nothing that is there already." }
             }))
         }
     }
