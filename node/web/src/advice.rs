@@ -30,9 +30,16 @@ pub fn worded(advice: &Advice, may_decide: bool) -> String {
 
 /// Renders advice as a sentence with its buttons. A bare command is its button alone.
 pub fn advised(advice: &Advice, may_decide: bool, is_urgent: bool) -> Markup {
-    let is_bare = may_decide
-        && advice.steps.iter().any(|step| page_of(step).is_some() && step.to_string() == advice.text);
-    html! { @if !is_bare { p { (sentence(&worded(advice, may_decide))) } } (buttons(advice, may_decide, is_urgent)) }
+    let is_button = may_decide && is_bare(advice) && advice.steps.iter().any(|step| page_of(step).is_some());
+    html! {
+        @if !is_button { p { @if is_bare(advice) { "Next: " } (sentence(&worded(advice, may_decide))) } }
+        (buttons(advice, may_decide, is_urgent))
+    }
+}
+
+/// Whether the advice is a command and nothing else.
+pub fn is_bare(advice: &Advice) -> bool {
+    advice.steps.iter().any(|step| step.to_string() == advice.text)
 }
 
 /// Renders each button of the advice once.

@@ -1,6 +1,8 @@
 //! What was typed into a form. Passwords and the recovery phrase are among it, so it is wiped after use.
 
+use std::any::Any;
 use std::fmt::Display;
+use std::num::{IntErrorKind, ParseIntError};
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
@@ -90,11 +92,11 @@ impl Fields {
         PhraseText::new(self.exact(name))
     }
 
-    pub fn optional<T: FromStr<Err: Display>>(&self, name: &str) -> Result<Option<T>, Refusal> {
-        self.text(name).map(|text| text.parse().map_err(|error| wrong(name, error))).transpose()
+    pub fn optional<T: FromStr<Err: Display + 'static>>(&self, name: &str) -> Result<Option<T>, Refusal> {
+        self.text(name).map(|text| text.parse().map_err(|error| wrong(name, unreadable(&error)))).transpose()
     }
 
-    pub fn required<T: FromStr<Err: Display>>(&self, name: &str) -> Result<T, Refusal> {
+    pub fn required<T: FromStr<Err: Display + 'static>>(&self, name: &str) -> Result<T, Refusal> {
         self.optional(name)?.ok_or_else(|| wrong(name, "it is empty"))
     }
 
@@ -142,6 +144,16 @@ impl Fields {
     /// A word, read as the API reads it.
     pub fn value<T: DeserializeOwned>(&self, name: &str) -> Result<T, Refusal> {
         serde_json::from_value(self.required::<String>(name)?.into()).map_err(|error| wrong(name, error))
+    }
+}
+
+/// Why a value cannot be parsed. The standard library words that for programmers.
+fn unreadable(error: &(impl Display + Any)) -> String {
+    match (error as &dyn Any).downcast_ref().map(ParseIntError::kind) {
+        Some(IntErrorKind::PosOverflow) => "this number is too large".to_owned(),
+        Some(IntErrorKind::Zero) => "write a number above 0".to_owned(),
+        Some(_) => "write a whole number, in digits alone".to_owned(),
+        None => error.to_string(),
     }
 }
 

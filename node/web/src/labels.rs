@@ -81,7 +81,7 @@ const LABELS: &[(&str, &str, &str)] = &[
     (
         "web.proxy",
         "Reverse proxy in front of this computer",
-        "Only the proxy named here is trusted to say who is calling.",
+        "Its HTTPS name, such as photos.example.org, or none. If it runs on another computer, add its address: photos.example.org,from=192.168.1.5.",
     ),
     ("web.acme", "Get certificates automatically", "Switching this on accepts the terms of Let's Encrypt."),
     ("web.acme.trust", "Certificate of your own ACME server", "The path of a PEM file, or none."),
@@ -105,7 +105,7 @@ const LABELS: &[(&str, &str, &str)] = &[
     (
         "gateway.room",
         "Room for deliveries left here",
-        "How much studios may leave at this gateway for their clients, such as 20GB.",
+        "How much studios may leave at this gateway for their clients, such as 20GB, or off.",
     ),
 ];
 

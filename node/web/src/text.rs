@@ -25,11 +25,13 @@ pub fn in_csv(text: &str) -> String {
 
 /// A message as a sentence: with a capital and a full stop, and anything technical folded away.
 pub fn sentence(message: &str) -> Markup {
-    let message = message.trim_end_matches(['.', ' ']);
+    let message = message.trim_end();
+    // Two dots are the name of a folder.
+    let message = message.strip_suffix('.').filter(|rest| !rest.ends_with('.')).unwrap_or(message);
     let plain = reworded(message);
     let mut letters = plain.chars();
     let text: String = letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect();
-    html! { (backticks_as_code(&text)) @if !text.ends_with('?') { "." } @if plain != message { (details(message)) } }
+    html! { (backticks_as_code(&text)) @if !text.ends_with(['?', '.']) { "." } @if plain != message { (details(message)) } }
 }
 
 /// The same without the capital and the full stop.

@@ -52,6 +52,7 @@ fn a_wrong_value_leads_back_to_its_field_and_secrets_are_not_kept() {
             page.contains("<details id=\"mail\" open") && page.contains("value=\"b@example.com\""),
             "{page}"
         );
+        assert_eq!(page.contains("Write a whole number"), field == "port", "{page}");
         assert!(!page.contains("hunter2") && !url.contains("hunter2"));
     }
 

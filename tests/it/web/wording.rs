@@ -103,6 +103,16 @@ fn audit(http: &Http) -> BTreeMap<String, String> {
 }
 
 #[test]
+fn the_audit_finds_jargon_unless_it_is_folded_into_details() {
+    let fold = |title| {
+        format!(
+            "<details><summary>{title}</summary><code>safelight run</code> limit.up (os error 2)</details>"
+        )
+    };
+    assert_eq!(["Details", "More"].map(|title| jargon(&fold(title)).len()), [0, 3]);
+}
+
+#[test]
 fn no_view_and_no_error_of_a_troubled_library_shows_jargon() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd", "hdd"]);

@@ -5,6 +5,7 @@ use maud::{Markup, PreEscaped, Render, html};
 use safelight_common::Failure;
 
 use super::retry::{Retry, Sent};
+use crate::advice::is_bare;
 use crate::fields::{Fields, is_secret};
 use crate::frame::explained;
 use crate::tags::{Tag, edited, tags};
@@ -36,7 +37,11 @@ pub fn refilled(page: Markup, retry: &Retry, may_decide: bool) -> Markup {
     let (at, body) =
         match (field, failure.details["reason"].as_str().filter(|_| failure.code == "wrong-field")) {
             (Some(field), Some(reason)) => (end_of_field(form, field), html! { p { (sentence(reason)) } }),
-            (Some(field), None) => (end_of_field(form, field), explained(failure, may_decide)),
+            (Some(field), None) => {
+                // The next step is to correct the field; a bare button would only lead away from it.
+                let next = failure.next.clone().filter(|next| !is_bare(next));
+                (end_of_field(form, field), explained(&Failure { next, ..failure.clone() }, may_decide))
+            }
             (None, _) => (form[0].end(), explained(failure, may_decide)),
         };
     edits.push((at, at, error(body, field.is_none())));
@@ -78,7 +83,11 @@ fn culprit(form: &[Tag], typed: &Fields, failure: &Failure) -> Option<usize> {
     let quoted = controls.iter().filter(|(at, name)| is_typed(*at) && says(value(name)));
     let found = (controls.iter().find(|(_, name)| Some(name) == named.as_ref()))
         .or_else(|| quoted.rev().max_by_key(|(_, name)| value(name).len()))
-        .or_else(|| controls.iter().find(|(_, name)| is_secret(name) && says(name)))
+        .or_else(|| {
+            controls
+                .iter()
+                .find(|(at, name)| (is_secret(name) || form[*at].name() == "textarea") && says(name))
+        })
         .or_else(|| controls.first().filter(|_| controls.len() == 1));
     found.map(|(at, _)| *at)
 }

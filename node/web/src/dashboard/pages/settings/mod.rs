@@ -16,6 +16,7 @@ use safelight_commands::overview::nodes::NodeDoc;
 use safelight_commands::rule::{RuleSet, RuleShow};
 use safelight_commands::support_bundle::SupportBundle;
 use safelight_common::units::odds;
+use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_proto::vocabulary::Rule;
 
 use self::alerts::no_alerts;
@@ -76,9 +77,12 @@ async fn support(page: Page) -> Result<Response, Refusal> {
 
 async fn all(page: Page) -> Shown {
     let mut settings = page.ask(ConfigGet { key: None }).await?.settings;
+    // The page of folders has it, with what belongs to it.
+    settings.retain(|one| one.key != WORKING_FOLDER);
     settings.sort_by_key(|one| labels::position(&one.key));
     let glance = page.glance().await?;
-    let members: Vec<_> = glance.status.nodes.iter().collect();
+    let me = page.app().engine.me.to_string();
+    let members: Vec<_> = glance.status.nodes.iter().filter(|node| node.id != me).collect();
     let body = html! {
         (heading("All settings", "They hold for this computer, and work at once."))
         section.cards {
