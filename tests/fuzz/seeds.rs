@@ -49,8 +49,7 @@ fn main() {
 }
 
 fn media() -> Vec<Vec<u8>> {
-    let undated = [samples::HEIC.to_vec(), samples::progressive(2560, 8), samples::jpeg(16, 16, 6)];
-    samples::dated().into_iter().map(|(_, file)| file).chain(undated).collect()
+    samples::all().into_iter().map(|(_, file)| file).collect()
 }
 
 fn catalogs() -> Vec<Vec<u8>> {

@@ -9,6 +9,7 @@ use crate::{Taken, date};
 
 const SECONDS_FROM_1904_TO_1970: u64 = 2_082_844_800;
 const XML_BYTES_MAX: u64 = 64 << 10;
+const GOPRO_SETTINGS_BYTES_MAX: u64 = 64 << 10;
 const XMP_UUID: u128 = 0xbe7acfcb_97a9_42e8_9c71_999491e3afac;
 
 pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
@@ -91,7 +92,8 @@ fn created(movie: Span) -> Option<Taken> {
 fn by_gopro(movie: Span, header: Taken) -> Taken {
     let Some(firmware) = find(movie, &[b"udta", b"FIRM"]).and_then(text) else { return header };
     let is_utc = firmware.get(1..3).and_then(|year| year.parse::<u8>().ok()).is_some_and(|year| year >= 22);
-    let settings = find(movie, &[b"udta", b"GPMF"]).and_then(|all| all.head(XML_BYTES_MAX).bytes());
+    let settings =
+        find(movie, &[b"udta", b"GPMF"]).and_then(|all| all.head(GOPRO_SETTINGS_BYTES_MAX).bytes());
     // Key, type (a signed short), size and count, then the minutes.
     let zone = settings
         .unwrap_or_default()

@@ -16,6 +16,8 @@ pub const SAMPLES_PER_PIXEL: u16 = 0x115;
 pub const ROWS_PER_STRIP: u16 = 0x116;
 pub const STRIP_LENGTHS: u16 = 0x117;
 pub const PLANAR_LAYOUT: u16 = 0x11c;
+pub const PREDICTOR: u16 = 0x13d;
+pub const SAMPLE_FORMAT: u16 = 0x153;
 pub const JPEG_OFFSET: u16 = 0x201;
 pub const JPEG_LENGTH: u16 = 0x202;
 

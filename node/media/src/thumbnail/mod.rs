@@ -1,6 +1,7 @@
 //! Makes a thumbnail or a screen-sized preview from the cheapest picture in a file that is large enough.
 
 mod canvas;
+mod compression;
 mod heic;
 mod jpeg;
 mod png;

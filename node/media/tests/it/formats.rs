@@ -71,19 +71,15 @@ fn a_plain_video_of_gigabytes_is_dated_in_utc() {
     let sparse = file(&[*b"\0\0\0\x01mdat", frames_bytes.to_be_bytes()].concat());
     sparse.as_file().write_all_at(&samples::mp4(&[]), frames_bytes).unwrap();
     let found = examine(&mut examiner(), sparse.path());
-    assert_eq!(found.taken, Some(Taken { offset_minutes: None, is_utc: true, ..TAKEN }));
+    assert_eq!(found.taken, Some(HEADER_IN_UTC));
     assert_eq!((found.orientation, found.position), (Some(6), Some((-33.5, 151.25))));
 }
 
 #[test]
 fn marks_are_read_from_sidecars_and_from_inside_a_file() {
-    let xmp = "<?xpacket begin=''?><x:xmpmeta><xmp:RatingPercent>75</xmp:RatingPercent><xmp:Rating>4</xmp:Rating>\
-        <a xmp:Label=\"Gr&#252;n\"/><dc:subject xmlns:dc='x'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
-        </rdf:Bag></dc:subject></x:xmpmeta>";
+    let xmp = samples::XMP;
     let marks = Marks { stars: 4, label: Some("Grün".into()), keywords: vec!["R&B".into(), "a > b".into()] };
-    let uuid = 0xbe7acfcb_97a9_42e8_9c71_999491e3afac_u128.to_be_bytes();
-    let film = [samples::mp4(&[]), samples::boxed(&[b"uuid"], &[&uuid, xmp.as_bytes()].concat())].concat();
-    for file in [xmp.as_bytes(), &film] {
+    for file in [xmp.as_bytes(), &samples::marked_mp4()] {
         assert_eq!(examine_bytes(file).marks.as_ref(), Some(&marks));
     }
     assert_eq!(examiner().marks(format!("<rdf:RDF>{xmp}").as_bytes()), Some(marks));
@@ -91,12 +87,30 @@ fn marks_are_read_from_sidecars_and_from_inside_a_file() {
     assert_eq!(examine_bytes(b"<x:xmpmeta xmp:Rating='-1'/>").marks, Some(Marks::default()));
 }
 
+const HEADER_IN_UTC: Taken = Taken { offset_minutes: None, is_utc: true, ..TAKEN };
+
+fn header_in_zone(minutes: i16) -> Option<Taken> {
+    let local_ms = TAKEN.local_ms + i64::from(minutes) * 60_000;
+    Some(Taken { local_ms, offset_minutes: Some(minutes), is_utc: false })
+}
+
 #[test]
 fn an_old_gopro_writes_its_wall_clock_and_a_new_one_utc() {
-    let header_ms = i64::from(TAKEN_SECONDS) * 1000;
-    let wall = Taken { local_ms: header_ms, offset_minutes: None, is_utc: false };
-    assert_eq!(examine_bytes(&samples::gopro(b"HD8.01", b"")).taken, Some(wall));
-    assert_eq!(examine_bytes(&samples::gopro(b"H22.01", b"")).taken, Some(Taken { is_utc: true, ..wall }));
-    let sydney = Taken { local_ms: header_ms + 36_000_000, offset_minutes: Some(600), is_utc: false };
-    assert_eq!(examine_bytes(&samples::gopro(b"H23.01", b"TZONs\x02\0\x01\x02\x58\0\0")).taken, Some(sydney));
+    let taken = |firmware: &str, zone| examine_bytes(&samples::gopro(firmware.as_bytes(), zone)).taken;
+    for old in ["HD8.01.02.51.00", "H19.03.02.02.00", "H21.01.01.62.00"] {
+        assert_eq!(taken(old, None), Some(Taken { is_utc: false, ..HEADER_IN_UTC }), "{old}");
+    }
+    assert_eq!(taken("H22.01.02.01.70", None), Some(HEADER_IN_UTC));
+    assert_eq!(taken("H23.01.02.32.00", Some(600)), header_in_zone(600));
+    assert_eq!(taken("H24.01.02.02.00", Some(-210)), header_in_zone(-210));
+    assert_eq!(taken("H24.01.02.02.00", Some(i16::MIN)), Some(HEADER_IN_UTC));
+}
+
+#[test]
+fn a_samsung_film_is_dated_in_the_zone_that_it_states() {
+    let taken = |zone: &str| examine_bytes(&samples::samsung_mp4(zone.as_bytes())).taken;
+    assert_eq!(taken("+0900"), header_in_zone(540));
+    assert_eq!(taken("-0330"), header_in_zone(-210));
+    assert_eq!(taken(""), Some(HEADER_IN_UTC));
+    assert_eq!(taken("+9900"), Some(HEADER_IN_UTC));
 }

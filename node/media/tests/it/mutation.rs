@@ -30,8 +30,7 @@ fn mutate(mut bytes: Vec<u8>, random: &mut ChaCha8Rng) -> Vec<u8> {
 #[test]
 fn no_damage_makes_a_parser_panic() {
     let mut random = ChaCha8Rng::seed_from_u64(1);
-    let undated = [("HEIC", samples::HEIC.to_vec()), ("progressive JPEG", samples::progressive(2560, 8))];
-    for (name, sample) in samples::dated().into_iter().chain(undated) {
+    for (name, sample) in samples::all() {
         println!("{name}");
         let folder = tempfile::tempdir().unwrap();
         let paths: Vec<_> =

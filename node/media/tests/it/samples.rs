@@ -1,12 +1,19 @@
 //! Small files of every format. Each picture has four quarters: red and green above, blue and white below.
 
-use Value::{Bytes, Directory, Number, Pointer, Ratios, Text};
+use Value::{Bytes, Directory, Number, Numbers, Pointer, Ratios, Text};
 
 pub const QUARTERS: [[u8; 3]; 4] = [[255, 0, 0], [0, 255, 0], [0, 0, 255], [255; 3]];
 /// 2024-07-04 21:45:43.
 pub const TAKEN_SECONDS: u32 = 1_720_129_543;
 /// The quarters in 96 by 64 pixels with orientation 5, encoded for this test by libheif.
 pub const HEIC: &[u8] = include_bytes!("quarters.heic");
+/// Values of TIFF's compression tag.
+pub const LZW: usize = 5;
+pub const DEFLATE: usize = 8;
+pub const PACK_BITS: usize = 32773;
+pub const XMP: &str = "<?xpacket begin=''?><x:xmpmeta><xmp:RatingPercent>75</xmp:RatingPercent><xmp:Rating>4</xmp:Rating>\
+    <a xmp:Label=\"Gr&#252;n\"/><dc:subject xmlns:dc='x'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
+    </rdf:Bag></dc:subject></x:xmpmeta>";
 
 macro_rules! join {
     ($($part:expr),* $(,)?) => { [$(&$part[..]),*].concat() };
@@ -28,6 +35,7 @@ fn quarters(width: usize, height: usize) -> Vec<u8> {
 
 enum Value {
     Number(usize),
+    Numbers(Vec<usize>),
     Text(&'static str),
     Ratios([usize; 3]),
     Bytes(Vec<u8>),
@@ -46,6 +54,7 @@ fn directory(mut file: Vec<u8>, tags: Tags) -> Vec<u8> {
         let end = le(file.len());
         let (kind, count, data) = match value {
             Number(number) => (4, 1, le(number).to_vec()),
+            Numbers(numbers) => (4, numbers.len(), numbers.into_iter().flat_map(le).collect()),
             Text(text) => (2, text.len() + 1, join![text.as_bytes(), [0]]),
             Ratios(wholes) => (5, 3, wholes.map(|whole| join![le(whole), le(1)]).concat()),
             Bytes(bytes) => (7, bytes.len(), bytes),
@@ -143,8 +152,76 @@ pub fn grey_tiff(colour_model: usize) -> Vec<u8> {
     tiff(b"II*\0", 1, numbers.into_iter().chain([(0x111, Pointer(pixels))]).collect())
 }
 
+/// How a TIFF stores its pixels.
+#[derive(Clone, Copy, Debug)]
+pub struct Scan {
+    pub size: (usize, usize),
+    pub channels: usize,
+    pub bits: usize,
+    pub compression: usize,
+    pub has_predictor: bool,
+    pub strip_rows: usize,
+}
+
+pub const SCAN: Scan =
+    Scan { size: (24, 16), channels: 3, bits: 8, compression: 1, has_predictor: false, strip_rows: 16 };
+
+impl Scan {
+    /// Takes samples of 16 bits, and keeps the upper `bits` of each.
+    pub fn file(self, samples: &[u16]) -> Vec<u8> {
+        let row_samples = self.size.0 * self.channels;
+        let stored = |at: usize| {
+            let sample = |at: usize| samples[at] >> (16 - self.bits);
+            let is_difference = self.has_predictor && at % row_samples >= self.channels;
+            let value = sample(at).wrapping_sub(if is_difference { sample(at - self.channels) } else { 0 });
+            value.to_le_bytes().into_iter().take(self.bits / 8)
+        };
+        let bytes: Vec<_> = (0..samples.len()).flat_map(stored).collect();
+        let strips = bytes.chunks(self.strip_rows * row_samples * self.bits / 8);
+        self.with_strips(&strips.map(|strip| compress(strip, self.compression)).collect::<Vec<_>>())
+    }
+
+    pub fn with_strips(self, strips: &[Vec<u8>]) -> Vec<u8> {
+        let (mut body, mut offsets) = (Vec::new(), Vec::new());
+        for strip in strips {
+            offsets.push(8 + body.len());
+            body.extend(strip);
+        }
+        let tags = vec![
+            (0x100, Number(self.size.0)),
+            (0x101, Number(self.size.1)),
+            (0x102, Number(self.bits)),
+            (0x103, Number(self.compression)),
+            (0x106, Number(if self.channels < 3 { 1 } else { 2 })),
+            (0x111, Numbers(offsets)),
+            (0x115, Number(self.channels)),
+            (0x116, Number(self.strip_rows)),
+            (0x117, Numbers(strips.iter().map(Vec::len).collect())),
+            (0x13d, Number(1 + usize::from(self.has_predictor))),
+        ];
+        directory(join![b"II*\0", le(8 + body.len()), body], tags)
+    }
+}
+
+pub fn compress(bytes: &[u8], compression: usize) -> Vec<u8> {
+    let pack = |run: &[u8]| match run {
+        [first, _, ..] if run.iter().all(|byte| byte == first) => vec![(257 - run.len()) as u8, *first],
+        // 128 is padding.
+        _ => join![[128, run.len() as u8 - 1], run],
+    };
+    match compression {
+        LZW => weezl::encode::Encoder::with_tiff_size_switch(weezl::BitOrder::Msb, 8).encode(bytes).unwrap(),
+        DEFLATE => miniz_oxide::deflate::compress_to_vec_zlib(bytes, 1),
+        PACK_BITS => bytes.chunks(128).flat_map(pack).collect(),
+        _ => bytes.to_vec(),
+    }
+}
+
 /// A film without the user data of [`mp4`].
-pub fn gopro(firmware: &[u8], settings: &[u8]) -> Vec<u8> {
+pub fn gopro(firmware: &[u8], zone_minutes: Option<i16>) -> Vec<u8> {
+    let zone = zone_minutes.map(|minutes| join![b"TZONs\x02\0\x01", minutes.to_be_bytes(), [0; 2]]);
+    let fields = join![b"DVIDL\x04\0\x01", be(1), zone.unwrap_or_default()];
+    let settings = &join![b"DEVC\0\x01", be(fields.len())[2..], fields];
     let header = boxed(&[b"mvhd"], &join![be(0), (TAKEN_SECONDS + 2_082_844_800).to_be_bytes()]);
     let own = boxed(&[b"udta"], &join![boxed(&[b"FIRM"], firmware), boxed(&[b"GPMF"], settings)]);
     join![boxed(&[b"ftyp"], b"mp41"), boxed(&[b"moov"], &join![header, own])]
@@ -196,7 +273,7 @@ fn crw() -> Vec<u8> {
     join![b"II", le(14), b"HEAPCCDR", heap(&[(0x2007, &preview()), (0x300a, &inner)])]
 }
 
-pub fn boxed(path: &[&[u8; 4]], body: &[u8]) -> Vec<u8> {
+fn boxed(path: &[&[u8; 4]], body: &[u8]) -> Vec<u8> {
     path.iter().rfold(body.to_vec(), |body, name| join![be(body.len() + 8), name, body])
 }
 
@@ -220,10 +297,23 @@ pub fn mp4(more: &[u8]) -> Vec<u8> {
     join![boxed(&[b"ftyp"], b"isom"), boxed(&[b"moov"], &join![header, track, place, more])]
 }
 
-pub fn mov() -> Vec<u8> {
-    let keys = join![be(0), be(1), boxed(&[b"mdta"], b"com.apple.quicktime.creationdate")];
-    let items = boxed(&[b"ilst", &be(1), b"data"], &join![be(1), be(0), b"2024-07-04T21:45:43-0330"]);
+fn mp4_with_item(key: &[u8], value: &[u8]) -> Vec<u8> {
+    let keys = join![be(0), be(1), boxed(&[b"mdta"], key)];
+    let items = boxed(&[b"ilst", &be(1), b"data"], &join![be(1), be(0), value]);
     mp4(&boxed(&[b"meta"], &join![boxed(&[b"keys"], &keys), items]))
+}
+
+pub fn mov() -> Vec<u8> {
+    mp4_with_item(b"com.apple.quicktime.creationdate", b"2024-07-04T21:45:43-0330")
+}
+
+pub fn samsung_mp4(zone: &[u8]) -> Vec<u8> {
+    mp4_with_item(b"com.samsung.android.utc_offset", zone)
+}
+
+pub fn marked_mp4() -> Vec<u8> {
+    let uuid = 0xbe7acfcb_97a9_42e8_9c71_999491e3afac_u128.to_be_bytes();
+    join![mp4(&[]), boxed(&[b"uuid"], &join![uuid, XMP.as_bytes()])]
 }
 
 pub fn sony_mp4() -> Vec<u8> {
@@ -264,4 +354,27 @@ pub fn dated() -> Vec<(&'static str, Vec<u8>)> {
         ("MTS", mts()),
     ];
     join![raws(), others]
+}
+
+/// What the mutation test and the fuzzer start from.
+pub fn all() -> Vec<(&'static str, Vec<u8>)> {
+    let samples: Vec<_> = quarters(24, 16).into_iter().map(|value| u16::from(value) * 257).collect();
+    let scan = |compression, bits| {
+        Scan { compression, bits, has_predictor: compression != PACK_BITS, strip_rows: 9, ..SCAN }
+            .file(&samples)
+    };
+    let others = [
+        ("HEIC", HEIC.to_vec()),
+        ("progressive JPEG", progressive(2560, 8)),
+        ("turned JPEG", jpeg(16, 16, 6)),
+        ("grey TIFF", grey_tiff(0)),
+        ("LZW TIFF", scan(LZW, 8)),
+        ("Deflate TIFF", scan(DEFLATE, 16)),
+        ("PackBits TIFF", scan(PACK_BITS, 8)),
+        ("sidecar", XMP.into()),
+        ("MP4 with XMP", marked_mp4()),
+        ("GoPro MP4", gopro(b"H23.01.02.32.00", Some(600))),
+        ("Samsung MP4", samsung_mp4(b"+0200")),
+    ];
+    join![dated(), others]
 }

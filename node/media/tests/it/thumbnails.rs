@@ -2,7 +2,7 @@
 
 use rand_core::{Rng, SeedableRng};
 
-use crate::samples::{self, QUARTERS};
+use crate::samples::{self, DEFLATE, LZW, PACK_BITS, QUARTERS, SCAN, Scan};
 use crate::support::{decode, examine_bytes, examiner};
 
 /// The size of a file's thumbnail, and the initials of its quarters' colours in reading order.
@@ -75,6 +75,41 @@ fn grey_scans_of_16_bits_have_thumbnails() {
         let (_, pixels) =
             decode(&examine_bytes(&samples::grey_tiff(colour_model)).thumbnail.expect("a thumbnail"));
         assert!(pixels[0][0].abs_diff(above) < 8 && pixels[24 * 15][0].abs_diff(below) < 8, "{colour_model}");
+    }
+}
+
+#[test]
+fn a_compressed_scan_looks_like_the_uncompressed_one() {
+    let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
+    for (channels, bits) in [(1, 8), (1, 16), (3, 8), (3, 16), (4, 16)] {
+        let plain = Scan { size: (200, 150), channels, bits, ..SCAN };
+        // Noise fills the LZW table and the read buffer. The white below it makes runs longer than a row.
+        let mut samples: Vec<_> = (0..200 * 120 * channels).map(|_| random.next_u32() as u16).collect();
+        samples.resize(200 * 150 * channels, u16::MAX);
+        let expected = examine_bytes(&plain.file(&samples)).thumbnail.expect("a thumbnail");
+        for (compression, has_predictor) in
+            [(LZW, false), (LZW, true), (DEFLATE, false), (DEFLATE, true), (PACK_BITS, false)]
+        {
+            for strip_rows in [1, 7, 150, u32::MAX as usize] {
+                let scan = Scan { compression, has_predictor, strip_rows, ..plain };
+                assert!(
+                    examine_bytes(&scan.file(&samples)).thumbnail.as_ref() == Some(&expected),
+                    "{scan:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_scan_whose_strip_is_cut_off_has_facts_but_no_thumbnail() {
+    for compression in [LZW, DEFLATE, PACK_BITS] {
+        let strip = samples::compress(&[7; 24 * 16 * 3], compression);
+        let found =
+            |strip: &[u8]| examine_bytes(&Scan { compression, ..SCAN }.with_strips(&[strip.to_vec()]));
+        assert!(found(&strip).thumbnail.is_some(), "{compression}");
+        let cut_off = found(&strip[..strip.len() / 2]);
+        assert_eq!((cut_off.pixels, cut_off.thumbnail), (Some((24, 16)), None), "{compression}");
     }
 }
 
