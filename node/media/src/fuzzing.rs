@@ -1,4 +1,4 @@
-//! Entry point for `tests/fuzz`, which needs the parsers in its own process to see their coverage.
+//! Entry points for `tests/fuzz`, which needs the parsers in its own process to see their coverage.
 
 use crate::span::{Memory, Span};
 use crate::{Examined, Want, formats, thumbnail};
@@ -10,4 +10,10 @@ pub fn examine(file: &[u8], want: Want) -> Examined {
     let thumbnail =
         if want == Want::FactsAndThumbnail { thumbnail::make(&found, thumbnail::THUMBNAIL) } else { None };
     Examined { thumbnail, ..found.facts() }
+}
+
+/// Makes the screen-sized preview, which also reads a JPEG's colour profile.
+pub fn preview(file: &[u8]) -> Option<Vec<u8>> {
+    let source = Memory(file);
+    thumbnail::make(&formats::read(Span::new(&source, file.len() as u64)), thumbnail::PREVIEW)
 }

@@ -20,5 +20,8 @@ libfuzzer_sys::fuzz_target!(init: allow_panics_in_decoders(), |file: &[u8]| {
         assert!(jpeg.len() <= THUMBNAIL_BYTES_MAX);
         let (width, height) = fuzzing::examine(&jpeg, Want::Facts).pixels.expect("a thumbnail is a JPEG");
         assert!(width.max(height) <= 320, "{width} by {height}");
+        if let Some(preview) = fuzzing::preview(file) {
+            assert!(fuzzing::examine(&preview, Want::Facts).pixels.is_some(), "a preview is a JPEG");
+        }
     }
 });

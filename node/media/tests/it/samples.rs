@@ -11,6 +11,7 @@ pub const HEIC: &[u8] = include_bytes!("quarters.heic");
 pub const LZW: usize = 5;
 pub const DEFLATE: usize = 8;
 pub const PACK_BITS: usize = 32773;
+pub const PROFILE_SEGMENT: &[u8] = b"\xff\xe2\0\x14ICC_PROFILE\0\x01\x01wide";
 pub const XMP: &str = "<?xpacket begin=''?><x:xmpmeta><xmp:RatingPercent>75</xmp:RatingPercent><xmp:Rating>4</xmp:Rating>\
     <a xmp:Label=\"Gr&#252;n\"/><dc:subject xmlns:dc='x'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
     </rdf:Bag></dc:subject></x:xmpmeta>";
@@ -111,6 +112,10 @@ pub fn progressive(width: usize, height: usize) -> Vec<u8> {
     let mut encoder = encoder.start_compress(Vec::new()).unwrap();
     encoder.write_scanlines(&quarters(width, height)).unwrap();
     encoder.finish().unwrap()
+}
+
+pub fn jpeg_with_profile() -> Vec<u8> {
+    join![b"\xff\xd8", PROFILE_SEGMENT, jpeg(16, 16, 6)[2..]]
 }
 
 pub fn preview() -> Vec<u8> {
@@ -366,7 +371,7 @@ pub fn all() -> Vec<(&'static str, Vec<u8>)> {
     let others = [
         ("HEIC", HEIC.to_vec()),
         ("progressive JPEG", progressive(2560, 8)),
-        ("turned JPEG", jpeg(16, 16, 6)),
+        ("JPEG with a profile", jpeg_with_profile()),
         ("grey TIFF", grey_tiff(0)),
         ("LZW TIFF", scan(LZW, 8)),
         ("Deflate TIFF", scan(DEFLATE, 16)),

@@ -123,6 +123,8 @@ fn previews_are_screen_sized_and_upright() {
     assert_eq!(preview(&samples::progressive(3072, 300), None).unwrap(), "2048x200 RGBW");
     assert_eq!(preview(&samples::png(3072, 300), None).unwrap(), "2048x200 RGBW");
     assert_eq!(preview(&samples::plain_tiff(), None).unwrap(), "24x16 RGBW");
+    let white = Scan { compression: LZW, has_predictor: true, ..SCAN }.file(&[u16::MAX; 24 * 16 * 3]);
+    assert_eq!(preview(&white, None).unwrap(), "24x16 WWWW");
     assert_eq!(preview(samples::HEIC, None).unwrap(), "64x96 RBGW");
     assert_eq!(preview(&[7; 500_000], None), None);
     assert_eq!(examiner().preview(9, None, [b"short"].iter()), None);
@@ -130,9 +132,8 @@ fn previews_are_screen_sized_and_upright() {
 
 #[test]
 fn a_preview_keeps_the_colour_profile_and_no_other_metadata() {
-    let segment = b"\xff\xe2\0\x14ICC_PROFILE\0\x01\x01wide";
-    let file = [b"\xff\xd8", &segment[..], &samples::jpeg(48, 32, 1)[2..]].concat();
+    let file = samples::jpeg_with_profile();
     let preview = examiner().preview(file.len() as u64, None, [&file].iter()).unwrap();
     let has = |part: &[u8]| preview.windows(part.len()).any(|window| window == part);
-    assert!(has(segment) && !has(b"Exif"));
+    assert!(has(samples::PROFILE_SEGMENT) && !has(b"Exif"));
 }
