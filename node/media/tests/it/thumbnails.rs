@@ -2,7 +2,7 @@
 
 use rand_core::{Rng, SeedableRng};
 
-use crate::samples::{self, QUARTERS};
+use crate::samples::{self, DEFLATE, LZW, PACK_BITS, QUARTERS, SCAN, Scan};
 use crate::support::{decode, examine_bytes, examiner};
 
 /// The size of a file's thumbnail, and the initials of its quarters' colours in reading order.
@@ -79,6 +79,41 @@ fn grey_scans_of_16_bits_have_thumbnails() {
 }
 
 #[test]
+fn a_compressed_scan_looks_like_the_uncompressed_one() {
+    let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
+    for (channels, bits) in [(1, 8), (1, 16), (3, 8), (3, 16), (4, 16)] {
+        let plain = Scan { size: (200, 150), channels, bits, ..SCAN };
+        // Noise fills the LZW table and the read buffer. The white below it makes runs longer than a row.
+        let mut samples: Vec<_> = (0..200 * 120 * channels).map(|_| random.next_u32() as u16).collect();
+        samples.resize(200 * 150 * channels, u16::MAX);
+        let expected = examine_bytes(&plain.file(&samples)).thumbnail.expect("a thumbnail");
+        for (compression, has_predictor) in
+            [(LZW, false), (LZW, true), (DEFLATE, false), (DEFLATE, true), (PACK_BITS, false)]
+        {
+            for strip_rows in [1, 7, 150, u32::MAX as usize] {
+                let scan = Scan { compression, has_predictor, strip_rows, ..plain };
+                assert!(
+                    examine_bytes(&scan.file(&samples)).thumbnail.as_ref() == Some(&expected),
+                    "{scan:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_scan_whose_strip_is_cut_off_has_facts_but_no_thumbnail() {
+    for compression in [LZW, DEFLATE, PACK_BITS] {
+        let strip = samples::compress(&[7; 24 * 16 * 3], compression);
+        let found =
+            |strip: &[u8]| examine_bytes(&Scan { compression, ..SCAN }.with_strips(&[strip.to_vec()]));
+        assert!(found(&strip).thumbnail.is_some(), "{compression}");
+        let cut_off = found(&strip[..strip.len() / 2]);
+        assert_eq!((cut_off.pixels, cut_off.thumbnail), (Some((24, 16)), None), "{compression}");
+    }
+}
+
+#[test]
 fn previews_are_screen_sized_and_upright() {
     let preview = |file: &[u8], orientation| {
         examiner().preview(file.len() as u64, orientation, file.chunks(100_000)).map(|jpeg| describe(&jpeg))
@@ -88,6 +123,8 @@ fn previews_are_screen_sized_and_upright() {
     assert_eq!(preview(&samples::progressive(3072, 300), None).unwrap(), "2048x200 RGBW");
     assert_eq!(preview(&samples::png(3072, 300), None).unwrap(), "2048x200 RGBW");
     assert_eq!(preview(&samples::plain_tiff(), None).unwrap(), "24x16 RGBW");
+    let white = Scan { compression: LZW, has_predictor: true, ..SCAN }.file(&[u16::MAX; 24 * 16 * 3]);
+    assert_eq!(preview(&white, None).unwrap(), "24x16 WWWW");
     assert_eq!(preview(samples::HEIC, None).unwrap(), "64x96 RBGW");
     assert_eq!(preview(&[7; 500_000], None), None);
     assert_eq!(examiner().preview(9, None, [b"short"].iter()), None);
@@ -95,9 +132,8 @@ fn previews_are_screen_sized_and_upright() {
 
 #[test]
 fn a_preview_keeps_the_colour_profile_and_no_other_metadata() {
-    let segment = b"\xff\xe2\0\x14ICC_PROFILE\0\x01\x01wide";
-    let file = [b"\xff\xd8", &segment[..], &samples::jpeg(48, 32, 1)[2..]].concat();
+    let file = samples::jpeg_with_profile();
     let preview = examiner().preview(file.len() as u64, None, [&file].iter()).unwrap();
     let has = |part: &[u8]| preview.windows(part.len()).any(|window| window == part);
-    assert!(has(segment) && !has(b"Exif"));
+    assert!(has(samples::PROFILE_SEGMENT) && !has(b"Exif"));
 }
