@@ -28,8 +28,9 @@ pub fn serve() -> io::Result<()> {
         };
         match wire::decode_request(&request).ok_or(io::ErrorKind::InvalidData)? {
             Request::Examine(path, want) => answer(path, want, &mut answers)?,
-            Request::Preview { file_bytes, orientation } => {
-                answer_preview(&receive(&mut requests, file_bytes)?, orientation, &mut answers)?;
+            Request::Preview { file_bytes, orientation, longer_side } => {
+                let size = thumbnail::Size { longer_side: longer_side.into(), ..thumbnail::PREVIEW };
+                answer_preview(&receive(&mut requests, file_bytes)?, orientation, size, &mut answers)?;
             }
             Request::Marks { file_bytes } => {
                 let file = receive(&mut requests, file_bytes)?;
@@ -48,11 +49,16 @@ fn receive(requests: &mut impl Read, file_bytes: u64) -> io::Result<Vec<u8>> {
     Ok(file)
 }
 
-fn answer_preview(file: &[u8], orientation: Option<u8>, answers: &mut impl Write) -> io::Result<()> {
+fn answer_preview(
+    file: &[u8],
+    orientation: Option<u8>,
+    size: thumbnail::Size,
+    answers: &mut impl Write,
+) -> io::Result<()> {
     let source = Memory(file);
     let mut found = formats::read(Span::new(&source, file.len() as u64));
     found.orientation = orientation.or(found.orientation);
-    let jpeg = thumbnail::make(&found, thumbnail::PREVIEW).unwrap_or_default();
+    let jpeg = thumbnail::make(&found, size).unwrap_or_default();
     jpeg.chunks(wire::FRAME_BYTES_MAX).try_for_each(|frame| wire::write_frame(answers, frame))?;
     wire::write_frame(answers, &[])
 }

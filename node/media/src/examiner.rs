@@ -85,12 +85,13 @@ impl Examiner {
         wire::decode_facts(&frame?, file_bytes)?.marks
     }
 
-    /// Makes an upright JPEG of at most 2048 pixels a side from a file that comes in `chunks`, so that none of it
+    /// Makes an upright JPEG of at most `longer_side` pixels from a file that comes in `chunks`, so that none of it
     /// touches a disk. `orientation` overrides the file's own. The child is a new one, and ends with the call.
     pub fn preview(
         mut self,
         file_bytes: u64,
         orientation: Option<u8>,
+        longer_side: u16,
         chunks: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> Option<Vec<u8>> {
         if file_bytes > PREVIEW_SOURCE_BYTES_MAX {
@@ -98,7 +99,7 @@ impl Examiner {
         }
         self.stop();
         let worker = self.worker.insert(Worker::start(&self.program, &self.args)?);
-        worker.send(&wire::encode_preview_request(file_bytes, orientation))?;
+        worker.send(&wire::encode_preview_request(file_bytes, orientation, longer_side))?;
         let mut fed_bytes = 0;
         for chunk in chunks {
             worker.feed(chunk.as_ref())?;

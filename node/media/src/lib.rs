@@ -20,6 +20,8 @@ pub use examiner::Examiner;
 pub const THUMBNAIL_BYTES_MAX: usize = 64 * 1024;
 /// Longer side of a thumbnail.
 pub const THUMBNAIL_PIXELS: u32 = 320;
+/// Longer side of a preview that fills a screen.
+pub const PREVIEW_PIXELS: u16 = 2048;
 /// Largest file that a preview is made of. The child holds it in memory.
 pub const PREVIEW_SOURCE_BYTES_MAX: u64 = 320 << 20;
 

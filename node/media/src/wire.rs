@@ -24,7 +24,7 @@ const MARKS: u8 = 3;
 
 pub enum Request<'a> {
     Examine(&'a Path, Want),
-    Preview { file_bytes: u64, orientation: Option<u8> },
+    Preview { file_bytes: u64, orientation: Option<u8>, longer_side: u16 },
     Marks { file_bytes: u64 },
 }
 
@@ -49,8 +49,8 @@ pub fn encode_request(path: &Path, want: Want) -> Vec<u8> {
     [&[u8::from(want == Want::FactsAndThumbnail)], path.as_os_str().as_encoded_bytes()].concat()
 }
 
-pub fn encode_preview_request(file_bytes: u64, orientation: Option<u8>) -> Vec<u8> {
-    [&[PREVIEW, orientation.unwrap_or(0)][..], &file_bytes.to_be_bytes()].concat()
+pub fn encode_preview_request(file_bytes: u64, orientation: Option<u8>, longer_side: u16) -> Vec<u8> {
+    [&[PREVIEW, orientation.unwrap_or(0)][..], &longer_side.to_be_bytes(), &file_bytes.to_be_bytes()].concat()
 }
 
 pub fn encode_marks_request(file_bytes: u64) -> Vec<u8> {
@@ -59,7 +59,8 @@ pub fn encode_marks_request(file_bytes: u64) -> Vec<u8> {
 
 pub fn decode_request(frame: &[u8]) -> Option<Request<'_>> {
     Some(match frame {
-        [PREVIEW, orientation, length @ ..] => Request::Preview {
+        [PREVIEW, orientation, high, low, length @ ..] => Request::Preview {
+            longer_side: u16::from_be_bytes([*high, *low]),
             file_bytes: u64::from_be_bytes(length.try_into().ok()?),
             orientation: Some(*orientation).filter(|known| *known > 0),
         },

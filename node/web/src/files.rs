@@ -19,7 +19,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use safelight_commands::App;
 use safelight_common::Failure;
 use safelight_core::shown::is_unseen;
-use safelight_library::browse::preview;
+use safelight_library::browse::preview::{self, PREVIEW_PIXELS};
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::destination::names::tame_name;
@@ -187,7 +187,7 @@ pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Resul
 
 /// The screen-sized picture of a file. The thumbnail stands in while the file's pieces are out of reach.
 pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
-    match preview_jpeg(app, album, file).await {
+    match preview_jpeg(app, album, file, PREVIEW_PIXELS).await {
         Err(_) if file.has_thumbnail() => {
             Ok(([(CACHE_CONTROL, "no-store")], thumbnail(app, album, file).await?).into_response())
         }
@@ -195,14 +195,14 @@ pub async fn preview(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<
     }
 }
 
-/// Whether a picture larger than the thumbnail can be had.
-pub fn has_preview(file: &AlbumFile) -> bool {
-    preview::has_preview(file)
-}
-
-/// The screen-sized JPEG of a file, else its thumbnail. It is encoded anew, so it is never the file itself.
-pub async fn preview_jpeg(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Option<Bytes>, Failure> {
-    match preview::preview(&app.library, file).await? {
+/// A JPEG of a file with so many pixels on its longer side, else its thumbnail. It is encoded anew, so it is never the file itself.
+pub async fn preview_jpeg(
+    app: &Arc<App>,
+    album: &Album,
+    file: &AlbumFile,
+    longer_side: u16,
+) -> Result<Option<Bytes>, Failure> {
+    match preview::preview(&app.library, file, longer_side).await? {
         Some(jpeg) => Ok(Some(jpeg)),
         None => album.thumbnail(&app.library, file).await,
     }

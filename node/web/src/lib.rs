@@ -29,6 +29,7 @@ mod labels;
 pub mod network;
 mod pass;
 mod picker;
+mod refill;
 pub mod setup;
 mod steps;
 mod tags;

@@ -36,7 +36,7 @@ impl Explain for RecoverError {
             Self::NoPeer => Step::RecoverFromPeer.into(),
             Self::BadAddress { .. } => advice!("`{}` and the recovery kit list addresses", Step::Nodes),
             Self::FellSilent => advice!("this computer is ready: {}, then {}", Step::Run, Step::RestoreAll),
-            Self::Target { .. } => "name another folder with --to".into(),
+            Self::Target { .. } => "name another folder to put the photos into".into(),
             _ => return None,
         })
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::StreamExt;
 use safelight_common::{Failure, blocking};
+pub use safelight_media::PREVIEW_PIXELS;
 use safelight_media::{PREVIEW_SOURCE_BYTES_MAX, THUMBNAIL_PIXELS};
 
 use super::stream::bytes;
@@ -36,10 +37,14 @@ fn source(file: &AlbumFile) -> Option<(Range<u64>, Option<u8>)> {
 }
 
 /// Returns `None` if the file has no preview or cannot be decoded, and fails if its pieces cannot be read.
-pub async fn preview(library: &Arc<Library>, file: &AlbumFile) -> Result<Option<Bytes>, Failure> {
+pub async fn preview(
+    library: &Arc<Library>,
+    file: &AlbumFile,
+    longer_side: u16,
+) -> Result<Option<Bytes>, Failure> {
     let Some((range, orientation)) = source(file) else { return Ok(None) };
-    let (previews, hash) = (&library.cache.previews, file.entry.hash);
-    let kept = || previews.kept.get(&hash).map(|jpeg| Option::clone(&jpeg));
+    let (previews, key) = (&library.cache.previews, (file.entry.hash, longer_side));
+    let kept = || previews.kept.get(&key).map(|jpeg| Option::clone(&jpeg));
     if let Some(jpeg) = kept() {
         return Ok(jpeg);
     }
@@ -53,9 +58,11 @@ pub async fn preview(library: &Arc<Library>, file: &AlbumFile) -> Result<Option<
         // The turn ends with the child, even if the browser has left before.
         let (_turn, runtime, mut failure) = (turn, tokio::runtime::Handle::current(), None);
         let next = || runtime.block_on(stream.next())?.map_err(|error| failure = Some(error)).ok();
-        let jpeg = examiner().preview(file_bytes, orientation, std::iter::from_fn(next)).map(Bytes::from);
+        let jpeg = examiner()
+            .preview(file_bytes, orientation, longer_side, std::iter::from_fn(next))
+            .map(Bytes::from);
         failure.map_or(Ok(()), Err)?;
-        library.cache.previews.kept.put(hash, jpeg.clone(), jpeg.as_ref().map_or(0, Bytes::len));
+        library.cache.previews.kept.put(key, jpeg.clone(), jpeg.as_ref().map_or(0, Bytes::len));
         Ok(jpeg)
     })
     .await

@@ -13,8 +13,8 @@ const KEPT_BYTES: usize = 16 << 20;
 const DECODERS: usize = 2;
 
 pub struct Previews {
-    /// By the hash of the file. `None` records that it could not be decoded.
-    pub kept: Recent<Hash, Option<Bytes>, KEPT_BYTES>,
+    /// By the hash of the file and the longer side. `None` records that it could not be decoded.
+    pub kept: Recent<(Hash, u16), Option<Bytes>, KEPT_BYTES>,
     pub making: Arc<Semaphore>,
 }
 

@@ -31,7 +31,7 @@ impl Explain for RestoringError {
             Self::NotReadableNow { .. } => {
                 advice!("`{}` says who does not answer, and what is safe", Step::Status)
             }
-            Self::Target { .. } => "name another folder with --to".into(),
+            Self::Target { .. } => "name another folder to put the photos into".into(),
             Self::NotDurable { .. } => {
                 "check its drive, and run it again: what is there already is kept".into()
             }

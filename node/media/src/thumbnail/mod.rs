@@ -12,7 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::formats::findings::{Findings, Picture, PictureData};
 use crate::formats::jpeg::colour_profile;
-use crate::{THUMBNAIL_BYTES_MAX, THUMBNAIL_PIXELS};
+use crate::{PREVIEW_PIXELS, THUMBNAIL_BYTES_MAX, THUMBNAIL_PIXELS};
 
 /// The second is for pictures that are mostly noise.
 const QUALITIES: [f32; 2] = [75.0, 40.0];
@@ -20,15 +20,16 @@ const QUALITIES: [f32; 2] = [75.0, 40.0];
 /// Bounds of the JPEG to make.
 #[derive(Clone, Copy)]
 pub struct Size {
-    longer_side: u32,
+    pub longer_side: u32,
     pub bytes_max: usize,
     /// Without its colour profile, a photo in Adobe RGB or Display P3 looks dull.
-    keeps_profile: bool,
+    pub keeps_profile: bool,
 }
 
 pub const THUMBNAIL: Size =
     Size { longer_side: THUMBNAIL_PIXELS, bytes_max: THUMBNAIL_BYTES_MAX, keeps_profile: false };
-pub const PREVIEW: Size = Size { longer_side: 2048, bytes_max: 2 << 20, keeps_profile: true };
+pub const PREVIEW: Size =
+    Size { longer_side: PREVIEW_PIXELS as u32, bytes_max: 2 << 20, keeps_profile: true };
 
 pub fn make(found: &Findings, size: Size) -> Option<Vec<u8>> {
     let mut pictures: Vec<_> = found.pictures.iter().collect();

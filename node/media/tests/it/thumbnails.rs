@@ -116,7 +116,9 @@ fn a_scan_whose_strip_is_cut_off_has_facts_but_no_thumbnail() {
 #[test]
 fn previews_are_screen_sized_and_upright() {
     let preview = |file: &[u8], orientation| {
-        examiner().preview(file.len() as u64, orientation, file.chunks(100_000)).map(|jpeg| describe(&jpeg))
+        examiner()
+            .preview(file.len() as u64, orientation, 2048, file.chunks(100_000))
+            .map(|jpeg| describe(&jpeg))
     };
     assert_eq!(preview(&samples::jpeg(3072, 300, 6), None).unwrap(), "200x2048 BRWG");
     assert_eq!(preview(&samples::jpeg(750, 500, 1), Some(3)).unwrap(), "750x500 WBGR");
@@ -127,13 +129,13 @@ fn previews_are_screen_sized_and_upright() {
     assert_eq!(preview(&white, None).unwrap(), "24x16 WWWW");
     assert_eq!(preview(samples::HEIC, None).unwrap(), "64x96 RBGW");
     assert_eq!(preview(&[7; 500_000], None), None);
-    assert_eq!(examiner().preview(9, None, [b"short"].iter()), None);
+    assert_eq!(examiner().preview(9, None, 2048, [b"short"].iter()), None);
 }
 
 #[test]
 fn a_preview_keeps_the_colour_profile_and_no_other_metadata() {
     let file = samples::jpeg_with_profile();
-    let preview = examiner().preview(file.len() as u64, None, [&file].iter()).unwrap();
+    let preview = examiner().preview(file.len() as u64, None, 2048, [&file].iter()).unwrap();
     let has = |part: &[u8]| preview.windows(part.len()).any(|window| window == part);
     assert!(has(samples::PROFILE_SEGMENT) && !has(b"Exif"));
 }

@@ -10,7 +10,6 @@ mod glance;
 mod jobs;
 mod page;
 mod pages;
-mod refill;
 mod retry;
 mod rights;
 mod task;

@@ -12,7 +12,6 @@ use safelight_engine::rights::RightsError;
 
 use super::glance::Glance;
 use super::jobs::Begun;
-use super::refill::refilled;
 use super::retry::Sent;
 use super::{Dashboard, rights};
 use crate::access::Visitor;
@@ -20,6 +19,7 @@ use crate::error::WebError;
 use crate::fields::{DONE, Fields};
 use crate::forms::{form, hidden};
 use crate::frame::{Refusal, document};
+use crate::refill::refilled;
 use crate::text::sentence;
 
 /// Address, name, who sees it, and whether a vault has it.
@@ -140,7 +140,9 @@ impl Page {
         };
         let done = self.job(self.query.exact(DONE)).ok().filter(|begun| begun.job.exit() == Some(Exit::Done));
         let body = match self.dashboard.retries.find(&self.visitor, &self.query) {
-            Some(retry) => refilled(body, &retry, self.may_decide()),
+            Some(retry) => {
+                refilled(body, &retry.sent.action, &retry.sent.fields, &retry.failure, self.may_decide())
+            }
             None => body,
         };
         let main = html! {

@@ -195,7 +195,8 @@ impl Delivery {
     ) -> Result<Index, Obstacle> {
         let (mut listing, mut end) = (gallery.listing.clone(), 0);
         for at in gallery.listing.photos.iter().map(|photo| photo[0]) {
-            for size in [Size::Small, Size::Large] {
+            let for_cover = (listing.cover == Some(at)).then_some(Size::Medium);
+            for size in [Size::Small, Size::Large].into_iter().chain(for_cover) {
                 let jpeg = gallery.picture(&self.app, at, size).await?.unwrap_or_default();
                 listing.files[at].pictures[size as usize] = end..end + jpeg.len() as u64;
                 end += jpeg.len() as u64;

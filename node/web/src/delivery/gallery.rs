@@ -11,6 +11,7 @@ use futures::TryStreamExt;
 use safelight_commands::App;
 use safelight_commands::links::sent::Sent;
 use safelight_common::{Failure, blocking};
+use safelight_library::browse::preview::PREVIEW_PIXELS;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, KEPT_FILES};
 use safelight_library::cache::recent::Recent;
@@ -169,8 +170,9 @@ impl Gallery {
             (Source::Library { album, .. }, Size::Small) => {
                 album.thumbnail(&app.library, &album.files[at]).await
             }
-            (Source::Library { album, .. }, Size::Large) => {
-                files::preview_jpeg(app, album, &album.files[at]).await
+            (Source::Library { album, .. }, size) => {
+                let longer_side = if let Size::Medium = size { PREVIEW_PIXELS / 2 } else { PREVIEW_PIXELS };
+                files::preview_jpeg(app, album, &album.files[at], longer_side).await
             }
             (Source::Deposit { reader, .. }, size) => {
                 let range = self.listing.files[at].pictures[size as usize].clone();

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use safelight_library::browse::preview::has_preview;
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::listing::date::Date;
 use safelight_proto::id::Hash;
@@ -38,14 +39,16 @@ pub struct Item {
     pub zip_offset: u64,
     pub has_thumbnail: bool,
     pub has_preview: bool,
-    /// In a deposit: where its thumbnail and its preview lie among the pictures.
-    pub pictures: [Range<u64>; 2],
+    /// In a deposit: where it lies among the pictures, in each [`Size`].
+    pub pictures: [Range<u64>; 3],
 }
 
 #[derive(Clone, Copy)]
 pub enum Size {
     Small = 0,
     Large = 1,
+    /// The cover on a phone, whose first screen has to be light.
+    Medium = 2,
 }
 
 impl Listing {
@@ -102,8 +105,8 @@ impl Item {
             modified_ms: files::modified_ms(file),
             zip_offset,
             has_thumbnail: file.has_thumbnail(),
-            has_preview: files::has_preview(file),
-            pictures: [0..0, 0..0],
+            has_preview: has_preview(file),
+            pictures: Default::default(),
         }
     }
 

@@ -56,6 +56,10 @@ pub fn start(app: &Arc<App>, network: &Arc<Network>, stop: &CancellationToken, j
         .route("/g/{id}/film/{file}", get(downloads::film))
         .route("/g/{id}/view/{file}", get(view))
         .route("/g/{id}/small/{file}", get(|state, path, headers| picture(state, path, headers, Size::Small)))
+        .route(
+            "/g/{id}/medium/{file}",
+            get(|state, path, headers| picture(state, path, headers, Size::Medium)),
+        )
         .route("/g/{id}/large/{file}", get(|state, path, headers| picture(state, path, headers, Size::Large)))
         .with_state(delivery)
 }

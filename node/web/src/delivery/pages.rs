@@ -69,7 +69,7 @@ fn sheet(guest: &Guest) -> Markup {
     let title = plain(&link.title);
     let body = html! {
         header.welcome {
-            @if let Some(cover) = cover { figure.cover { (pictures(link, &files[*cover], "")) } }
+            @if let Some(cover) = cover { (banner(link, &files[*cover])) }
             @if let Some(from) = &link.from { p.from dir="auto" { (plain(from)) } }
             h1 dir="auto" { (title) }
             @if let Some(message) = &link.message {
@@ -116,10 +116,17 @@ fn contents(Listing { files, photos, others, .. }: &Listing) -> String {
 }
 
 /// The small picture is there at once, and the large one covers it as it comes.
-fn pictures(link: &Link, file: &Item, name: &str) -> Markup {
+fn banner(link: &Link, file: &Item) -> Markup {
     html! {
-        @if file.has_thumbnail { img src=(address(link, "small", file)) alt=(name); }
-        @if file.has_preview { img src=(address(link, "large", file)) alt=""; }
+        figure.banner {
+            img src=(address(link, "small", file)) alt="";
+            @if file.has_preview {
+                picture {
+                    source media="(max-width: 40rem)" srcset=(address(link, "medium", file));
+                    img src=(address(link, "large", file)) alt="";
+                }
+            }
+        }
     }
 }
 
@@ -139,7 +146,8 @@ pub(super) fn photo(guest: &Guest, at: usize) -> Markup {
                 @if is_film && guest.may_play() {
                     video src=(address(link, "film", file)) controls playsinline preload="metadata" aria-label=(name) {}
                 } @else {
-                    (pictures(link, file, &name))
+                    @if file.has_thumbnail { img src=(address(link, "small", file)) alt=(name); }
+                    @if file.has_preview { img src=(address(link, "large", file)) alt=""; }
                 }
             }
             nav aria-label="Photos" {

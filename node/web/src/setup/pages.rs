@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
 use safelight_common::container;
 
-use super::mistake::{beside_field, form_at};
+use super::mistake::form_with;
 use super::{RELOAD_SECONDS, Setup, WORKING, drives, salvage};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
@@ -137,8 +137,8 @@ pub async fn working(
     let now = setup.course().job.as_ref().ok_or(WebError::NoSuchPage)?.now();
     if let Some(failure) = now.failure().filter(|_| !setup.course().wishes.has_made_home) {
         let path = setup.course().form;
-        let form = form_at(path, setup, caller).await;
-        return Ok(form.map_or_else(|| failure_page(&failure, false), |form| beside_field(form, &failure)));
+        let form = form_with(&failure, path, setup, caller).await;
+        return Ok(form.unwrap_or_else(|| failure_page(&failure, false)));
     }
     let body = html! {
         // From another computer a script would not get past the node's new certificate, so the browser reloads.

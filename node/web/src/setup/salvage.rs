@@ -15,7 +15,6 @@ use safelight_library::salvage::{Wanted, salvage};
 use serde::Deserialize;
 
 use super::Setup;
-use super::mistake::beside_field;
 use super::pages::step;
 use crate::error::WebError;
 use crate::fields::{Fields, wrong};
@@ -24,6 +23,7 @@ use crate::frame::{Refusal, plain_with};
 use crate::job::Job;
 use crate::picker::mounts::{mount_of, mounts, name_of};
 use crate::picker::{self, probe::probe};
+use crate::refill::refilled;
 use crate::text::sentence;
 use crate::widgets::{Tone, answer, files_and_bytes, heading, how_far, item, list, reloading};
 
@@ -100,7 +100,8 @@ pub async fn progress(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal
     let Salvaging { job, target } = setup.course().salvaging.clone().ok_or(WebError::NoSuchPage)?;
     let now = job.now();
     if let Some(failure) = now.failure() {
-        return Ok(beside_field(page(State(setup)).await, &failure));
+        let typed = setup.course().typed.clone();
+        return Ok(refilled(page(State(setup)).await, FORM, &typed, &failure, false));
     }
     let done = now.done.as_ref().and_then(|done| RestoreDoc::deserialize(&done.document).ok());
     let body = html! {

@@ -130,7 +130,13 @@ pub(super) fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
     browser.click("Recover a library").look("setup-recover").fill("Your 24 words", "a slip of the pen");
     browser.fill("Address of a computer", cluster.address("friend"));
     describe(cluster, browser, "attic", "SSD");
-    browser.click("Find my library").see("did not work").look("setup-mistake");
+    browser.click("Find my library");
+    eventually(|| {
+        (browser.run("return !!document.querySelector('#form-error')") == true)
+            .then_some(())
+            .ok_or(browser.text("main"))
+    });
+    browser.look("setup-mistake");
     assert_eq!(browser.run("return document.querySelector('[aria-invalid]').name"), "phrase");
     assert_eq!(
         browser.run("return document.forms[0].phrase.value"),

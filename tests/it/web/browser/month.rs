@@ -5,9 +5,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::card;
 use super::driver::{Browser, DESKTOP, PHONE, PUBLIC_IP};
 use super::jobs::{choose, describe, new_computer, write_the_words_down};
+use super::readme::{SHOOTS, landscape};
 use crate::support::process::Job;
 use crate::support::web::WebServer;
 use crate::support::{Cluster, camera, disk, eventually, photos};
@@ -17,7 +17,8 @@ use crate::web::network::acme::Pebble;
 use crate::web::network::{Port, set, until, web};
 
 const CLOUD_INIT: &str = include_str!("../../../../deploy/cloud-init.yaml");
-const MESSAGE: &str = "Dear Ann & <Tom>, here is your day.";
+const STUDIO: &str = "Light & Day Studio";
+const MESSAGE: &str = "Here is your day. Thank you for having us <3";
 
 #[test]
 #[ignore = "needs Chromium, WebKit and Pebble"]
@@ -115,6 +116,19 @@ fn alert_and_kit(browser: &Browser, alerts: &WebServer, phrase: &str) {
     assert!(!browser.click("Overview").text("main").contains("Finish setting up"));
 }
 
+/// Seven drawn landscapes, each as RAW, JPEG and sidecar.
+fn card(cluster: &Cluster) -> PathBuf {
+    let card = cluster.place("card");
+    for number in 1..=7u8 {
+        let (time, colours) =
+            (format!("2026:11:21 14:30:0{number}"), SHOOTS[usize::from(4 - number % 4) % 4].2);
+        camera::shoot(&card, &format!("DSC_{number}"), "Nikon Z 9", &time);
+        let jpeg = camera::encode("Nikon Z 9", &time, &landscape(colours, number.into()));
+        photos::write(&card, &format!("DCIM/DSC_{number}.JPG"), &jpeg);
+    }
+    card
+}
+
 /// Takes a card in. An editor then gives three photos five stars, in the working folder.
 fn wedding(cluster: &Cluster, browser: &Browser) {
     browser
@@ -123,10 +137,11 @@ fn wedding(cluster: &Cluster, browser: &Browser) {
         .fill("Collect small", "Send each")
         .click("Save Collect small");
     browser.click("Add photos").tap("A folder on the studio computer");
-    choose(browser, "Folder", &card(cluster, 21))
+    choose(browser, "Folder", &card(cluster))
         .fill("Into the shoot", "Smith wedding")
         .click("Add this folder")
-        .see("This folder is safe");
+        .see("This folder is safe")
+        .look("month-card");
     let sidecars = disk::files(&cluster.place("edits"))
         .into_iter()
         .filter(|file| file.extension().is_some_and(|end| end == "xmp"));
@@ -151,7 +166,7 @@ fn send_the_best(browser: &Browser, is_left: bool) -> String {
     });
     browser.click("Send these results").fill("Message", MESSAGE).fill("Password", PASSWORD);
     if is_left {
-        browser.fill("Your studio", "Lena Berg <Photography>").tap("Keep it open while").look("month-send");
+        browser.fill("Your studio", STUDIO).tap("Keep it open while").look("month-send");
     }
     browser
         .click("Make the link")
@@ -164,13 +179,12 @@ fn send_the_best(browser: &Browser, is_left: bool) -> String {
 /// In browsers that stop at a certificate warning.
 fn client_downloads(cluster: &Cluster, link: &str, root: &Path, name: &str) {
     assert!(link.starts_with(&format!("https://{PUBLIC_IP}/g/")), "{link}");
-    let pictures_load = "return Promise.all([...document.images].map((one) => one.decode().then(() => one.naturalWidth > 0)))";
+    let pictures_load =
+        "return Promise.all([...document.images].map((one) => one.decode().then(() => one.naturalWidth > 0)))
+        .then((all) => new Promise((painted) => setTimeout(painted, 1000, all)))";
     let look_through = |browser: &Browser, engine: &str| {
         browser.go(link).fill("Password", PASSWORD).click("Open").see("3 photos").see(MESSAGE);
-        assert_eq!(
-            browser.run("return document.querySelector('.from').textContent"),
-            "Lena Berg <Photography>"
-        );
+        assert_eq!(browser.run("return document.querySelector('.from').textContent"), STUDIO);
         assert!(!browser.run(pictures_load).to_string().contains("false"));
         browser.screenshot(&format!("month-client-{name}-{engine}"));
         browser.click("DSC_1").click("Next").see("Photo 2 of 3").click("All photos");
@@ -181,7 +195,7 @@ fn client_downloads(cluster: &Cluster, link: &str, root: &Path, name: &str) {
     let zip = eventually(|| fs::read(folder.join("Smith wedding.zip")).map_err(|error| error.to_string()));
     fs::remove_dir_all(folder).unwrap();
     for number in 1..=7 {
-        let photo = fs::read(cluster.place(&format!("cards/November 21/DCIM/DSC_{number}.JPG"))).unwrap();
+        let photo = fs::read(cluster.place(&format!("card/DCIM/DSC_{number}.JPG"))).unwrap();
         assert_eq!(zip.windows(photo.len()).any(|bytes| bytes == photo), number <= 3, "photo {number}");
     }
     let webkit = Browser::of_client_in_webkit(cluster, root);
@@ -195,12 +209,12 @@ fn client_downloads(cluster: &Cluster, link: &str, root: &Path, name: &str) {
 fn the_first_screen_of_a_gallery_on_a_phone_is_under_a_megabyte() {
     let cluster = Cluster::easily_safe();
     for number in 0..300 {
-        // Grain makes a thumbnail as large as that of a photo with much detail.
-        let pixels = photos::noise(5, number, 80 * 60 * 3);
+        // This grain gives thumbnails of 19 kB. Those of real photos have 15 kB on average.
+        let pixels: Vec<u8> = photos::noise(5, number, 80 * 60).iter().map(|grey| 96 + grey / 4).collect();
         let rows = pixels
-            .chunks(80 * 3)
-            .map(|row| row.chunks(3).flat_map(|pixel| pixel.repeat(8)).collect::<Vec<_>>().repeat(8));
-        let jpeg = camera::encode("Z8", "2026:11:21 14:30:05", &rows.flatten().collect::<Vec<_>>());
+            .chunks(80)
+            .flat_map(|row| row.iter().flat_map(|grey| [*grey; 24]).collect::<Vec<_>>().repeat(8));
+        let jpeg = camera::encode("Z8", "2026:11:21 14:30:05", &rows.collect::<Vec<_>>());
         photos::write(&cluster.place("card"), &format!("DSC_{number:04}.JPG"), &jpeg);
     }
     cluster.ingest("studio", &cluster.place("card"), "Smith");
@@ -210,5 +224,8 @@ fn the_first_screen_of_a_gallery_on_a_phone_is_under_a_megabyte() {
         .reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0))";
     let bytes = browser.run(loaded).as_u64().unwrap();
     browser.screenshot("client-first-screen");
-    assert!((100_000..1_000_000).contains(&bytes), "{bytes} bytes");
+    let asked = browser.run("return performance.getEntries().map((entry) => entry.name)").to_string();
+    assert!(asked.contains("/medium/") && !asked.contains("/large/"), "{asked}");
+    eprintln!("{bytes} bytes, {} thumbnails", asked.matches("/small/").count());
+    assert!((400_000..1_000_000).contains(&bytes), "{bytes} bytes");
 }

@@ -11,7 +11,7 @@ use crate::support::{Cluster, camera, eventually, photos};
 use crate::words;
 
 /// Name and day; colours of the zenith, the horizon and the nearest hill.
-const SHOOTS: [(&str, &str, [u32; 3]); 4] = [
+pub const SHOOTS: [(&str, &str, [u32; 3]); 4] = [
     ("Lakeside portraits", "2026:05:09", [0x4a90c8, 0xe3f2f4, 0x17493c]),
     ("Miller family", "2026:06:14", [0x86b5c4, 0xffe9b0, 0x55601f]),
     ("Ana and Tom", "2026:08:22", [0x232c63, 0xe5a3b8, 0x191a3c]),
@@ -25,7 +25,7 @@ fn mix(from: Colour, to: Colour, share: f32) -> Colour {
 }
 
 /// 640 by 480 pixels of four ridges under a low sun. `seed` moves them.
-fn landscape(colours: [u32; 3], seed: f32) -> Vec<u8> {
+pub fn landscape(colours: [u32; 3], seed: f32) -> Vec<u8> {
     let [zenith, horizon, land] = colours.map(|rgb| [16, 8, 0].map(|shift| f32::from((rgb >> shift) as u8)));
     let pixel = |x: f32, y: f32| {
         let from_sun = (x - 320.0 - 170.0 * (seed * 2.4).sin()).hypot(y - 165.0);

@@ -203,8 +203,8 @@ fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and
     assert!(rest.status == 206 && [start.body, rest.body].concat() == whole.body);
     let second = scene.open(&link, "rose garden");
     assert!(second.get("").text().contains("Lena Light"));
-    for picture in [&second.addresses("", "/small")[0], &second.addresses("", "/large")[0]] {
-        assert!(second.get(picture).body.starts_with(b"\xff\xd8"));
+    for picture in ["/small", "/medium", "/large"].map(|size| second.addresses("", size).remove(0)) {
+        assert!(second.get(&picture).body.starts_with(b"\xff\xd8"));
     }
     assert!(second.get(&second.addresses("", "/small")[0].replace("small", "file")).body == jpeg("Z8", TIME));
     scene.cluster.kill("friend");

@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_common::units::{bytes, moment, rfc3339};
+use safelight_library::browse::preview::has_preview;
 use safelight_library::cache::albums::AlbumFile;
 use safelight_library::listing::date::{Date, format_clock};
 
@@ -89,7 +90,7 @@ fn large(shoot: &Opened, group: &Group<'_>) -> Markup {
     // A finished picture goes before the preview in its RAW.
     let best = group
         .current()
-        .filter(|file| files::has_preview(file))
+        .filter(|file| has_preview(file))
         .min_by_key(|file| file.entry.details.embedded.is_some());
     let is_film = files::film_type(&group.photo.name).is_some();
     html! {

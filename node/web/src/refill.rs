@@ -4,7 +4,6 @@
 use maud::{Markup, PreEscaped, Render, html};
 use safelight_common::Failure;
 
-use super::retry::{Retry, Sent};
 use crate::advice::is_bare;
 use crate::fields::{Fields, is_secret};
 use crate::frame::explained;
@@ -16,9 +15,9 @@ const ERROR_ID: &str = "form-error";
 /// Byte range of the page, and its replacement.
 type Edit = (usize, usize, String);
 
-/// The page with the error at its field, else at the top of its form, else at the top of the page.
-pub fn refilled(page: Markup, retry: &Retry, may_decide: bool) -> Markup {
-    let (page, Retry { sent, failure, .. }) = (page.into_string(), retry);
+/// The page with the error at its field, else at the top of the form that was sent to `action`, else at the top of the page.
+pub fn refilled(page: Markup, action: &str, typed: &Fields, failure: &Failure, may_decide: bool) -> Markup {
+    let page = page.into_string();
     let all: Vec<_> = tags(&page).collect();
     let error = |body: Markup, has_focus: bool| {
         let error = html! { div.error.stack id=(ERROR_ID) role="alert" tabindex=[has_focus.then_some("-1")] autofocus[has_focus] { (body) } };
@@ -27,12 +26,14 @@ pub fn refilled(page: Markup, retry: &Retry, may_decide: bool) -> Markup {
     let mut forms = all
         .split_inclusive(|tag| tag.name() == "/form")
         .filter_map(|part| Some(&part[part.iter().position(|tag| tag.name() == "form")?..]));
-    let Some(form) = forms.find(|form| is_sent(form, sent)).filter(|form| form.iter().any(Tag::is_control))
+    let Some(form) =
+        forms.find(|form| is_sent(form, action, typed)).filter(|form| form.iter().any(Tag::is_control))
     else {
-        return PreEscaped(error(explained(failure, may_decide), true) + &page);
+        let top = all.iter().find(|tag| tag.name() == "main").map_or(0, Tag::end);
+        return PreEscaped(edited(&page, vec![(top, top, error(explained(failure, may_decide), true))]));
     };
-    let field = culprit(form, &sent.fields, failure);
-    let mut edits = typed_values(form, &sent.fields, field);
+    let field = culprit(form, typed, failure);
+    let mut edits = typed_values(form, typed, field);
     edits.extend(unfolded(&all, form[field.unwrap_or(0)].start));
     let (at, body) =
         match (field, failure.details["reason"].as_str().filter(|_| failure.code == "wrong-field")) {
@@ -49,17 +50,17 @@ pub fn refilled(page: Markup, retry: &Retry, may_decide: bool) -> Markup {
 }
 
 /// Forms with one action differ in their hidden fields.
-fn is_sent(form: &[Tag], sent: &Sent) -> bool {
-    let leads_there = |url: String| url.split(['?', '#']).next() == Some(&sent.action);
+fn is_sent(form: &[Tag], action: &str, typed: &Fields) -> bool {
+    let leads_there = |url: String| url.split(['?', '#']).next() == Some(action);
     let agrees = |tag: &Tag| {
         let (name, value) = (tag.get("name"), tag.get("value"));
-        is_secret(&name) || value.is_empty() || sent.fields.contains(&name, &value)
+        is_secret(&name) || value.is_empty() || typed.contains(&name, &value)
     };
     form.iter().any(|tag| leads_there(tag.get("action")) || leads_there(tag.get("formaction")))
         && form.iter().filter(|tag| tag.get("type") == "hidden").all(agrees)
 }
 
-/// The index of the field that the failure names, whose value it quotes, or that is the only one.
+/// The index of the field that the failure names, whose value or name it quotes, or that is the only one.
 fn culprit(form: &[Tag], typed: &Fields, failure: &Failure) -> Option<usize> {
     let controls: Vec<_> = form
         .iter()
