@@ -221,4 +221,13 @@ mod tests {
         assert_eq!(typed("/ip4/203.0.113.7/tcp/3210/p2p/12D3/p2p-circuit/p2p/12D4"), None);
         assert_eq!(typed("nonsense"), None);
     }
+
+    #[test]
+    fn a_kit_is_out_of_date_when_no_printed_address_of_a_vault_holds() {
+        let list = |addresses: &[&str]| addresses.iter().map(ToString::to_string).collect::<Vec<_>>();
+        let kit = KitMadeDoc { addresses: [("nas".to_owned(), list(&["a:1", "b:1"]))].into() };
+        assert!(kit.leads_to("nas", false, &list(&["b:1", "c:1"])) && kit.leads_to("nas", false, &[]));
+        assert!(!kit.leads_to("nas", false, &list(&["c:1"])) && kit.leads_to("nas", true, &list(&["c:1"])));
+        assert!(!kit.leads_to("new", false, &[]));
+    }
 }

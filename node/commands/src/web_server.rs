@@ -85,6 +85,7 @@ impl WayDoc {
             (Reach::ThisNetwork, _) => {
                 "It opens only in this home or office: a client elsewhere cannot open it.".into()
             }
+            _ if !self.opened && self.caveat.is_some() => "Its address is public, but not secure.".into(),
             _ if !self.opened && self.problem.is_none() => "It was not tried yet.".into(),
             _ if !self.opened => "It could not be opened as your client will open it.".into(),
             (_, Some(LeftDoc::Done)) => "It opens anywhere, also while this computer is off.".into(),

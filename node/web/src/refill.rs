@@ -85,9 +85,10 @@ fn culprit(form: &[Tag], typed: &Fields, failure: &Failure) -> Option<usize> {
     let found = (controls.iter().find(|(_, name)| Some(name) == named.as_ref()))
         .or_else(|| quoted.rev().max_by_key(|(_, name)| value(name).len()))
         .or_else(|| {
-            controls
-                .iter()
-                .find(|(at, name)| (is_secret(name) || form[*at].name() == "textarea") && says(name))
+            controls.iter().find(|(at, name)| {
+                (is_secret(name) || typed.has(name) && is_typed(*at) || form[*at].name() == "textarea")
+                    && says(name)
+            })
         })
         .or_else(|| controls.first().filter(|_| controls.len() == 1));
     found.map(|(at, _)| *at)

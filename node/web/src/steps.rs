@@ -32,7 +32,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
         Doctor => ("Check the connections", "/places#connections"),
-        Invite | InviteStudio => ("Add a place", "/places/add"),
+        Invite | InviteStudio | CallNode => ("Add a place", "/places/add"),
         AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
         RefuseInvite => ("Refuse it", "/places/add"),
         Trash => ("See the trash", "/trash"),
@@ -78,7 +78,6 @@ pub fn words_of(step: &Step) -> String {
             Recover | RecoverFromPeer => "a recovery on a new computer",
             Salvage | SalvageDrives => "salvaging the drives on a new computer",
             Rekey | RekeyWithPhrase => "a change of keys (see Details)",
-            CallNode => "calling the other computer (see Details)",
             _ => "the command under Details",
         })
     })

@@ -41,6 +41,21 @@ fn the_checklist_stays_until_each_step_is_really_done() {
 }
 
 #[test]
+fn the_first_card_gives_plain_files_when_its_box_is_ticked() {
+    let cluster = Cluster::easily_safe();
+    let [card, work] = ["card", "work"].map(|name| cluster.place(name));
+    camera::shoot(&card, "A", "Z 9", "2026:11:21 14:30:05");
+    let form = [
+        ("card", &*Value::from(card.to_str()).to_string()),
+        ("shoot", "Smith"),
+        ("working", work.to_str().unwrap()),
+    ];
+    Http::of(&cluster, "studio").post("/add/card", &form);
+    let is_there = || tree(&card).values().all(|file| tree(&work).values().any(|copy| copy == file));
+    eventually(|| is_there().then_some(()).ok_or("files are missing".into()));
+}
+
+#[test]
 fn a_shoot_from_before_the_working_folder_gets_there() {
     let cluster = Cluster::easily_safe();
     let (http, work) = (Http::of(&cluster, "studio"), cluster.place("work"));

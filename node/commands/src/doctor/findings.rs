@@ -62,7 +62,7 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
     let advice = advice!(
         "forward port {PORT} (TCP and UDP) on your router to {lan}, then say where others find it: {}, \
-         with your router's name or address. Or add a cloud server: `{}` there, `{}` here",
+         with your router's name or address. Or add a cloud server by `{}` there, and call it from here with `{}`",
         Step::Announce,
         Step::Join,
         Step::CallNode

@@ -216,7 +216,7 @@ pub enum LinkError {
     NoLink { id: String },
     #[error("the cover '{file}' is not among the files that are sent; no link was made")]
     CoverNotSent { file: String },
-    #[error("this studio has no gateway that keeps deliveries and that browsers trust; no link was made")]
+    #[error("no gateway answers that keeps deliveries and that browsers trust; no link was made")]
     NowhereToLeave,
     #[error("these files take {}, and the gateway has room for {}; no link was made", units::bytes(*bytes), units::bytes(*free_bytes))]
     GatewayFull { bytes: u64, free_bytes: u64 },

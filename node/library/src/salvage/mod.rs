@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
+use safelight_common::units::counted;
 use safelight_common::{Failure, Outcome, Reporter};
 use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
 use safelight_core::seal::RecoveryPhrase;
@@ -172,7 +173,11 @@ fn find(dirs: &[PathBuf], phrase: &RecoveryPhrase, reporter: &Reporter) -> Resul
             Err(SalvagingError::OtherLibrary { library: library.short(), others: others.join(", ") }.into())
         }
         (_, all_ours) => {
-            reporter.notice(format!("{shards} pieces found, of {} batches of photos", found.counts.len()));
+            let (pieces, batches) = (
+                counted(shards as u64, "piece", "pieces"),
+                counted(found.counts.len() as u64, "batch", "batches"),
+            );
+            reporter.notice(format!("{pieces} found, of {batches} of photos"));
             if !all_ours {
                 reporter
                     .notice(format!("what belongs to other libraries was left alone: {}", others.join(", ")));

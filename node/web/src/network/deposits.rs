@@ -29,7 +29,7 @@ pub async fn request(network: &Network, request: Request, sealed: &[u8]) -> io::
         passage.say(chunk).await?;
         let bytes = chunk.len() as u64;
         if let Some(until) = pace.up.pass(bytes).max(line.as_ref().and_then(|line| line.pass(bytes))) {
-            tokio::time::sleep_until(until.into()).await;
+            tokio::time::sleep_until(until).await;
         }
     }
     Ok(serde_json::from_slice(&passage.hear().await?)?)

@@ -10,6 +10,7 @@ use super::certificate::Certificate;
 use super::state::Origin;
 use crate::access::shield;
 use crate::frame;
+use crate::widgets::fold;
 
 pub const LINKS: &str = "/g/";
 pub const ASSETS: &str = "/assets/";
@@ -44,7 +45,7 @@ const STEPS: [(&str, &[&str]); 4] = [
     (
         "Windows",
         &[
-            "Download the certificate. In PowerShell, “Get-FileHash safelight.crt” shows the fingerprint to compare.",
+            "Download the certificate, and compare its fingerprint as Details below says.",
             "Open the file and choose Install Certificate.",
             "Place it in the store Trusted Root Certification Authorities.",
         ],
@@ -110,6 +111,7 @@ pub fn certificate(authority: &Certificate, dashboard: &Origin) -> Response {
                 div.card.stack { h2 { (device) } ol { @for step in steps { li { (step) } } } }
             }
         }
+        (fold("windows", "Details", html! { p { "On Windows, PowerShell shows the fingerprint: " code { "Get-FileHash safelight.crt" } } }))
         p { a.button href=(dashboard) { "Open Safelight" } }
     };
     finish(frame::plain(title, body))

@@ -152,7 +152,12 @@ fn an_error_stands_beside_its_field_with_and_without_a_script() {
             .fill("Upload speed limit", "2MB")
             .click("Save Upload speed limit")
             .see(": done");
-        browser.click("Add photos").tap("A folder on").press(&format!("{TAB}/no/such/card{TAB}Film{ENTER}"));
+        browser
+            .click("Add photos")
+            .tap("A folder on")
+            .fill("Folder", "/no/such/card")
+            .fill("Into the shoot", "Film")
+            .click("Add this folder");
         assert_at("/no/such/card");
         browser.look("error-folder");
     }
@@ -181,7 +186,7 @@ fn the_keyboard_is_enough_and_nothing_moves_for_those_who_ask() {
     cluster.ask("studio", &words!["config", "limit.up", "1kB"]).done();
     photos::write(&cluster.place("film"), "A.MOV", &photos::noise(2, 0, 20_000_000));
     tab_to(&browser, "A folder on")
-        .press(&format!("{ENTER}{TAB}{}{TAB}Film{ENTER}", cluster.place("film").display()));
+        .press(&format!("{ENTER}{TAB}{}{TAB}{TAB}Film{ENTER}", cluster.place("film").display()));
     browser.see("verified here: yes").see("format the card: not yet").look("card-waiting");
     for (wish, animations) in [("no-preference", 1), ("reduce", 0)] {
         browser.prefer("prefers-reduced-motion", wish);
