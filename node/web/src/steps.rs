@@ -76,7 +76,7 @@ pub fn words_of(step: &Step) -> String {
             Open => "opening Safelight from the menu",
             Join | JoinSeeding => "joining with an invite",
             Recover | RecoverFromPeer => "a recovery on a new computer",
-            Salvage | SalvageDrives => "salvaging the drives on a new computer",
+            Salvage | SalvageDrives => "“Rescue photos from drives” on a new computer",
             Rekey | RekeyWithPhrase => "a change of keys (see Details)",
             _ => "the command under Details",
         })

@@ -221,6 +221,11 @@ fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and
     let needles: Vec<_> = secrets.iter().map(|bytes| (format!("{bytes:?}"), bytes.to_vec())).collect();
     assert_eq!(find(&[scene.cluster.home("friend")], &needles), [""; 0]);
     scene.cluster.start("studio");
+    // Both have started on new ports.
+    scene
+        .cluster
+        .ask("studio", &words!["nodes", "address", "friend", scene.cluster.address("friend")])
+        .done();
     until("the studio hears the count", || (listed(&scene.cluster)["downloads"] == 2).then_some(()));
     scene.cluster.ask("studio", &words!["links", "end", link["id"].as_str().expect("an id")]).done();
     assert_eq!((scene.deposited_files().len(), first.get("/zip").status), (0, 404));
