@@ -73,6 +73,14 @@ asked enable safelight.service
 asked start safelight.service
 grep -qxF 'ReadWritePaths=-/elsewhere/photos' /etc/systemd/system/safelight.service.d/drives.conf || fail "a drive is closed to the service"
 [[ $(stat -c %U /var/lib/safelight/node.redb /elsewhere/photos/safelight/volume.json | sort -u) == safelight ]] || fail "root's files"
+file safelight-gateway >/root/safelight-gateway
+# As the service with its drop-in, and in a network from which no certificate authority is reached.
+timeout 120 unshare --net bash -euo pipefail -c 'ip link set lo up
+  setpriv --reuid safelight --regid safelight --clear-groups --inh-caps +net_bind_service --ambient-caps +net_bind_service \
+    safelight --home /var/lib/safelight run >/gateway.log 2>&1 &
+  trap "kill $!; wait" EXIT
+  until runuser --user safelight -- safelight --home /var/lib/safelight nodes >/dev/null 2>&1; do sleep 0.5; done
+  bash /root/safelight-gateway && : </dev/tcp/127.0.0.1/443' </dev/null || fail "the VM does not listen for clients"
 state() { find /var/lib/safelight /elsewhere -type f -exec sha256sum {} + | sort; stat -c '%U %a' /var/lib/safelight; getent passwd safelight; }
 state >/before
 grep -q node.redb /before || fail "there is no library"

@@ -6,6 +6,7 @@ use rustls::pki_types::pem::PemObject;
 
 use super::*;
 use crate::support::process::Job;
+use crate::support::warns;
 
 pub struct Pebble {
     ip: String,
@@ -18,6 +19,11 @@ pub struct Pebble {
 impl Pebble {
     /// An authority that takes `port` for port 443.
     pub fn start(cluster: &Cluster, port: Port) -> Self {
+        Self::issuing_for(cluster, port, 160 * 3600)
+    }
+
+    /// The same, with certificates that last so many seconds.
+    fn issuing_for(cluster: &Cluster, port: Port, seconds: u32) -> Self {
         // It cannot tell a port that it chose. So it gets a loopback address that no other test has, as none has `port`.
         let [high, low] = port.0.port().to_be_bytes();
         let ip = format!("127.{high}.{low}.2");
@@ -29,6 +35,7 @@ impl Pebble {
             "privateKey": cluster.place(&format!("{ip}.key")),
             "httpPort": port.0.port(),
             "tlsPort": port.0.port(),
+            "certificateValidityPeriod": seconds,
         }});
         std::fs::write(&file, config.to_string()).expect("written");
         let mut names = Command::new("pebble-challtestsrv");
@@ -109,4 +116,19 @@ fn a_gateway_gets_one_for_its_address_also_when_its_account_is_gone() {
     let pebble = Pebble::start(&cluster, port);
     set(&cluster, "cloud", "web.name", "door.test");
     until("a new account orders", || port.serves("door.test", Some(&pebble.root)).then_some(()));
+}
+
+#[test]
+#[ignore = "needs pebble"]
+fn a_short_lived_certificate_is_renewed_and_a_failure_to_is_told() {
+    let (cluster, port, _) = behind_gateway();
+    let pebble = Pebble::issuing_for(&cluster, port, 24);
+    pebble.switch_on(&cluster, "cloud", "none");
+    let shown =
+        || Some(port.secure("127.0.0.1", Some(&pebble.root)).ok()?.conn.peer_certificates()?[0].to_vec());
+    let first = until("it is issued", shown);
+    until("it is renewed", || shown().filter(|now| *now != first));
+    drop(pebble);
+    until("the gateway tells", || warns(&cluster.status("cloud"), "could not be renewed").then_some(()));
+    until("the studio tells", || warns(&cluster.status("studio"), "gateway's certificate").then_some(()));
 }

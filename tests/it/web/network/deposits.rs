@@ -4,6 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
+use super::super::access::between;
 use super::super::client::{Client, listed, send};
 use super::*;
 use crate::support::camera::{jpeg, shoot};
@@ -222,10 +223,8 @@ fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and
     assert_eq!(find(&[scene.cluster.home("friend")], &needles), [""; 0]);
     scene.cluster.start("studio");
     // Both have started on new ports.
-    scene
-        .cluster
-        .ask("studio", &words!["nodes", "address", "friend", scene.cluster.address("friend")])
-        .done();
+    let address = format!("{IP}:{}", between(&scene.cluster.address("friend"), "/tcp/", "/"));
+    scene.cluster.ask("studio", &words!["nodes", "address", "friend", address]).done();
     until("the studio hears the count", || (listed(&scene.cluster)["downloads"] == 2).then_some(()));
     scene.cluster.ask("studio", &words!["links", "end", link["id"].as_str().expect("an id")]).done();
     assert_eq!((scene.deposited_files().len(), first.get("/zip").status), (0, 404));
