@@ -148,6 +148,6 @@ pub trait WebServer: Send + Sync {
     /// Those that were found last.
     fn gateway_offers(&self) -> Vec<GatewayOffer>;
 
-    /// Applies changed settings.
+    /// Applies changed settings, and asks this studio's gateway how it stands now.
     fn reload(self: Arc<Self>) -> BoxFuture<'static, ()>;
 }

@@ -78,7 +78,7 @@ impl Action for LinkAdd {
             files.iter().filter_map(|file| file.version).map(|(_, content)| content.bytes).sum(),
         );
         if self.leave {
-            check_room(app, size.1)?;
+            check_room(app, size.1).await?;
         }
         let from = self.from.or_else(|| app.store.setting(SENDER)).unwrap_or_default();
         let password_hash = match password {
@@ -143,7 +143,9 @@ fn filled(text: &str) -> Option<String> {
     Some(text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-fn check_room(app: &App, bytes: u64) -> Result<(), LinkError> {
+async fn check_room(app: &App, bytes: u64) -> Result<(), LinkError> {
+    // The gateway's last answer may be from before its restart, or before its limit changed.
+    Arc::clone(&app.web).reload().await;
     match app.web.gateway_room() {
         None => Err(LinkError::NowhereToLeave),
         Some(free_bytes) if free_bytes < bytes => Err(LinkError::GatewayFull { bytes, free_bytes }),

@@ -241,11 +241,11 @@ fn a_left_delivery_follows_deletions_keeps_within_the_limit_and_ends_on_time() {
     assert!(browser.get("/zip").body.len() < 13_000_000, "damage is never sent");
 
     set(&scene.cluster, "friend", "gateway.room", "1MB");
+    scene.cluster.ask("studio", &words!["send", "Smith", "--leave"]).refused(&["has room for", "no link"]);
     assert_eq!(scene.deposited_files().len(), 0);
     let waits = json!({"state": "waiting", "reason": "the gateway has no room for it"});
     until("the studio says why", || (listed(&scene.cluster)["left"] == waits).then_some(()));
     assert!(browser.get("/zip").body.len() > 13_000_000, "the studio serves it again");
-    scene.cluster.ask("studio", &words!["send", "Smith", "--leave"]).refused(&["has room for", "no link"]);
     set(&scene.cluster, "friend", "gateway.room", "30MB");
     scene.until_left();
 
