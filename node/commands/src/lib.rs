@@ -68,4 +68,6 @@ pub use crate::action::Action;
 pub use crate::app::App;
 pub use crate::command::{Command, Request};
 pub use crate::startup::RunningApp;
-pub use crate::web_server::{GATEWAY_SEES, GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer};
+pub use crate::web_server::{
+    CannotLeave, GATEWAY_SEES, GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer,
+};

@@ -122,6 +122,22 @@ pub enum LeftDoc {
     Done,
 }
 
+/// Why nothing can be left at a gateway now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CannotLeave {
+    #[error("this computer has no gateway")]
+    NoGateway,
+    #[error("the gateway does not answer")]
+    Silent,
+    #[error("the gateway does not pass this computer's clients on")]
+    Refused,
+    #[error("the gateway has no certificate that browsers trust")]
+    Untrusted,
+    #[error("the gateway keeps no deliveries")]
+    KeepsNone,
+}
+
 /// The web server, which lives in the layer above.
 pub trait WebServer: Send + Sync {
     /// The addresses of the dashboard.
@@ -136,8 +152,8 @@ pub trait WebServer: Send + Sync {
     /// Opens a link as its client will. [`Self::way_to`] has the result afterwards.
     fn try_link<'a>(&'a self, link: &'a Link) -> BoxFuture<'a, ()>;
 
-    /// Bytes that are free for deliveries at this studio's gateway; nothing if none can be left there.
-    fn gateway_room(&self) -> Option<u64>;
+    /// Bytes that are free for deliveries at this studio's gateway.
+    fn gateway_room(&self) -> Result<u64, CannotLeave>;
 
     /// Removes a delivery from the gateway; whether it confirmed that.
     fn withdraw<'a>(&'a self, id: &'a str) -> BoxFuture<'a, bool>;

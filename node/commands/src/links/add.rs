@@ -147,9 +147,9 @@ async fn check_room(app: &App, bytes: u64) -> Result<(), LinkError> {
     // The gateway's last answer may be from before its restart, or before its limit changed.
     Arc::clone(&app.web).reload().await;
     match app.web.gateway_room() {
-        None => Err(LinkError::NowhereToLeave),
-        Some(free_bytes) if free_bytes < bytes => Err(LinkError::GatewayFull { bytes, free_bytes }),
-        Some(_) => Ok(()),
+        Err(cause) => Err(LinkError::NowhereToLeave { cause }),
+        Ok(free_bytes) if free_bytes < bytes => Err(LinkError::GatewayFull { bytes, free_bytes }),
+        Ok(_) => Ok(()),
     }
 }
 

@@ -13,7 +13,7 @@ use safelight_common::units::{self, rfc3339};
 use safelight_common::{Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, wall_millis};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
-use safelight_engine::settings::web::GATEWAY_ROOM;
+use safelight_engine::settings::web::{GATEWAY, GATEWAY_ROOM};
 use safelight_library::Library;
 use safelight_library::browse::index;
 use safelight_library::shoots::{shoot_called, title};
@@ -28,6 +28,7 @@ pub use self::add::{LinkAdd, MAX_MESSAGE_CHARS};
 use self::sent::Sent;
 use crate::action::Action;
 use crate::app::App;
+use crate::web_server::CannotLeave;
 use crate::web_server::WayDoc;
 
 /// Lists the links of this computer that work.
@@ -216,8 +217,8 @@ pub enum LinkError {
     NoLink { id: String },
     #[error("the cover '{file}' is not among the files that are sent; no link was made")]
     CoverNotSent { file: String },
-    #[error("no gateway answers that keeps deliveries and that browsers trust; no link was made")]
-    NowhereToLeave,
+    #[error("{cause}; no link was made")]
+    NowhereToLeave { cause: CannotLeave },
     #[error("these files take {}, and the gateway has room for {}; no link was made", units::bytes(*bytes), units::bytes(*free_bytes))]
     GatewayFull { bytes: u64, free_bytes: u64 },
     #[error(
@@ -230,13 +231,33 @@ pub enum LinkError {
 
 impl Explain for LinkError {
     fn next(&self) -> Option<Advice> {
+        let limit = || Step::Setting { key: GATEWAY_ROOM.into() }.there();
         Some(match self {
             Self::NothingToSend { .. } | Self::CoverNotSent { .. } => {
                 advice!("`{}` lists the names", Step::FilesOfShoot)
             }
-            Self::NowhereToLeave | Self::GatewayFull { .. } => advice!(
-                "send it without leaving it there, or have the gateway's owner allow more: `{}`",
-                Step::Setting { key: GATEWAY_ROOM.into() }.there()
+            Self::NowhereToLeave { cause } => match cause {
+                CannotLeave::NoGateway => {
+                    advice!("choose one with `{}`", Step::Setting { key: GATEWAY.into() })
+                }
+                CannotLeave::Silent => advice!("see with `{}` whether it is on", Step::Nodes),
+                CannotLeave::Refused => advice!("`{}` says why", Step::Open),
+                CannotLeave::Untrusted => {
+                    "send it without leaving it there. The gateway's own pages say what its certificate needs"
+                        .into()
+                }
+                CannotLeave::KeepsNone => {
+                    advice!(
+                        "send it without leaving it there, or ask the gateway's owner for room: `{}`",
+                        limit()
+                    )
+                }
+            },
+            // The gateway does not say whether its disk or its limit is the smaller.
+            Self::GatewayFull { .. } => advice!(
+                "send it without leaving it there, or end a link that is left there. More room takes both free space \
+                 on the gateway's disk and a limit that allows it: `{}`",
+                limit()
             ),
             Self::StillAtGateway { .. } => {
                 advice!("keep this computer on, and see why with `{}`", Step::Doctor)

@@ -140,9 +140,7 @@ impl Delivery {
     }
 
     async fn copy(&self, link: &Link) -> Result<(), Obstacle> {
-        if self.network.gateway_room().is_none() {
-            return Err(Obstacle("the gateway does not answer, or keeps no deliveries".into()));
-        }
+        self.network.gateway_room().map_err(|cause| Obstacle(cause.to_string()))?;
         let gallery =
             self.galleries.of(&self.app, link).await?.ok_or(Obstacle("none of its files is left".into()))?;
         let Reply::Held { zip_bytes, is_whole, .. } = self.begin(link, &gallery).await? else {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use safelight_commands::{GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer};
+use safelight_commands::{CannotLeave, GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer};
 use safelight_common::Advice;
 use safelight_store::db::links::Link;
 
@@ -67,8 +67,17 @@ impl WebServer for Network {
         Box::pin(probe::try_link(self, link))
     }
 
-    fn gateway_room(&self) -> Option<u64> {
-        self.state().welcome()?.room
+    fn gateway_room(&self) -> Result<u64, CannotLeave> {
+        let state = self.state();
+        let has = |trouble| state.troubles.contains(&trouble);
+        match state.welcome() {
+            _ if state.behind.is_none() => Err(CannotLeave::NoGateway),
+            _ if has(Trouble::GatewayAway) => Err(CannotLeave::Silent),
+            Some(welcome) if !has(Trouble::NoGatewayAddress) => welcome
+                .room
+                .ok_or(if welcome.front.is_secure { CannotLeave::KeepsNone } else { CannotLeave::Untrusted }),
+            _ => Err(CannotLeave::Refused),
+        }
     }
 
     fn withdraw<'a>(&'a self, id: &'a str) -> BoxFuture<'a, bool> {

@@ -159,6 +159,25 @@ fn a_gateway_with_a_certificate_for_its_address_relays_links_and_nothing_else() 
 }
 
 #[test]
+fn a_delivery_that_cannot_be_left_is_refused_with_the_cause_that_applies() {
+    let mut cluster = Scene::new().cluster;
+    let is_refused = |cluster: &Cluster, cause, next| {
+        cluster.ask("studio", &words!["send", "Smith", "--leave"]).refused(&[cause, "no link", next]);
+    };
+    set(&cluster, "friend", "gateway.room", "off");
+    is_refused(&cluster, "the gateway keeps no deliveries", "gateway.room");
+    set(&cluster, "friend", "gateway.room", "30MB");
+    set(&cluster, "friend", "web.certificate", "none");
+    is_refused(&cluster, "no certificate that browsers trust", "its certificate");
+    set(&cluster, "friend", "gateway.listen", "none");
+    is_refused(&cluster, "does not pass this computer's clients on", "safelight open");
+    cluster.stop("friend");
+    is_refused(&cluster, "the gateway does not answer", "nodes");
+    set(&cluster, "studio", "web.gateway", "none");
+    is_refused(&cluster, "this computer has no gateway", "web.gateway");
+}
+
+#[test]
 fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and_resuming() {
     let mut scene = Scene::new();
     fs::write(scene.cluster.place("password"), "rose garden").expect("written");

@@ -126,7 +126,7 @@ pub fn terms_fields(page: &Page) -> Markup {
         (select("The link works for", "days", &times, "30"))
         (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
         (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
-        @if let Some(free) = page.app().web.gateway_room() {
+        @if let Ok(free) = page.app().web.gateway_room() {
             (checkbox(html! {
                 "Keep it open while this computer is off"
                 small { "It is left at your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }
