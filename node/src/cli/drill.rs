@@ -6,7 +6,7 @@ use clap::Args;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::volumes::VolumeState;
 use safelight_common::Failure;
-use safelight_common::units::{ago, bytes, counted, number, plain};
+use safelight_common::units::{ago, bytes, counted, listed, number, plain};
 use safelight_core::shown::option;
 use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
 use safelight_library::drill::{Drill, Extent};
@@ -157,15 +157,6 @@ fn amount(some: u64, all: u64) -> String {
         (1, 1) => "the one file".into(),
         (some, all) if some >= all => format!("all {} files", number(some)),
         (some, all) => format!("{} of {}", number(some), counted(all, "file", "files")),
-    }
-}
-
-/// `a`, `a and b`, `a, b and c`.
-fn listed(names: &[String]) -> String {
-    match names {
-        [] => String::new(),
-        [one] => one.clone(),
-        [most @ .., last] => format!("{} and {last}", most.join(", ")),
     }
 }
 

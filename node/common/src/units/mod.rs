@@ -48,6 +48,15 @@ pub fn counted(count: u64, one: &str, many: &str) -> String {
     format!("{} {}", number(count), if count == 1 { one } else { many })
 }
 
+/// `a`, `a and b`, `a, b and c`.
+pub fn listed(names: &[String]) -> String {
+    match names {
+        [] => String::new(),
+        [one] => one.clone(),
+        [most @ .., last] => format!("{} and {last}", most.join(", ")),
+    }
+}
+
 /// A small chance as people compare them: "about 1 in 30,000".
 pub fn odds(chance: f64) -> String {
     match chance {
@@ -157,6 +166,13 @@ mod tests {
             assert_eq!(moment_seen_from(at(then), now), text);
         }
         assert_eq!(moment("soon"), "soon");
+    }
+
+    #[test]
+    fn lists() {
+        let names = ["30 photos", "1 film", "2 other files"].map(String::from);
+        let lists = [0, 1, 2, 3].map(|count| listed(&names[..count]));
+        assert_eq!(lists, ["", "30 photos", "30 photos and 1 film", "30 photos, 1 film and 2 other files"]);
     }
 
     #[test]

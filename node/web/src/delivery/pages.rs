@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use maud::{Markup, html};
-use safelight_common::units::{bytes, counted, moment, number, plain, rfc3339};
+use safelight_common::units::{bytes, counted, listed, moment, number, plain, rfc3339};
 use safelight_store::db::links::Link;
 
 use super::Guest;
@@ -112,7 +112,7 @@ fn contents(Listing { files, photos, others, .. }: &Listing) -> String {
     let kinds =
         [(photos.len() - films, ["photo", "photos"]), (films, ["film", "films"]), (others.len(), other)];
     let present = kinds.iter().filter(|(count, _)| *count > 0);
-    present.map(|(count, [one, many])| counted(*count as u64, one, many)).collect::<Vec<_>>().join(" and ")
+    listed(&Vec::from_iter(present.map(|(count, [one, many])| counted(*count as u64, one, many))))
 }
 
 /// The small picture is there at once, and the large one covers it as it comes.
