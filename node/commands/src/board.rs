@@ -2,6 +2,7 @@
 //! is under way, and when a drive comes or goes. None is kept by the clock.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
 
 use safelight_common::Advice;
 use safelight_core::manifest::Standing;
@@ -38,9 +39,9 @@ struct Basis {
 /// One shoot.
 pub struct Row {
     /// Without its risk, and without a remedy where it lacks room.
-    pub document: ShootDoc,
+    pub document: Arc<ShootDoc>,
     /// What its index is called in the cache.
-    pub index: String,
+    pub index: Arc<str>,
     pub standing: Standing,
     pub was_safe: bool,
     ids: Vec<ShootId>,
@@ -197,33 +198,38 @@ impl Board {
         }
     }
 
-    /// The documents of some rows, and the risk of all of them together. One row alone is told what helps it alone.
-    pub fn documents(
-        &self,
-        node: &Node,
-        sight: &VisibleDrives,
-        rows: &[&Row],
-    ) -> (Vec<ShootDoc>, Option<RiskDoc>) {
-        if rows.is_empty() {
-            return (Vec::new(), None);
-        }
-        let load = Exposure::sum(self.loads.values().filter_map(|load| load.exposure.as_ref()));
-        let mut risks = Risks::with_load(&sight.judged, node.care(), load);
+    /// The documents of some rows, without risks. They are shared, since a page asks for thousands. One row alone is told what
+    /// helps it alone.
+    pub fn documents(&self, node: &Node, sight: &VisibleDrives, rows: &[&Row]) -> Vec<Arc<ShootDoc>> {
         let document = |row: &&Row| {
             let remedy = match row.lacks_room() {
                 true if rows.len() < self.rows.len() => remedy(node, sight, row.rule, [*row].into_iter()),
                 true => self.remedies.get(&row.rule).cloned().flatten(),
-                false => row.document.remedy.clone(),
+                false => return Arc::clone(&row.document),
             };
-            ShootDoc {
-                remedy,
-                risk: risks.of_exposure(&row.exposure).map(risk::of_shoot),
-                ..row.document.clone()
-            }
+            Arc::new(ShootDoc { remedy, ..(*row.document).clone() })
         };
-        let documents = rows.iter().map(document).collect();
+        rows.iter().map(document).collect()
+    }
+
+    /// Adds its risk to the document of each row, and gives the risk of all of them together.
+    pub fn add_risks(
+        &self,
+        node: &Node,
+        sight: &VisibleDrives,
+        rows: &[&Row],
+        documents: &mut [Arc<ShootDoc>],
+    ) -> Option<RiskDoc> {
+        if rows.is_empty() {
+            return None;
+        }
+        let load = Exposure::sum(self.loads.values().filter_map(|load| load.exposure.as_ref()));
+        let mut risks = Risks::with_load(&sight.judged, node.care(), load);
+        for (row, document) in rows.iter().zip(documents) {
+            Arc::make_mut(document).risk = risks.of_exposure(&row.exposure).map(risk::of_shoot);
+        }
         let together = risks.of_exposure(&Exposure::sum(rows.iter().map(|row| &row.exposure)));
-        (documents, together.map(|risk| risk::of_library(risk, &risks)))
+        together.map(|risk| risk::of_library(risk, &risks))
     }
 }
 
@@ -252,8 +258,8 @@ impl Row {
             _ => Holds::Never { lacks_room },
         };
         Self {
-            document,
-            index: index::name(shoot),
+            document: Arc::new(document),
+            index: index::name(shoot).into(),
             standing: node.manifest().standing_of(shoot.rolls.iter()),
             was_safe: found.was_safe,
             ids: shoot.ids.iter().copied().collect(),
@@ -288,7 +294,7 @@ impl Board {
         // Sizes may be measured between the two.
         let told = |board: &Self| {
             Vec::from_iter(board.rows().map(|row| {
-                (ShootDoc { bytes: 0, name: None, reason: None, ..row.document.clone() }, row.standing)
+                (ShootDoc { bytes: 0, name: None, reason: None, ..(*row.document).clone() }, row.standing)
             }))
         };
         let is_renamed = self.basis.as_ref().is_some_and(|basis| basis.renames != names.version());

@@ -35,7 +35,9 @@ impl Action for Shoots {
             cameras.retain(|camera| !camera.is_empty());
             DatedShootDoc { shoot, first_taken, last_taken, cover, cameras }
         };
-        Ok(Outcome::done(ShootsDoc { shoots: status.shoots.into_iter().map(dated).collect() }))
+        Ok(Outcome::done(ShootsDoc {
+            shoots: status.shoots.into_iter().map(Arc::unwrap_or_clone).map(dated).collect(),
+        }))
     }
 }
 

@@ -116,7 +116,7 @@ impl BundleDoc {
 
 /// `status` without what speaks of single shoots, but for numbers.
 fn without_names(mut status: StatusDoc) -> Result<Value, serde_json::Error> {
-    let shoot = |shoot: &ShootDoc| {
+    let shoot = |shoot: &Arc<ShootDoc>| {
         json!({
             "files": shoot.files, "bytes": shoot.bytes, "stored_bytes": shoot.stored_bytes, "verdict": shoot.verdict,
             "rule": shoot.rule, "sites": shoot.sites, "pending_bytes": shoot.pending_bytes, "readable_now": shoot.readable_now,

@@ -138,7 +138,7 @@ fn until_safe(stage: &mut Stage, limit: Duration) -> Result<ShootDoc, Failure> {
     let deadline = Instant::now() + limit;
     loop {
         let status: StatusDoc = read(stage.ask("studio", &["status", SHOOT], SHORT)?)?;
-        let shoot = status.shoots.into_iter().next();
+        let shoot = status.shoots.first().map(|shoot| ShootDoc::clone(shoot));
         let shoot = shoot.ok_or_else(|| Failure::new("the shoot is not in the library"))?;
         if shoot.verdict == Verdict::Safe && shoot.sites.iter().all(|site| site.survives) {
             return Ok(shoot);

@@ -148,10 +148,10 @@ impl Picture<'_> {
     }
 
     fn of_shoot(&self, due: &Due) -> (String, String) {
-        let is_it = |shoot: &&ShootDoc| {
+        let is_it = |shoot: &ShootDoc| {
             EventId::new(self.marker, Kind::ShootAtRisk, &shoot_name(shoot)).mark == due.id.mark
         };
-        let Some(shoot) = self.status.shoots.iter().find(is_it) else {
+        let Some(shoot) = self.status.shoots.iter().find(|shoot| is_it(shoot)) else {
             return (String::new(), "A shoot that was at risk is not in the library any more.".to_owned());
         };
         let name = plain(shoot.name.as_deref().unwrap_or("A shoot"));

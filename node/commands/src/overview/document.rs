@@ -1,5 +1,7 @@
 //! What `status` answers with.
 
+use std::sync::Arc;
+
 use safelight_common::{Advice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
@@ -29,7 +31,7 @@ pub struct StatusDoc {
     #[serde(default)]
     pub not_backed_up: BacklogDoc,
     /// The shoots, newest first.
-    pub shoots: Vec<ShootDoc>,
+    pub shoots: Vec<Arc<ShootDoc>>,
     /// The nodes, this one included.
     pub nodes: Vec<NodeDoc>,
     /// The volumes.

@@ -1,5 +1,7 @@
 //! The library as it stands.
 
+use std::sync::Arc;
+
 use safelight_common::Reporter;
 use safelight_common::{Advice, Failure, Step, Verdict, advice, units, wall_millis};
 use safelight_core::node::Node;
@@ -21,6 +23,8 @@ use crate::board::{Board, Row};
 /// The shoots that a status tells of.
 pub enum Shoots {
     All,
+    /// For pages, which show no risks. Every ingest changes those of all shoots, so they cannot be kept.
+    AllWithoutRisks,
     None,
     /// The one that a person means by this text. The reporter hears which that is.
     Named(String, Reporter),
@@ -41,8 +45,9 @@ pub fn status(
     if !matches!(shoots, Shoots::None) {
         board.find_remedies(node, &sight);
     }
+    let has_risks = !matches!(shoots, Shoots::AllWithoutRisks);
     let chosen: Vec<&Row> = match shoots {
-        Shoots::All => board.rows().collect(),
+        Shoots::All | Shoots::AllWithoutRisks => board.rows().collect(),
         Shoots::None => Vec::new(),
         Shoots::Named(text, reporter) => {
             let shoot = guess_shoot(&all_shoots(node, names), &text)?;
@@ -50,7 +55,8 @@ pub fn status(
             board.row(&shoot).into_iter().collect()
         }
     };
-    let (mut documents, risk) = board.documents(node, &sight, &chosen);
+    let mut documents = board.documents(node, &sight, &chosen);
+    let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
     let rolls = chosen.iter().flat_map(|row| row.moving_rolls(node));
@@ -89,9 +95,10 @@ pub fn status(
 }
 
 /// What is deleted still takes room; where room is what a remedy asks for, that is worth knowing.
-fn tell_of_trash(node: &Node, shoots: &mut [ShootDoc]) {
+fn tell_of_trash(node: &Node, shoots: &mut [Arc<ShootDoc>]) {
     let bytes = if shoots.iter().any(|shoot| shoot.remedy.is_some()) { node.trash_bytes() } else { 0 };
-    for remedy in shoots.iter_mut().filter_map(|shoot| shoot.remedy.as_mut()).filter(|_| bytes > 0) {
+    let advised = shoots.iter_mut().filter(|shoot| bytes > 0 && shoot.remedy.is_some());
+    for remedy in advised.filter_map(|shoot| Arc::make_mut(shoot).remedy.as_mut()) {
         let bytes = units::bytes(bytes);
         *remedy = advice!(
             "{} The trash takes {bytes}, which are freed in time (`{}`).",

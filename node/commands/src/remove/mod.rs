@@ -84,7 +84,7 @@ impl Action for Remove {
         let after = snapshot(app, Shoots::All).await?;
         document.verdict = after.verdict;
         let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
-        let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name, verdict: shoot.verdict });
+        let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name.clone(), verdict: shoot.verdict });
         document.shoots = fallen.collect();
         Ok(Outcome::done(document))
     }

@@ -149,7 +149,7 @@ fn status() {
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,
         not_backed_up: Default::default(),
-        shoots: vec![shoot()],
+        shoots: vec![shoot().into()],
         nodes: vec![node()],
         volumes: vec![volume()],
         transfers: vec![TransferDoc {

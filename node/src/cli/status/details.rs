@@ -72,10 +72,10 @@ fn places(document: &StatusDoc) -> String {
         let here = nodes.clone().count() as u64;
         let online = nodes.filter(|node| node.state == NodeState::Online).count();
         let drives = document.volumes.iter().filter(|volume| volume.site == *site).count() as u64;
-        let falls = |shoot: &&shoots::ShootDoc| {
+        let falls = |shoot: &shoots::ShootDoc| {
             shoot.sites.iter().any(|survival| survival.site == *site && !survival.survives)
         };
-        let gone = document.shoots.iter().filter(falls).count();
+        let gone = document.shoots.iter().filter(|shoot| falls(shoot)).count();
         let loss = match (document.shoots.is_empty(), gone as u64) {
             (true, _) => String::new(),
             (false, 0) => "everything survives its loss".into(),

@@ -45,7 +45,7 @@ pub(super) fn page(document: &StatusDoc) -> String {
     };
     text.push('\n');
     text.push_str(&silence::silent(document));
-    let mut troubled: Vec<&ShootDoc> =
+    let mut troubled: Vec<_> =
         document.shoots.iter().filter(|shoot| shoot.verdict != Verdict::Safe).collect();
     // What one remedy helps stands together, and it is said once.
     troubled.sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_deref()));

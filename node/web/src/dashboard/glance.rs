@@ -1,7 +1,7 @@
 //! How the library stands, for all pages that show it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use safelight_commands::board::Row;
@@ -12,20 +12,20 @@ use safelight_library::browse::index::{Index, Summary};
 use safelight_library::shoots::ShootDoc;
 
 pub struct Glance {
-    /// Without its shoots.
+    /// Without its shoots, and without risks.
     pub status: StatusDoc,
     /// The latest first.
     pub shoots: Vec<Shoot>,
 }
 
 pub struct Shoot {
-    pub doc: ShootDoc,
+    pub doc: Arc<ShootDoc>,
     /// The index in the cache that the summary is from.
-    index: String,
+    index: Arc<str>,
     /// When it last got files.
     pub added_ms: u64,
     /// `None` until the shoot is first indexed. After files are added, the previous summary is used until the new index is ready.
-    pub summary: Option<Summary>,
+    pub summary: Option<Arc<Summary>>,
 }
 
 impl Shoot {
@@ -53,21 +53,23 @@ impl Glances {
 }
 
 async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Failure> {
-    let mut status = status::snapshot(app, status::Shoots::All).await?;
+    let mut status = status::snapshot(app, status::Shoots::AllWithoutRisks).await?;
     let app = Arc::clone(app);
     let glance = blocking(move || {
-        let fact = |row: &Row| (row.document.id.clone(), (row.index.clone(), row.standing.newest.millis()));
-        let mut facts: BTreeMap<_, _> = app.board.lock().rows().map(fact).collect();
+        let fact = |row: &Row| (row.document.clone(), (row.index.clone(), row.standing.newest.millis()));
+        let facts: Vec<_> = app.board.lock().rows().map(fact).collect();
+        let facts: HashMap<_, _> = facts.iter().map(|(doc, fact)| (&doc.id, fact)).collect();
         let known = before.iter().flat_map(|glance| &glance.shoots).filter(|shoot| shoot.summary.is_some());
-        let known: BTreeMap<_, _> = known.map(|shoot| (shoot.doc.name.as_deref(), shoot)).collect();
+        let known: HashMap<_, _> = known.map(|shoot| (shoot.doc.name.as_deref(), shoot)).collect();
         let mut buffer = Vec::new();
-        let shoot = |doc: ShootDoc| {
-            let (index, added_ms) = facts.remove(&doc.id).unwrap_or_default();
+        let shoot = |doc: Arc<ShootDoc>| {
+            let (index, added_ms) = facts.get(&doc.id).copied().cloned().unwrap_or_default();
             let known = known.get(&doc.name.as_deref());
             let of = |known: &&Shoot| (known.index.clone(), known.summary.clone());
             // No index is made here: after a recovery the verdict would have to wait for all of them.
-            let cached =
-                || Some((index.clone(), Some(Index::read(app.cache.get(&index, &mut buffer)?)?.summary)));
+            let cached = || {
+                Some((index.clone(), Some(Index::read(app.cache.get(&index, &mut buffer)?)?.summary.into())))
+            };
             let found = known.filter(|known| known.index == index).map(of).or_else(cached);
             let (index, summary) = found
                 .or_else(|| known.filter(|known| known.doc.files <= doc.files).map(of))

@@ -151,7 +151,7 @@ pub async fn covers(page: &Page, shoots: &[&Shoot]) -> Shown {
         div.shoots {
             @for shoot in shoots {
                 @let made = made.iter().find(|(view, _)| view.name == shoot.doc.name).map(|(_, summary)| summary);
-                @let summary = shoot.summary.as_ref().or(made);
+                @let summary = shoot.summary.as_deref().or(made);
                 @let date_ms = summary.and_then(|summary| summary.middle_ms).unwrap_or(shoot.date_ms());
                 a.shoot href={ "/shoots/" (shoot.doc.id) } {
                     @match summary.and_then(|summary| summary.cover.as_ref()) {
