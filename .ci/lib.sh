@@ -182,7 +182,7 @@ compilers() {
 install_tools() {
   debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip shellcheck:shellcheck \
     ip:iproute2 nft:nftables losetup:mount mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools mkfs.btrfs:btrfs-progs bindfs:bindfs \
-    strace:strace perl:perl systemd-analyze:systemd rclone:rclone pebble:pebble \
+    strace:strace faketime:faketime perl:perl systemd-analyze:systemd rclone:rclone pebble:pebble \
     WebKitWebDriver:webkit2gtk-driver xvfb-run:xvfb xauth:xauth certutil:libnss3-tools \
     chromium:chromium chromedriver:chromium-driver /usr/share/fonts/opentype/inter:fonts-inter
   if ! cmp --silent .ci/tools.txt target/tools/tools.txt; then

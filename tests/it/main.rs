@@ -96,6 +96,8 @@ mod released;
 #[cfg(target_os = "linux")]
 mod removal;
 #[cfg(target_os = "linux")]
+mod reused;
+#[cfg(target_os = "linux")]
 mod rights;
 #[cfg(target_os = "linux")]
 mod scrub;

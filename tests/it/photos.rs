@@ -38,7 +38,7 @@ fn after_a_fire(cluster: &mut Cluster) -> (PathBuf, Value) {
 }
 
 /// The real card, or one that also has loose, empty and equal files.
-fn card(cluster: &Cluster) -> PathBuf {
+pub fn card(cluster: &Cluster) -> PathBuf {
     collection().map(|folder| folder.join("card")).unwrap_or_else(|| {
         let card = cluster.place("card");
         wedding(&card, 220);

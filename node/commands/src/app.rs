@@ -3,6 +3,7 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
+use safelight_core::files::arrivals::Arrivals;
 use safelight_engine::tending::Tending;
 use safelight_library::Library;
 
@@ -21,6 +22,8 @@ pub struct App {
     pub people: People,
     /// The verdicts of all shoots.
     pub board: parking_lot::Mutex<Board>,
+    /// For how long each roll has been known here.
+    pub(crate) arrivals: parking_lot::Mutex<Arrivals>,
     pub web: Arc<dyn WebServer>,
 }
 

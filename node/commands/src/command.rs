@@ -1,6 +1,6 @@
 //! The list of all requests that a running node takes. The HTTP API follows from it.
 
-use safelight_library::folders::export;
+use safelight_library::folders::{everything, export};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -90,6 +90,7 @@ commands! {
     InviteAnswer(invite::InviteAnswer),
     Restore(restore::Restore),
     RestoreFolders(export::RestoreFolders),
+    RestoreEverything(everything::RestoreEverything),
     Takeover(takeover::Takeover),
     Lockout(lockout::Lockout),
     Verify(verify::Verify),

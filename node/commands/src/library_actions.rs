@@ -1,6 +1,5 @@
 //! Handlers of the requests that the library defines: `ingest` and the preview of its names, `restore` and `drill`.
 
-use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
@@ -8,6 +7,8 @@ use safelight_engine::resolve::sites;
 use safelight_engine::settings;
 use safelight_library::drill::document::DrillDoc;
 use safelight_library::drill::{Drill, DrillOptions, rehearse};
+use safelight_library::folders::everything::{RestoreEverything, restore_everything};
+use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;
 use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, preview_names};
@@ -62,6 +63,15 @@ impl Action for RestoreFolders {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
         restore_folders(&app.engine, self, reporter).await
+    }
+}
+
+impl Action for RestoreEverything {
+    type Document = RestoreDoc;
+    const MEMBERS_ONLY: bool = false;
+
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
+        restore_everything(&app.engine, self, reporter).await
     }
 }
 

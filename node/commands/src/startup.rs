@@ -46,9 +46,18 @@ impl RunningApp {
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
         let tending = Tending::start(&running.engine, home).await;
         running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
-        let app =
-            Arc::new(App { library, tending, notifier, people, board: Default::default(), web: web.clone() });
+        let arrivals = thin::ages::load(&library.store).into();
+        let app = Arc::new(App {
+            library,
+            tending,
+            notifier,
+            people,
+            board: Default::default(),
+            arrivals,
+            web: web.clone(),
+        });
         workers::spawn(&mut running.tasks, &app.library);
+        running.tasks.spawn("counting the ages of versions", thin::ages::count(Arc::clone(&app)));
         running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));

@@ -11,10 +11,11 @@ use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;
 use safelight_library::catalogs::local_catalogs;
-use safelight_library::folders::FolderChoice;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::back::{ChangesDoc, go_back, preview};
+use safelight_library::folders::free::{FreedDoc, free};
 use safelight_library::folders::refill::{Goal, Refilled, inherit, refill};
+use safelight_library::folders::{FolderChoice, stand_ins};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::listing::shown;
 use safelight_library::naming::Rules;
@@ -24,7 +25,6 @@ use safelight_library::tally::FileTally;
 use safelight_library::watches::{WatchState, WatchTarget};
 use safelight_library::working::WorkingError;
 use safelight_library::working::fill::{CopiedDoc, WorkingCopy};
-use safelight_library::working::free::{FreedDoc, free};
 use safelight_library::working::plan::WorkingCopyOptions;
 use safelight_store::db::working::{Presence, WorkingFile};
 use schemars::JsonSchema;
@@ -154,6 +154,7 @@ impl Action for Working {
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
+            && freed.as_ref().is_none_or(|freed| freed.not_rebuilt == 0)
             && done.copied.iter().all(|copy| copy.problem.is_none());
         let is_well = (missing == 0 || !wants_all) && problem.is_none() && is_whole;
         let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
@@ -249,6 +250,7 @@ async fn forget_missing(library: &Library) -> Result<(), Failure> {
     let (mut missing, store) = (files(library, Presence::Missing).await?, Arc::clone(&library.store));
     missing.iter_mut().for_each(|file| file.presence = Presence::Removed);
     blocking(move || store.note_working_files(&missing, &[])).await?;
+    stand_ins::forget(library).await?;
     Goal::keep(library, None).await
 }
 

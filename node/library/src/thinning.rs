@@ -62,6 +62,9 @@ pub struct Chosen {
     pub keep: Option<Keep>,
     /// By what and when versions were last thinned out.
     pub last: Option<(Keep, u64)>,
+    /// All that was thinned out has a proven edit. Release 0.4.0 went by names.
+    #[serde(default)]
+    pub is_proven: bool,
 }
 
 impl Chosen {

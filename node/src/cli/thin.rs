@@ -15,8 +15,8 @@ use super::values;
 /// `thin`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Without --apply it only shows what you would gain. Originals from cards, latest versions, pinned moments \
-                        and the files of links always stay."
+    after_help = "Without --apply it only shows what you would gain. A picture goes only if a later one has nearly all of its bytes. \
+                        Originals, latest versions, pinned moments and the files of links always stay."
 )]
 pub struct ThinArgs {
     /// Keep every version this long [default: 30d]

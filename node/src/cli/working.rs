@@ -7,9 +7,10 @@ use safelight_common::Failure;
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::folders::back::ChangesDoc;
+use safelight_library::folders::free::FreedDoc;
+use safelight_library::restore::document::EARLIER_VERSIONS;
 use safelight_library::watches::missing_question;
 use safelight_library::working::fill::CopiedDoc;
-use safelight_library::working::free::FreedDoc;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -100,7 +101,9 @@ fn went_back(changes: &ChangesDoc) -> String {
 
 fn freed(freed: &FreedDoc) -> String {
     let (files, size) = (counted(freed.files, "file", "files"), bytes(freed.bytes));
+    let damaged = "Some files could not be rebuilt from their pieces. Keep them, and check your drives: safelight verify\n";
     paths("These stay", &freed.kept)
+        + if freed.not_rebuilt > 0 { damaged } else { "" }
         + &match freed.dry_run {
             true => format!("That would remove {files} and free {size}. Nothing was changed.\n"),
             false => format!(
@@ -136,6 +139,7 @@ pub(super) fn copied(copy: &CopiedDoc) -> String {
         let files = counted(copy.files, "file", "files");
         text += &format!("Ready to edit: {files} in {}{others}\n", plain(folder));
     }
+    text += &paths(EARLIER_VERSIONS, &copy.earlier_versions);
     if let Some(why) = &copy.problem {
         text += &format!(
             "The working copy is NOT complete: {}.\nTo complete it: safelight working restore SHOOT\n",

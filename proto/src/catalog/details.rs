@@ -41,6 +41,8 @@ pub struct Details {
     pub moved_from: Option<(RollId, u32)>,
     /// Its path is a name that the shoot gave, not a card: it belongs to the files of that very name.
     pub is_edit: bool,
+    /// The same for versions that were saved over each other. Nothing where nobody saw how the file came to be.
+    pub line: Option<u64>,
     /// Stands for the card or folder that it came from. Nothing where a version before 0.3.0 wrote the entry.
     pub source: Option<u64>,
     /// Nothing where such a version or a vault wrote it.
@@ -149,7 +151,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 254;
+    const NUMBERS_BYTES: usize = 264;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
@@ -189,6 +191,7 @@ impl Details {
             card: bounded(&self.card),
             moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
             is_edit: self.is_edit,
+            line: self.line,
             source: self.source,
             ingested_ms: self.ingested_ms,
             marks: self.marks.as_deref().map(Marks::to_message),
@@ -229,6 +232,7 @@ impl Details {
             photographer: bounded(&told.photographer),
             card: bounded(&told.card),
             is_edit: told.is_edit,
+            line: told.line,
             source: told.source,
             ingested_ms: told.ingested_ms,
             marks: told
@@ -282,6 +286,7 @@ mod tests {
             marks: Some(Box::new(Marks { stars: 5, label: text.clone(), keywords: vec![text.clone(); 7] })),
             card: text,
             is_edit: true,
+            line: Some(u64::MAX),
             source: Some(u64::MAX),
             identity: Some(Identity {
                 file: FileId([3; 16]),

@@ -4,7 +4,7 @@ mod access;
 mod browser;
 mod client;
 mod dav;
-mod forms;
+pub mod forms;
 mod links;
 mod looking;
 mod network;

@@ -62,7 +62,7 @@ fn a_version_is_lost_with_the_roll_that_it_shares() {
     let next = [b"two keywords", &picture[..]].concat();
     write(&cluster.place("job"), "cover.tif", &next);
     cluster.ingest("studio", &cluster.place("job"), "Job");
-    assert_eq!(brought(&cluster, &words!["restore", "Job", "--latest"]), hashes([next]));
+    assert_eq!(brought(&cluster, &words!["restore", "Job", "--include", "cover.tif"]), hashes([next]));
 }
 
 /// A photo of "Job" is being edited: its sidecar's last save is gathered, and another file is saved again and again.

@@ -430,6 +430,7 @@ fn inbox() {
 fn restore_and_recover() {
     let restored = RestoreDoc {
         left_out: Vec::new(),
+        earlier_versions: Vec::new(),
         files: 1,
         bytes: 2,
         files_failed: vec![],

@@ -2,8 +2,10 @@
 //!
 //! It is an ordinary deletion, so quarantine, brake and `undelete` hold for it, and a thief gains nothing by it.
 
+pub(crate) mod ages;
 mod needed;
 mod plan;
+pub(crate) mod rescue;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,13 +83,12 @@ impl Action for Thin {
 }
 
 async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) -> Result<ThinDoc, Failure> {
-    let now_ms = wall_millis();
-    let plans = plan::plan(app, keep, now_ms, reporter).await?;
+    rescue::rescue(app).await?;
+    let (plans, judged_ms) = plan::plan(app, keep, wall_millis(), reporter).await?;
     if applied {
-        with_store(app, move |store| {
-            store.keep_document(KEY, &Chosen { keep: Some(keep), last: Some((keep, now_ms)) })
-        })
-        .await?;
+        let last = judged_ms.map(|at_ms| (keep, at_ms)).or(Chosen::of(&app.store).last);
+        let chosen = Chosen { keep: Some(keep), last, is_proven: true };
+        with_store(app, move |store| store.keep_document(KEY, &chosen)).await?;
     }
     let mut document =
         ThinDoc { keep, is_on: Chosen::of(&app.store).keep.is_some(), applied, ..ThinDoc::default() };
@@ -103,6 +104,10 @@ async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) ->
 
 /// Thins out by the chosen policy until the node stops.
 pub(crate) async fn run(app: Arc<App>) {
+    while let Err(failure) = rescue_alone(&app).await {
+        tracing::debug!("what was thinned out is reviewed later: {failure}");
+        tokio::time::sleep(MIN_PERIOD).await;
+    }
     let (mut waited, mut longest) = (Duration::ZERO, FIRST_RUN);
     while app.reading_key.is_some()
         && let Ok(quarantine) = app.core.ask(|node| node.settings().quarantine).await
@@ -126,6 +131,11 @@ pub(crate) async fn run(app: Arc<App>) {
             Err(failure) => tracing::warn!("old versions are thinned out later: {failure}"),
         }
     }
+}
+
+async fn rescue_alone(app: &Arc<App>) -> Result<(), Failure> {
+    let _alone = THINNING.lock().await;
+    rescue::rescue(app).await
 }
 
 /// Why nothing is thinned out.

@@ -8,6 +8,7 @@ use safelight_core::node::Node;
 use safelight_library::journal::read_new;
 use safelight_library::store::with_store;
 use safelight_library::thinning::{Keep, kept_moments};
+use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::journal::Subject;
 use safelight_proto::vocabulary::Role;
@@ -15,6 +16,7 @@ use safelight_store::db::links::SentFile;
 
 use super::ThinError;
 use crate::app::App;
+use crate::links::sent::mark_of;
 use crate::takeover::copy::{LINK_FILES, Parts};
 
 /// Fails unless the links and folders of all studios are known here.
@@ -38,7 +40,26 @@ pub async fn hear_all(app: &App) -> Result<(), Failure> {
 }
 
 /// The files of the links of every studio.
-pub async fn linked(app: &App) -> Result<Vec<SentFile>, Failure> {
+pub struct Linked {
+    marks: HashSet<[u8; 16]>,
+    contents: HashSet<Hash>,
+}
+
+impl Linked {
+    pub async fn of(app: &App) -> Result<Self, Failure> {
+        let files = sent_files(app).await?;
+        Ok(Self {
+            marks: files.iter().map(|file| file.mark).collect(),
+            contents: files.iter().filter_map(|file| Some(file.version?.1.hash)).collect(),
+        })
+    }
+
+    pub fn has(&self, entry: &Entry) -> bool {
+        self.contents.contains(&entry.hash) || self.marks.contains(&mark_of(entry))
+    }
+}
+
+async fn sent_files(app: &App) -> Result<Vec<SentFile>, Failure> {
     with_store(app, |store| {
         let mut files = Vec::new();
         for link in store.links()? {

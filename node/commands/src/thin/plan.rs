@@ -1,10 +1,11 @@
 //! Which versions of each shoot go, and their way into the trash.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, Progress, Reporter, blocking};
 use safelight_core::event::Event;
+use safelight_core::files::thinning::Outdated;
 use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
 use safelight_core::place::Verdict;
@@ -17,9 +18,9 @@ use safelight_proto::catalog::{Entry, Extent};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::record::Body;
 
-use super::{ThinError, needed};
+use super::needed::Linked;
+use super::{ThinError, ages, needed};
 use crate::app::App;
-use crate::links::sent::mark_of;
 use crate::trash::choose::{Chosen, pieces_of_deleted};
 
 /// What may go of one shoot.
@@ -35,21 +36,22 @@ pub struct Plan {
 struct Version {
     hash: Hash,
     ingested_ms: u64,
+    /// See [`Outdated::judged_ms`].
+    judged_ms: u64,
     places: Vec<(RollId, u32)>,
     extents: Vec<Extent>,
 }
 
+/// Also gives the time for which the moments of folders were judged; nothing where no version was due.
 pub async fn plan(
     app: &Arc<App>,
     keep: Keep,
     now_ms: u64,
     reporter: &Reporter,
-) -> Result<Vec<Plan>, Failure> {
+) -> Result<(Vec<Plan>, Option<u64>), Failure> {
     needed::hear_all(app).await?;
-    let linked = needed::linked(app).await?;
-    let (marks, hashes) =
-        (linked.iter().map(|file| file.mark), linked.iter().filter_map(|file| Some(file.version?.1.hash)));
-    let linked = Arc::new((marks.collect::<HashSet<_>>(), hashes.collect::<HashSet<_>>()));
+    let linked = Arc::new(Linked::of(app).await?);
+    let arrivals = Arc::new(app.arrivals.lock().clone());
     let (shoots, mut plans) = (list_shoots(&app.engine).await?, Vec::new());
     let files_total = Some(shoots.iter().map(ShootView::files).sum());
     let mut progress = Progress { phase: "looking at versions".into(), files_total, ..Progress::default() };
@@ -60,17 +62,18 @@ pub async fn plan(
         progress.files_done += shoot.files();
         let (lists, linked) = (Lists::of(&app.engine, &shoot, Vec::new()).await?, Arc::clone(&linked));
         let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
-        let trusted = app
-            .core
-            .ask(move |node| rolls.into_iter().filter(|roll| node.is_trusted(roll)).collect())
-            .await?;
-        let is_linked =
-            move |entry: &Entry| linked.1.contains(&entry.hash) || linked.0.contains(&mark_of(entry));
-        plans.extend(blocking(move || Plan::of(shoot, &lists, (keep, now_ms), &trusted, is_linked)).await);
+        let arrivals = Arc::clone(&arrivals);
+        let asked = app.core.ask(move |node| {
+            let trusted = rolls.into_iter().filter(|roll| node.is_trusted(roll));
+            trusted.filter_map(|roll| Some((roll, ages::known_for(node, &arrivals, &roll)?))).collect()
+        });
+        let ages_ms = asked.await?;
+        plans.extend(blocking(move || Plan::of(shoot, &lists, (keep, now_ms), &ages_ms, &linked)).await);
         reporter.progress(progress.clone());
     }
     let candidates = plans.iter().flat_map(|plan| &plan.going).map(|version| version.hash).collect();
-    let needed = needed::in_folders(app, keep, now_ms, Arc::new(candidates)).await?;
+    let judged_ms = plans.iter().flat_map(|plan| &plan.going).map(|version| version.judged_ms).max();
+    let needed = needed::in_folders(app, keep, judged_ms.unwrap_or(0), Arc::new(candidates)).await?;
     for Plan { going, staying, .. } in &mut plans {
         staying.extend(
             going
@@ -78,7 +81,7 @@ pub async fn plan(
                 .flat_map(|version| version.extents),
         );
     }
-    Ok(plans)
+    Ok((plans, judged_ms))
 }
 
 impl Plan {
@@ -86,20 +89,21 @@ impl Plan {
         shoot: ShootView,
         lists: &Lists,
         (keep, now_ms): (Keep, u64),
-        trusted: &BTreeSet<RollId>,
-        is_linked: impl Fn(&Entry) -> bool,
+        ages_ms: &BTreeMap<RollId, u64>,
+        linked: &Linked,
     ) -> Option<Self> {
+        let file_lists = lists.file_lists();
         let (shelf, lists, is_shown) = (lists.shelf(), &lists.lists, shown(&shoot));
         let entry =
             |(list, place): (usize, u32)| lists[list].1.entries[place as usize].referred_to(lists[list].0);
-        let outdated = shelf.outdated(&keep.at(now_ms), |(list, place)| {
-            trusted.contains(&lists[list].0) && is_shown(&lists[list].0, place)
+        let outdated = shelf.outdated(&file_lists, &keep.at(now_ms), |(list, place)| {
+            ages_ms.get(&lists[list].0).copied().filter(|_| is_shown(&lists[list].0, place))
         });
         let mut going = Vec::new();
-        for (hash, mut places) in outdated {
+        for Outdated { hash, mut places, judged_ms } in outdated {
             places.retain(|(list, place)| is_shown(&lists[*list].0, *place));
             let entries: Vec<Entry> = places.iter().copied().map(entry).collect();
-            if !entries.is_empty() && !entries.iter().any(&is_linked) {
+            if !entries.is_empty() && !entries.iter().any(|entry| linked.has(entry)) {
                 let (ingested_ms, extents) = (
                     entries[0].ingested_ms(&lists[places[0].0].1),
                     entries.iter().flat_map(extents_of).copied().collect(),
@@ -107,6 +111,7 @@ impl Plan {
                 going.push(Version {
                     hash,
                     ingested_ms,
+                    judged_ms,
                     extents,
                     places: places.into_iter().map(|(list, place)| (lists[list].0, place)).collect(),
                 });

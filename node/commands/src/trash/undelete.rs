@@ -104,7 +104,7 @@ impl Action for Undelete {
 }
 
 /// Whether `roll` and all that it refers to can still be rebuilt from what is known anywhere.
-fn can_come_back(node: &Node, roll: &Roll) -> bool {
+pub(crate) fn can_come_back(node: &Node, roll: &Roll) -> bool {
     let known = |view: safelight_core::place::RollView| {
         view.codings.iter().any(|coding| coding.known_anywhere >= u16::from(coding.k))
     };

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::catalog::{Catalog, Counts, Identity};
 
 use super::Clock;
-use super::endings::{Rank, is_among, is_film, is_litter, is_raw, split, with_mark};
+use super::endings::{Rank, is_among, is_film, is_litter, is_raw, is_recording, split, with_mark};
 use super::evidence::{Evidence, NoEvidence};
 use super::shelf::{Arrival, File, Shelf, Traits, UNRECORDED};
 use super::structure::InStructure;
@@ -45,11 +45,14 @@ impl Shelf {
             }
         }
         let mut decided = self.decide_all(&arrivals, writer, evidence);
+        let line = |(at, arrival)| self.files[decided.get(&at)?.file].line_for(arrival, evidence);
+        let lines: Vec<Option<u64>> = arrivals.iter().enumerate().map(line).collect();
         let identity = |(at, arrival): (usize, &Arrival<'_>)| {
             let Decision { file, counts, displaces } = decided.remove(&at)?;
             Some(self.identity(file, arrival.path, counts, displaces))
         };
         let identities: Vec<Option<Identity>> = arrivals.iter().enumerate().map(identity).collect();
+        catalog.entries.iter_mut().zip(lines).for_each(|(entry, line)| entry.details.line = line);
         let entries = catalog.entries.iter_mut().map(|entry| &mut entry.details.identity);
         let slots = entries.chain(catalog.repeats.iter_mut().map(|repeat| &mut repeat.identity));
         slots.zip(identities).for_each(|(slot, identity)| *slot = identity);
@@ -183,8 +186,8 @@ impl Shelf {
         for (at, arrival) in group {
             let name = [&home, split(&arrival.name).1].concat();
             let is_its = |file: &File| {
-                // Cameras write these once, so one that comes without its photo is another recording.
-                let is_recording = is_among(&["wav", "thm", "lrv"], split(&name).1);
+                // One that comes without its photo is another recording.
+                let is_recording = is_recording(split(&name).1);
                 let belongs = is_anchored || (has_photo && Rank::of(&name) == Rank::Sidecar && !is_recording);
                 file.version(&arrival.hash).is_some()
                     || (file.name == name && is_version(file, arrival, belongs, deciding.evidence))

@@ -62,6 +62,18 @@ pub fn database_of(path: &[u8]) -> Option<&[u8]> {
     ["-wal", "-journal", "-shm"].into_iter().find_map(|end| path.strip_suffix(end.as_bytes()))
 }
 
+/// Whether a sidecar of this ending is a sound, picture or film of its own. Cameras write these once.
+pub(super) fn is_recording(ending: &[u8]) -> bool {
+    is_among(&["wav", "thm", "lrv"], ending)
+}
+
+/// Whether this is an editor's catalog, or a part of one.
+pub(super) fn is_catalog(path: &[u8]) -> bool {
+    let ending = split(database_of(path).unwrap_or(path)).1;
+    is_among(&["lrcat", "cocatalogdb", "cosessiondb", "db", "sqlite"], ending)
+        || path.split(|byte| *byte == b'/').any(|name| name.ends_with(b".lrcat-data"))
+}
+
 /// Whether a file of this ending is a photo or a film.
 pub fn is_photo(ending: &[u8]) -> bool {
     is_raw(ending) || is_among(PICTURES, ending) || is_film(ending)

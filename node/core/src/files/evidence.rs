@@ -14,6 +14,11 @@ pub trait Evidence {
         None
     }
 
+    /// The content that lay at the file's own path until `content` was saved over it.
+    fn saved_over(&self, _path: &[u8], _content: Hash) -> Option<Hash> {
+        None
+    }
+
     /// Whether the file begins with all of an earlier content, as after a copy that stalled.
     fn continues(&self, _source: Option<u64>, _path: &[u8], _earlier: (u64, Hash)) -> bool {
         false

@@ -14,7 +14,9 @@
 //!    there are two files.
 //! 4. Moving files between shoots loses no version.
 //! 5. Two edits of one version are both kept.
+//! 6. "Version" is only a label. Nothing is overwritten, left out or thinned without a [`proof`].
 
+pub mod arrivals;
 mod decide;
 mod endings;
 mod evidence;
@@ -22,6 +24,7 @@ mod guessed;
 pub mod history;
 mod moving;
 mod naming;
+pub mod proof;
 mod released;
 mod shelf;
 pub mod structure;

@@ -24,6 +24,7 @@ pub(super) struct Traits {
     pub card: String,
     pub modified_ns: Option<i64>,
     pub is_edit: bool,
+    pub line: Option<u64>,
     pub clock_ms: i64,
 }
 
@@ -113,6 +114,7 @@ impl<'a> Arrival<'a> {
             card: details.card.clone(),
             modified_ns: entry.modified_ns,
             is_edit: details.is_edit,
+            line: details.line,
             clock_ms: clock(entry),
         };
         let arrival = Self::new(entry.path_bytes(), entry.hash, details.identity.as_ref(), ingested_ms);

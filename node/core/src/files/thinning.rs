@@ -8,8 +8,9 @@ use std::ops::Range;
 use safelight_proto::id::Hash;
 
 use super::decide::is_frame;
-use super::shelf::{File, Shelf, Version};
-use super::{Place, is_film, is_raw, split};
+use super::proof::{Link, Proof};
+use super::shelf::{File, Shelf, Traits, Version};
+use super::{FileList, Place, is_film, is_raw, split};
 
 /// For how long each step of thinning applies, in milliseconds. Beyond all three, the end of every month is kept for good.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,93 +41,98 @@ impl Thinning<'_> {
     }
 }
 
+/// A version that may go.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outdated {
+    pub hash: Hash,
+    pub places: Vec<Place>,
+    /// The time that it was judged for: now, or earlier where less time is known to have passed.
+    pub judged_ms: u64,
+}
+
 impl Shelf {
-    /// The versions that may go, with their places. Only a version with a place that is `trusted` can outdate another.
+    /// The versions that a certain edit has replaced, and that the policy lets go. `known_for` tells for how many milliseconds a
+    /// place has been known at least; nothing where it is not trusted to outdate another.
     pub fn outdated(
         &self,
+        lists: &[FileList<'_>],
         thinning: &Thinning<'_>,
-        trusted: impl Fn(Place) -> bool,
-    ) -> Vec<(Hash, Vec<Place>)> {
+        known_for: impl Fn(Place) -> Option<u64>,
+    ) -> Vec<Outdated> {
         let mut outdated = Vec::new();
         for file in self.files.iter().filter(|file| file.versions.len() > 1) {
-            let mut versions: Vec<&Version> =
-                file.versions.iter().filter(|version| !version.is_hidden).collect();
-            versions.sort_by_key(|version| (version.counts.total(), version.ingested_ms));
-            for (at, version) in versions.iter().enumerate() {
-                let outdates = |next: &&&Version| {
-                    next.counts.replaces(&version.counts) && next.places.iter().any(|place| trusted(*place))
-                };
-                let Some(next) = versions[at + 1..].iter().find(outdates) else { continue };
-                if !is_original(file, version, &versions[..at])
-                    && !thinning.keeps(version.ingested_ms..next.ingested_ms.max(version.ingested_ms))
+            let links = self.links(file, lists);
+            for (at, Link { version, .. }) in
+                links.iter().enumerate().filter(|(_, link)| !link.version.is_hidden)
+            {
+                let edit = edits_of(&links, at).find_map(|edit| {
+                    Some((edit.ingested_ms, edit.places.iter().filter_map(|place| known_for(*place)).min()?))
+                });
+                let Some((edited_ms, age_ms)) = edit else { continue };
+                let latest = version.ingested_ms..edited_ms.max(version.ingested_ms);
+                let judged_ms = thinning.now_ms.min(latest.end.saturating_add(age_ms));
+                if !(is_original(file, &links, at)
+                    || Thinning { now_ms: judged_ms, ..*thinning }.keeps(latest))
                 {
-                    outdated.push((version.hash, version.places.clone()));
+                    outdated.push(Outdated { hash: version.hash, places: version.places.clone(), judged_ms });
                 }
             }
         }
         outdated
     }
+
+    /// The deleted versions that thinning by names alone, as in release 0.4.0, would have taken, and that have to stay. Records do not
+    /// tell thinning from a person's deletion, so only those count that were due at the time when they went.
+    pub fn thinned_without_proof(
+        &self,
+        lists: &[FileList<'_>],
+        thinning: &Thinning<'_>,
+        deleted_ms: impl Fn(Place) -> Option<u64>,
+    ) -> Vec<Place> {
+        let mut places = Vec::new();
+        for file in self.files.iter().filter(|file| file.versions.len() > 1 && !file.is_hidden()) {
+            let links = self.links(file, lists);
+            for (at, Link { version, .. }) in
+                links.iter().enumerate().filter(|(_, link)| link.version.is_hidden)
+            {
+                let next = links[at + 1..].iter().find(|next| next.version.counts.replaces(&version.counts));
+                let went_ms = version.places.iter().filter_map(|place| deleted_ms(*place)).max();
+                let Some((next, went_ms)) = next.zip(went_ms) else { continue };
+                let then = Thinning { now_ms: went_ms.min(thinning.now_ms), ..*thinning };
+                let latest = version.ingested_ms..next.version.ingested_ms.max(version.ingested_ms);
+                let was_due =
+                    latest.end <= then.now_ms && !then.keeps(latest) && !is_first_of_name(file, &links, at);
+                if was_due && (is_original(file, &links, at) || edits_of(&links, at).next().is_none()) {
+                    places.extend(&version.places);
+                }
+            }
+        }
+        places
+    }
 }
 
-/// Whether a version may be what a camera wrote. In doubt it is.
-fn is_original(file: &File, version: &Version, before: &[&Version]) -> bool {
-    let (ending, source) = (split(&file.name).1, version.traits.source);
-    let is_first_of_source = source.is_none() || before.iter().all(|earlier| earlier.traits.source != source);
-    let is_first_picture = before.is_empty() && is_frame(&file.name);
-    is_first_picture || (!version.traits.is_edit && (is_first_of_source || is_raw(ending) || is_film(ending)))
+/// The versions that certainly were made from the one at an index and are not deleted, the oldest first.
+fn edits_of<'a>(links: &[Link<'a>], at: usize) -> impl Iterator<Item = &'a Version> {
+    let next =
+        |at: &usize| links[*at].next.filter(|(_, proof)| *proof == Proof::Certain).map(|(next, _)| next);
+    std::iter::successors(next(&at), next).map(|at| links[at].version).filter(|edit| !edit.is_hidden)
+}
+
+/// Whether the version at an index may be what a camera or scanner wrote. In doubt it is.
+fn is_original(file: &File, links: &[Link<'_>], at: usize) -> bool {
+    let is_edit = links[..at].iter().rev().any(|link| link.next == Some((at, Proof::Certain)));
+    is_first_of_name(file, links, at) || (is_frame(&file.name) && !is_edit)
+}
+
+/// Whether it is the first picture of its name, the first from its card or folder, or of a kind that only cameras write.
+fn is_first_of_name(file: &File, links: &[Link<'_>], at: usize) -> bool {
+    let ending = split(&file.name).1;
+    let Traits { source, is_edit, .. } = links[at].version.traits;
+    let is_first_of_source =
+        source.is_none() || links[..at].iter().all(|link| link.version.traits.source != source);
+    (at == 0 && is_frame(&file.name))
+        || (!is_edit && (is_first_of_source || is_raw(ending) || is_film(ending)))
 }
 
 #[cfg(test)]
-mod tests {
-    use safelight_proto::catalog::{Catalog, Details, Entry};
-    use safelight_proto::id::{RollId, ShootId};
-    use safelight_proto::record::Hlc;
-
-    use super::*;
-    use crate::files::FileList;
-
-    /// Which of the versions of a file go on day 1000. Each comes at an hour, and is an edit or not.
-    fn outdated(name: &str, versions: &[(u64, bool)], trusted: impl Fn(Place) -> bool) -> Vec<usize> {
-        let catalog = |(hour, is_edit): &(u64, bool)| {
-            let details = Details { source: Some(1), is_edit: *is_edit, ..Details::default() };
-            let hash = Hash::of(&hour.to_le_bytes());
-            let entry = Entry { details, ..Entry::new(name, 0, hash) };
-            Catalog {
-                shoot: ShootId([1; 16]),
-                shoot_name: String::new(),
-                ingested_ms: *hour,
-                entries: vec![entry],
-                repeats: Vec::new(),
-                journal: Vec::new(),
-            }
-        };
-        let catalogs: Vec<Catalog> = versions.iter().map(catalog).collect();
-        let list = |catalog| FileList {
-            roll: RollId([0; 32]),
-            catalog,
-            taken_in: Hlc::at(catalog.ingested_ms),
-            deleted: None,
-            hidden: None,
-        };
-        let shelf = Shelf::of(&catalogs.iter().map(list).collect::<Vec<_>>(), &|_| 0);
-        let calendar = |hour: u64| [1, 7, 28].map(|days| (hour / 24 / days) as i64);
-        let policy = Policy { all: 30 * 24, daily: 90 * 24, weekly: 365 * 24 };
-        let thinning = Thinning { policy, now_ms: 1000 * 24, calendar: &calendar };
-        shelf.outdated(&thinning, trusted).into_iter().map(|(_, places)| places[0].0).collect()
-    }
-
-    #[test]
-    fn the_last_version_of_each_month_week_and_day_stays_and_all_of_late() {
-        let days = [0, 8, 29, 700, 701, 708, 950, 950, 951, 990, 990];
-        let versions: Vec<_> = (0..).zip(days).map(|(hour, day)| (day * 24 + hour, true)).collect();
-        assert_eq!(outdated("a.xmp", &versions, |_| true), [0, 3, 6]);
-    }
-
-    #[test]
-    fn what_a_camera_wrote_stays_and_a_strangers_version_outdates_nothing() {
-        let versions = [(0, false), (1, true), (2, true)];
-        assert_eq!(outdated("a.jpg", &versions, |_| true), [1]);
-        assert_eq!(outdated("a.xmp", &versions, |_| true), [1]);
-        assert_eq!(outdated("a.xmp", &versions, |(list, _)| list < 2), [0_usize; 0]);
-    }
-}
+mod tests;

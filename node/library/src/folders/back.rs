@@ -23,15 +23,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::alarm::Alarm;
-use super::contents::locate;
+use super::contents::{locate, rebuildable};
 use super::fit::fitted;
 use super::look::{Look, Scope, Seen, look, record_of};
 use super::record::{log_of, record, record_from};
 use super::refill::{Goal, Refilled, Turn, Wish, refill_with};
-use super::{FolderAt, FolderError, files};
+use super::{FolderAt, FolderError, files, stand_ins};
 use crate::context::Library;
 use crate::listing::as_of::AsOf;
 use crate::lookup::custody::{Custody, custody, is_readable};
+use crate::restore::target::Target;
+use crate::restore::work::Work;
 use crate::sqlite;
 use crate::store::with_store;
 use crate::working::fill::{WorkingCopy, unwritable};
@@ -70,7 +72,7 @@ struct Comparison {
 
 /// What going back to a moment would change.
 pub async fn preview(library: &Arc<Library>, at: &FolderAt) -> Result<ChangesDoc, Failure> {
-    Ok(Comparison::of(library, at).await?.changes)
+    Ok(Comparison::of(library, at, None).await?.changes)
 }
 
 pub async fn go_back(
@@ -82,11 +84,12 @@ pub async fn go_back(
     let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
     let (folder, staging) = (copy.folder()?, copy.staging().ok_or(WorkingError::NoWorkingFolder)?);
     let no_round = library.watches.working_round.lock().await;
-    let mut plan = Comparison::of(library, at).await?;
+    let mut plan = Comparison::of(library, at, Some(reporter)).await?;
     if Alarm::of(&library.store, &folder).is_none() {
         record(&library.engine, &log_of(Subject::Working, &folder), &plan.look, plan.known.clone()).await?;
     }
     Goal::keep(library, Some(Goal::new(at.history.id, at.mark.number, false))).await?;
+    stand_ins::forget(library).await?;
     let (changes, replacing, undone) =
         (plan.changes.clone(), std::mem::take(&mut plan.replacing), plan.undone());
     let mut fillings = library.working.lock().await;
@@ -124,8 +127,32 @@ async fn as_edits(library: &Library, mut before: Vec<WorkingFile>) -> Result<(),
     .await
 }
 
+/// Those of the contents that the library can give back. A preview goes by the records; in earnest each is rebuilt.
+async fn kept_of(
+    library: &Library,
+    contents: Vec<Content>,
+    in_earnest: Option<&Reporter>,
+) -> Result<HashSet<Hash>, Failure> {
+    let Some(reporter) = in_earnest else {
+        let all = custody(&library.engine, contents, is_readable).await?;
+        return Ok(all
+            .into_iter()
+            .filter(|(_, custody)| *custody == Custody::Kept)
+            .map(|(hash, _)| hash)
+            .collect());
+    };
+    let mut work =
+        Work::new(&library.engine, Target::Nowhere, Vec::new(), reporter, "checking what leaves the folder");
+    work.tally.expect(contents.len() as u64, contents.iter().map(|content| content.bytes).sum());
+    rebuildable(&library.engine, &mut work, contents).await
+}
+
 impl Comparison {
-    async fn of(library: &Arc<Library>, at: &FolderAt) -> Result<Self, Failure> {
+    async fn of(
+        library: &Arc<Library>,
+        at: &FolderAt,
+        in_earnest: Option<&Reporter>,
+    ) -> Result<Self, Failure> {
         let folder = working_folder(&library.store).ok_or(WorkingError::NoWorkingFolder)?;
         let ((tree, _), known) = (
             fitted(library, at.tree(library).await?).await,
@@ -145,21 +172,16 @@ impl Comparison {
         };
         let (staying, differing): (Vec<&Seen>, Vec<&Seen>) =
             look.files.iter().partition(|file| is_as_then(file));
-        let kept = custody(
-            &library.engine,
-            differing.iter().filter_map(|file| Some(recorded(file)?.content)).collect(),
-            is_readable,
-        )
-        .await?;
+        let contents = differing.iter().filter_map(|file| Some(recorded(file)?.content)).collect();
+        let kept = kept_of(library, contents, in_earnest).await?;
         let staying: HashSet<&[u8]> = staying.iter().map(|file| file.source.name_bytes()).collect();
         let mut changes = ChangesDoc { moment: Some(AsOf(at.mark.time_ms)), ..ChangesDoc::default() };
         let (mut leaving, mut replaced, mut replacing, mut coming) =
             (Vec::new(), HashMap::new(), Vec::new(), Vec::new());
         for file in differing {
             let (then, name) = (record_of(&wanted, file.source.name_bytes()), file.source.name.clone());
-            let content = recorded(file)
-                .map(|now| now.content)
-                .filter(|now| kept[&now.hash] == Custody::Kept && !file.has_log);
+            let content =
+                recorded(file).map(|now| now.content).filter(|now| kept.contains(&now.hash) && !file.has_log);
             if file.lock.is_some()
                 || look.skipped.contains(&sqlite::beside(as_path(file.source.name_bytes()), ".lock"))
             {

@@ -3,15 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, blocking};
+use safelight_common::{Content, Failure, Wanted, blocking};
 use safelight_engine::Engine;
 use safelight_proto::id::{Hash, RollId};
-use safelight_proto::journal::{Item, Presence};
+use safelight_proto::journal::{FileItem, Item, Presence};
 use safelight_store::db::files::KnownFile;
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::index;
-use crate::restore::files::{Part, parts};
+use crate::listing::earlier::EarlierInFolders;
+use crate::listing::{self, Lists};
+use crate::lookup::custody::{Custody, custody, is_readable};
+use crate::restore::files::{Part, WantedFile, parts, sort_for_reading};
+use crate::restore::work::Work;
+use crate::shoots::{list_shoots, title};
 use crate::store::with_store;
 
 /// Of many equal files so many are tried.
@@ -27,10 +32,68 @@ pub struct Located {
     pub is_media: bool,
 }
 
+/// Where the files of folders can be read, and what can stand in for them.
+#[derive(Default)]
+pub(crate) struct Sources {
+    pub located: HashMap<Hash, Located>,
+    pub earlier: EarlierInFolders,
+}
+
+impl Sources {
+    pub async fn of(engine: &Arc<Engine>, files: Vec<&FileItem>) -> Result<Self, Failure> {
+        let by_roll = shown(engine, files.iter().copied().map(Content::of_item).collect()).await?;
+        let located = read_places(engine, &by_roll).await?;
+        let mut earlier = EarlierInFolders::default();
+        files.iter().for_each(|file| earlier.want(file, located.contains_key(&file.hash)));
+        for shoot in list_shoots(engine).await? {
+            if earlier.has_unlisted() || shoot.rolls.iter().any(|roll| by_roll.contains_key(&roll.roll)) {
+                let lists = Lists::of(engine, &shoot, Vec::new()).await?;
+                let looked = blocking(move || {
+                    earlier.look(&title(&shoot), &lists.listing(), listing::shown(&shoot));
+                    earlier
+                });
+                earlier = looked.await;
+            }
+        }
+        Ok(Self { located, earlier })
+    }
+
+    /// None where no shoot shows the content.
+    pub fn places(&self, content: Hash) -> Vec<Vec<Part>> {
+        self.located.get(&content).map(|found| found.places.clone()).unwrap_or_default()
+    }
+}
+
+/// Those of the contents that come out right when they are rebuilt from their pieces now. Records alone cannot tell: pieces may
+/// have gone bad since their last check. `work` has no target.
+pub async fn rebuildable(
+    engine: &Arc<Engine>,
+    work: &mut Work<'_>,
+    contents: Vec<Content>,
+) -> Result<HashSet<Hash>, Failure> {
+    let custody = custody(engine, contents.clone(), is_readable).await?;
+    let mut located = locate(engine, contents.clone()).await?;
+    let file = |Content { bytes, hash, .. }| {
+        let places = located.remove(&hash).filter(|_| custody[&hash] == Custody::Kept)?.places;
+        let wanted = Wanted { len: bytes, hash, modified: None, rights: None };
+        Some(WantedFile::new(hash.to_string(), hash.to_string().into_bytes(), wanted, places))
+    };
+    let mut files: Vec<WantedFile> = contents.into_iter().filter_map(file).collect();
+    sort_for_reading(&mut files);
+    Ok(work.files(files).await?.iter().map(|file| file.wanted.hash).collect())
+}
+
 /// Those of the contents that a shoot shows.
 pub async fn locate(engine: &Arc<Engine>, contents: Vec<Content>) -> Result<HashMap<Hash, Located>, Failure> {
+    read_places(engine, &shown(engine, contents).await?).await
+}
+
+async fn read_places(
+    engine: &Arc<Engine>,
+    by_roll: &BTreeMap<RollId, Vec<KnownFile>>,
+) -> Result<HashMap<Hash, Located>, Failure> {
     let mut located: HashMap<Hash, Located> = HashMap::new();
-    for (roll, files) in shown(engine, contents).await? {
+    for (&roll, files) in by_roll {
         let Some(list) = local_catalogs_by_id(engine, [roll].into()).await?.remove(&roll) else { continue };
         let entries = files
             .iter()

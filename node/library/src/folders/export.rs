@@ -1,19 +1,16 @@
 //! Brings folders back as they were, into another folder.
 
-use std::collections::HashMap;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, Wanted, blocking};
+use safelight_common::{Failure, Outcome, RawPath, Reporter, Wanted, blocking};
 use safelight_core::files::history::Tree;
 use safelight_engine::Engine;
-use safelight_proto::id::Hash;
-use safelight_proto::journal::Item;
+use safelight_proto::journal::{FileItem, Item};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::contents::{NOT_IN_LIBRARY, Sources};
 use super::{FolderAt, FolderChoice, TOP, all, left_out};
 use crate::destination::RestoreTarget;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
@@ -51,7 +48,7 @@ pub async fn restore_folders(
         at.announce(&studios, reporter);
         exports.push(Export { tree: at.tree(engine).await?, at, below });
     }
-    let located = locate(engine, exports.iter().flat_map(Export::contents).collect()).await?;
+    let sources = Sources::of(engine, exports.iter().flat_map(Export::items).collect()).await?;
     let (target, files, doc) = blocking(move || {
         let (mut filter, mut doc) = (Filter::new(&request.include, &request.exclude), RestoreDoc::default());
         exports
@@ -59,7 +56,7 @@ pub async fn restore_folders(
             .flat_map(|export| export.at.files(&export.tree))
             .for_each(|(path, _)| filter.look(&String::from_utf8_lossy(path)));
         let mut files: Vec<_> =
-            exports.iter().flat_map(|export| export.wanted(&located, &mut filter, &mut doc)).collect();
+            exports.iter().flat_map(|export| export.wanted(&sources, &mut filter, &mut doc)).collect();
         if let Some(text) = filter.unmatched().next() {
             return Err(RestoringError::NoSuchFile {
                 files: format!("'{text}'"),
@@ -68,8 +65,7 @@ pub async fn restore_folders(
             .into());
         }
         sort_for_reading(&mut files);
-        let target = RestoreTarget::new(request.to.as_path())
-            .map_err(|error| Failure::caused(error, |reason| RestoringError::Target { reason }))?;
+        let target = open_target(&request.to)?;
         exports
             .iter()
             .filter(|_| filter.is_empty())
@@ -85,11 +81,17 @@ pub async fn restore_folders(
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
 }
 
+/// Blocks.
+pub(super) fn open_target(to: &RawPath) -> Result<RestoreTarget, Failure> {
+    RestoreTarget::new(to.as_path())
+        .map_err(|error| Failure::caused(error, |reason| RestoringError::Target { reason }))
+}
+
 /// Each moment with the start of its paths below the target.
 pub(crate) fn with_names(moments: Vec<FolderAt>, choice: &FolderChoice) -> Vec<(FolderAt, String)> {
     let mut names = Folders::default();
     let name = |at: FolderAt| {
-        let name = names.name(&Path::new(&at.path()).file_name().unwrap_or_default().to_string_lossy());
+        let name = names.name(&at.name());
         (at, if choice.folder.is_some() { String::new() } else { name + "/" })
     };
     moments.into_iter().map(name).collect()
@@ -104,36 +106,41 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    pub fn contents(&self) -> impl Iterator<Item = Content> {
-        self.at.files(&self.tree).map(|(_, file)| Content::of_item(file))
+    pub fn items(&self) -> impl Iterator<Item = &FileItem> {
+        self.at.files(&self.tree).map(|(_, file)| file)
     }
 
     /// The files to write. Notes those that cannot come, and what was never kept.
-    pub fn wanted(
-        &self,
-        located: &HashMap<Hash, Located>,
-        filter: &mut Filter,
-        doc: &mut RestoreDoc,
-    ) -> Vec<WantedFile> {
-        let mut files = Vec::new();
+    pub fn wanted(&self, sources: &Sources, filter: &mut Filter, doc: &mut RestoreDoc) -> Vec<WantedFile> {
         doc.left_out.extend(left_out(&self.tree).map(|path| format!("{}{path}", self.below)));
-        for (path, file) in
-            self.at.files(&self.tree).filter(|(path, _)| filter.wants(&String::from_utf8_lossy(path)))
-        {
-            let path = [self.below.as_bytes(), path].concat();
-            let shown = String::from_utf8_lossy(&path).into_owned();
-            let wanted = Wanted {
-                len: file.bytes,
-                hash: file.hash,
-                modified: system_time(file.modified_ns),
-                rights: file.rights,
-            };
-            match located.get(&file.hash) {
-                Some(found) => files.push(WantedFile::new(shown, path, wanted, found.places.clone())),
-                None => doc.files_failed.push(FailedFileDoc { path: shown, error: NOT_IN_LIBRARY.into() }),
-            }
+        let files =
+            self.at.files(&self.tree).filter(|(path, _)| filter.wants(&String::from_utf8_lossy(path)));
+        files.filter_map(|(path, file)| self.file(path, file, sources, doc)).collect()
+    }
+
+    /// What to write at one path. Notes it if the library does not have the file.
+    pub fn file(
+        &self,
+        path: &[u8],
+        item: &FileItem,
+        sources: &Sources,
+        doc: &mut RestoreDoc,
+    ) -> Option<WantedFile> {
+        let path = [self.below.as_bytes(), path].concat();
+        let shown = String::from_utf8_lossy(&path).into_owned();
+        let wanted = Wanted {
+            len: item.bytes,
+            hash: item.hash,
+            modified: system_time(item.modified_ns),
+            rights: item.rights,
+        };
+        let earlier = sources.earlier.of(item.hash, &item.name);
+        let file = WantedFile { earlier, ..WantedFile::new(shown, path, wanted, sources.places(item.hash)) };
+        if sources.located.contains_key(&item.hash) {
+            return Some(file);
         }
-        files
+        doc.files_failed.push(FailedFileDoc { path: file.shown.clone(), error: NOT_IN_LIBRARY.into() });
+        file.stand_in()
     }
 
     /// Makes its folders, also the empty ones. Blocks.

@@ -10,12 +10,15 @@
 pub mod alarm;
 pub mod back;
 pub mod contents;
+pub mod everything;
 pub mod export;
 mod fit;
+pub mod free;
 pub mod import;
 pub mod look;
 pub mod record;
 pub mod refill;
+pub mod stand_ins;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -142,6 +145,11 @@ impl FolderChoice {
 impl FolderAt {
     pub fn path(&self) -> String {
         String::from_utf8_lossy(&self.history.folder).into_owned()
+    }
+
+    /// The last name of its path.
+    fn name(&self) -> String {
+        Path::new(&self.path()).file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 
     pub async fn tree(&self, engine: &Engine) -> Result<Tree, Failure> {

@@ -62,7 +62,7 @@ fn key(path: &Path) -> Vec<u8> {
     if path.as_os_str().is_empty() { TOP.to_vec() } else { portable(path).into_owned() }
 }
 
-fn item_of(record: WorkingFile) -> FileItem {
+pub(super) fn item_of(record: WorkingFile) -> FileItem {
     let WorkingFile {
         content: Content { bytes, head, hash }, times, presence, shoot, name, is_guest, ..
     } = record;

@@ -1,6 +1,6 @@
 //! Puts the files that are missing in the working folder back at their paths. After a recovery that is all of them.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -16,11 +16,10 @@ use safelight_store::Store;
 use safelight_store::db::working::{Presence, WorkingFile};
 use serde::{Deserialize, Serialize};
 
-use super::contents::{Located, NOT_IN_LIBRARY, locate};
+use super::contents::{NOT_IN_LIBRARY, Sources};
 use super::fit::{fit_records, fitted};
-use super::record::log_of;
-use super::record::record_from;
-use super::{TOP, confined, files, left_out};
+use super::record::{item_of, log_of, record_from};
+use super::{TOP, confined, files, left_out, stand_ins};
 use crate::context::Library;
 use crate::store::with_store;
 use crate::working::fill::{CopiedDoc, WorkingCopy};
@@ -112,7 +111,8 @@ pub async fn refill(
     let coming = missing(library).await?.into_iter().chain(freed).filter(|file| turn(file).is_some());
     let (coming, renamed) = fit_records(library, coming.collect()).await?;
     let freed = coming.into_iter().filter(|file| file.presence != Presence::Missing).map(|file| (file, None));
-    let mut refilled = refill_with(library, &copy, freed.collect(), turn, reporter).await?;
+    let replacing = stand_ins::wishes(library).await?.into_iter().chain(freed).collect();
+    let mut refilled = refill_with(library, &copy, replacing, turn, reporter).await?;
     refilled.renamed.extend(renamed);
     Ok(refilled)
 }
@@ -144,18 +144,18 @@ pub(super) async fn refill_with(
         None => (as_last_seen(library, paths.collect()).await?, Vec::new()),
     };
     let tree = Arc::new(tree);
-    let located = Arc::new(
-        locate(&library.engine, by_shoot.values().flatten().map(|(file, _)| file.content).collect()).await?,
-    );
+    let items: Vec<_> = by_shoot.values().flatten().map(|(file, _)| item_of(file.clone())).collect();
+    let sources = Arc::new(Sources::of(&library.engine, items.iter().collect()).await?);
     let folder = copy.folder()?;
     let mut copied = Vec::new();
     for wishes in by_shoot.into_values().take_while(|_| !reporter.is_cancelled()) {
-        let lacking = wishes.iter().find(|(file, _)| !located.contains_key(&file.content.hash));
+        let lacking = wishes.iter().find(|(file, _)| !sources.located.contains_key(&file.content.hash));
         let problem = lacking.map(|(file, _)| format!("{}: {NOT_IN_LIBRARY}", as_path(&file.path).display()));
-        let (folder, located, tree) = (folder.clone(), Arc::clone(&located), Arc::clone(&tree));
+        let (folder, sources, tree) = (folder.clone(), Arc::clone(&sources), Arc::clone(&tree));
         let plan =
-            move || Ok(wishes.iter().filter_map(|wish| placing(&folder, wish, &located, &tree)).collect());
-        let done = copy.put(library, Box::new(plan), reporter).await;
+            move || Ok(wishes.iter().filter_map(|wish| placing(&folder, wish, &sources, &tree)).collect());
+        let mut done = copy.put(library, Box::new(plan), reporter).await;
+        stand_ins::note(library, std::mem::take(&mut done.stand_ins)).await?;
         copied.push(CopiedDoc { problem: done.problem.or(problem), ..done });
     }
     if goal.is_none() || !is_all || reporter.is_cancelled() {
@@ -186,12 +186,7 @@ async fn as_last_seen(library: &Library, paths: Vec<Vec<u8>>) -> Result<Tree, Fa
 }
 
 /// Nothing where something else lies at the path: that is somebody's work, and stays. Blocks.
-fn placing(
-    folder: &Path,
-    (file, replaces): &Wish,
-    located: &HashMap<Hash, Located>,
-    tree: &Tree,
-) -> Option<Placing> {
+fn placing(folder: &Path, (file, replaces): &Wish, sources: &Sources, tree: &Tree) -> Option<Placing> {
     let path = folder.join(as_path(&file.path));
     let found = match path.symlink_metadata() {
         Ok(_) => Some(
@@ -203,11 +198,15 @@ fn placing(
         Err(_) => None,
     };
     let rights = if let Some(Item::File(then)) = tree.get(&file.path) { then.rights } else { None };
-    let (record, places) = (
-        WorkingFile { presence: Presence::There, ..file.clone() },
-        located.get(&file.content.hash)?.places.clone(),
-    );
-    Some(Placing { record, places, rights, has_date: true, found })
+    Some(Placing {
+        record: WorkingFile { presence: Presence::There, ..file.clone() },
+        places: sources.places(file.content.hash),
+        rights,
+        has_date: true,
+        found,
+        earlier: sources.earlier.of(file.content.hash, &file.name),
+        stands_in_for: None,
+    })
 }
 
 /// Makes the folders of a moment, also the empty ones, with their modes. Links are not followed. Blocks.

@@ -15,6 +15,7 @@ use safelight_proto::catalog::Catalog;
 use safelight_proto::id::Hash;
 use walkdir::WalkDir;
 
+use super::options::Options;
 use super::preview::glance;
 use super::survey::{Found, Source, sources_except};
 use super::worker::Worker;
@@ -112,7 +113,7 @@ impl Worker {
             .iter()
             .map(|source| ((self.describer.mark(source), source.name_bytes()), source.path.as_path()));
         let evidence =
-            Gathered { identifier: &self.identifier, parents: &self.options.parents, paths: paths.collect() };
+            Gathered { identifier: &self.identifier, options: &self.options, paths: paths.collect() };
         shelf.take_in(catalog, first_number(&self.library.me.0).max(1), &evidence, &clock_of);
         self.identifier.shelf = Some(shelf);
         Ok(())
@@ -166,7 +167,7 @@ impl Identifier {
 
 struct Gathered<'a> {
     identifier: &'a Identifier,
-    parents: &'a BTreeMap<Vec<u8>, Hash>,
+    options: &'a Options,
     paths: HashMap<(u64, &'a [u8]), &'a Path>,
 }
 
@@ -176,7 +177,11 @@ impl Evidence for Gathered<'_> {
     }
 
     fn parent(&self, path: &[u8]) -> Option<Hash> {
-        self.parents.get(path).copied()
+        self.options.parents.get(path).copied()
+    }
+
+    fn saved_over(&self, path: &[u8], content: Hash) -> Option<Hash> {
+        self.options.saved_over.get(&(path.to_vec(), content)).copied()
     }
 
     fn continues(&self, source: Option<u64>, path: &[u8], (bytes, hash): (u64, Hash)) -> bool {

@@ -35,6 +35,9 @@ pub struct Options {
     /// What each of those had in it before, by its name.
     #[serde(skip)]
     pub parents: BTreeMap<Vec<u8>, Hash>,
+    /// What lay at the very path of each until it was saved, by its name and its new content.
+    #[serde(skip)]
+    pub saved_over: BTreeMap<(Vec<u8>, Hash), Hash>,
 }
 
 impl Options {

@@ -2,6 +2,7 @@
 
 pub mod as_of;
 pub mod date;
+pub mod earlier;
 mod escape;
 pub mod groups;
 mod joined;
@@ -11,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, blocking};
+use safelight_core::files::proof::{Proof, Succession};
 use safelight_core::files::{FileList, NamedFile, Shelf};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
@@ -40,6 +42,7 @@ struct Recorded {
 pub struct Listing {
     lists: Vec<(RollId, Catalog)>,
     files: Vec<NamedFile>,
+    successions: BTreeMap<(usize, u32), Succession>,
     escape: Escape,
 }
 
@@ -52,8 +55,10 @@ pub struct Listed<'a> {
     pub path: &'a [u8],
     /// Where it is listed, the latest first, at least once.
     pub places: Vec<Place<'a>>,
-    /// A later version has the name that it came in under.
+    /// A later version has the name that it came in under. That alone does not make it an edit of this one.
     pub is_earlier: bool,
+    /// Nothing for the only version of its file.
+    pub succession: Option<Succession>,
     /// The path of its file, if another version has that.
     pub version_of: Option<&'a [u8]>,
     pub file: FileId,
@@ -67,6 +72,11 @@ impl<'a> Listed<'a> {
     /// Its latest line.
     pub fn entry(&self) -> &'a Entry {
         self.places[0].entry
+    }
+
+    /// Whether a later version has taken its place, with this proof at least. The old log of a catalog needs none.
+    pub fn is_replaced(&self, least: Proof) -> bool {
+        self.is_earlier && self.succession.is_none_or(|succession| succession.proof >= Some(least))
     }
 
     /// The path of its latest version.
@@ -140,7 +150,7 @@ impl Lists {
         Self { until: time, ..self }
     }
 
-    fn file_lists(&self) -> Vec<FileList<'_>> {
+    pub fn file_lists(&self) -> Vec<FileList<'_>> {
         let list = |at: usize| {
             let (roll, catalog) = &self.lists[at];
             let recorded = self.recorded.get(roll);
@@ -164,9 +174,11 @@ impl Lists {
     }
 
     pub fn listing(self) -> Listing {
-        let files = self.shelf().named();
+        let shelf = self.shelf();
+        let files = shelf.named();
+        let successions = shelf.successions(&self.file_lists());
         let escape = Escape::for_paths(files.iter().map(|file| file.path.as_slice()));
-        Listing { lists: self.lists, files, escape }
+        Listing { lists: self.lists, files, successions, escape }
     }
 }
 
@@ -228,6 +240,7 @@ impl Listing {
                 path: &file.path,
                 places,
                 is_earlier: file.is_earlier,
+                succession: self.successions.get(&file.places[0]).copied(),
                 version_of: file.version_of.as_deref(),
                 file: file.file,
                 photo: file.photo,

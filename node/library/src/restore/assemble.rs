@@ -34,7 +34,7 @@ impl Work<'_> {
             let has_patience = later.iter().any(|(_, obstacle)| obstacle.hope) && self.pause().await?;
             for (number, obstacle) in later.extract_if(.., |(_, obstacle)| !(obstacle.hope && has_patience)) {
                 if !std::mem::replace(&mut jobs[number].over, true) {
-                    self.fail(&jobs[number].file.shown, obstacle.why);
+                    self.cannot_read(&jobs[number].file, &obstacle.why);
                 }
             }
             waiting = later.into_iter().map(|(number, _)| number).collect();

@@ -3,6 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// Stands above [`RestoreDoc::earlier_versions`].
+pub const EARLIER_VERSIONS: &str = "Back in an earlier version, since the newest cannot be read";
+
 /// `restore` and `salvage`, and the greater part of `recover`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RestoreDoc {
@@ -31,6 +34,9 @@ pub struct RestoreDoc {
     /// Of folders that came back: caches and litter that they had, and that were never kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// Paths that got the newest version that can be read, each with its date. The wanted one is among the files that failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_versions: Vec<String>,
 }
 
 /// A file that could not be dealt with.

@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::time::{Duration, SystemTime};
 
 use safelight_common::Wanted;
+use safelight_core::files::proof::Proof;
 use safelight_engine::names::normal_name;
 use safelight_proto::catalog::Entry;
 use safelight_proto::catalog::{Extent, Inflated};
@@ -14,6 +15,7 @@ use safelight_proto::id::RollId;
 use super::filter::Filter;
 use crate::destination::names::tame_name;
 use crate::listing::Listed;
+use crate::listing::earlier::{Earlier, Versions};
 use crate::naming::Rules;
 use crate::naming::template::Template;
 
@@ -71,13 +73,40 @@ pub struct WantedFile {
     pub elsewhere: Vec<Vec<Part>>,
     /// Which of the names beside its own it gets in the target: see [`together`].
     pub beside: u32,
+    /// What can stand in for it, the oldest first.
+    pub earlier: Vec<Earlier>,
+    /// What people are told, if it stands in for a later version.
+    pub stands_in: Option<String>,
 }
 
 impl WantedFile {
     /// `places` are where its bytes lie; the first is tried first.
     pub fn new(shown: String, path: Vec<u8>, wanted: Wanted, mut places: Vec<Vec<Part>>) -> Self {
         let parts = if places.is_empty() { Vec::new() } else { places.remove(0) };
-        Self { shown, path, wanted, parts, elsewhere: places, beside: 0 }
+        Self {
+            shown,
+            path,
+            wanted,
+            parts,
+            elsewhere: places,
+            beside: 0,
+            earlier: Vec::new(),
+            stands_in: None,
+        }
+    }
+
+    /// The version before this one, for the same path.
+    pub fn stand_in(mut self) -> Option<Self> {
+        let version = self.earlier.pop()?;
+        let modified = version.modified_ns.and_then(system_time);
+        let wanted =
+            Wanted { len: version.content.bytes, hash: version.content.hash, modified, ..self.wanted };
+        Some(Self {
+            beside: self.beside,
+            earlier: self.earlier,
+            stands_in: Some(version.told(&self.shown)),
+            ..Self::new(self.shown, self.path, wanted, places_of(&version))
+        })
     }
 
     /// Whether it is compressed or goes to and fro between rolls, so that it cannot be written as the rolls are read.
@@ -95,35 +124,33 @@ pub(crate) fn sort_for_reading(files: &mut [WantedFile]) {
     files.sort_by_key(|file| file.parts.first().map(|part| (part.roll, part.offset)));
 }
 
-/// The files of a shoot that are to come back, in the order in which they lie in their rolls. `folder` stands before every
-/// name.
-pub(crate) fn wanted_files<'a>(
-    files: impl Iterator<Item = Listed<'a>>,
-    folder: Option<&str>,
-    filter: &mut Filter,
-) -> Vec<WantedFile> {
-    let mut wanted = Vec::new();
-    for file in files.filter(|file| filter.wants(&file.name)) {
-        let Some((first, others)) = file.places.split_first() else { continue };
-        let elsewhere = others.iter().map(|place| parts(place.roll, place.entry)).collect();
-        let new = wanted_file(first.roll, first.entry, (&file.name, file.path), folder);
-        wanted.push(WantedFile { elsewhere, ..new });
-    }
-    sort_for_reading(&mut wanted);
-    wanted
-}
-
-/// The same for all `files` of a shoot, named by a template where one was asked for. The filter goes by the library's names.
-pub(crate) fn named_files<'a>(
-    files: impl Iterator<Item = Listed<'a>>,
+/// The files of a shoot that are to come back, in the order in which they lie in their rolls. They are named by a template where one
+/// was asked for; else `folder` stands before every name. The filter goes by the library's names.
+pub(crate) fn named_files(
+    all: &[Listed<'_>],
+    only_latest: bool,
     (shoot, template): (&str, Option<&Template>),
     folder: Option<&str>,
     filter: &mut Filter,
 ) -> Vec<WantedFile> {
-    let Some(template) = template else { return wanted_files(files, folder, filter) };
-    let files: Vec<Listed<'a>> = files.collect();
-    let paths = Rules::only(template.clone()).paths(shoot, &files);
-    wanted_files(files.into_iter().zip(&paths).map(|(file, path)| Listed { path, ..file }), None, filter)
+    let versions = Versions::of(all);
+    let files: Vec<_> =
+        all.iter().filter(|file| !(only_latest && file.is_replaced(Proof::Edited))).cloned().collect();
+    let paths = template.map(|template| Rules::only(template.clone()).paths(shoot, &files));
+    let folder = folder.filter(|_| template.is_none());
+    let mut wanted = Vec::new();
+    for (at, file) in files.iter().enumerate().filter(|(_, file)| filter.wants(&file.name)) {
+        let Some((first, others)) = file.places.split_first() else { continue };
+        let path = paths.as_ref().map_or(file.path, |paths| &paths[at]);
+        let is_newest = !file.is_earlier || (only_latest && !file.is_replaced(Proof::Followed));
+        wanted.push(WantedFile {
+            elsewhere: others.iter().map(|place| parts(place.roll, place.entry)).collect(),
+            earlier: if is_newest { versions.before(file) } else { Vec::new() },
+            ..wanted_file(first.roll, first.entry, (&file.name, path), folder)
+        });
+    }
+    sort_for_reading(&mut wanted);
+    wanted
 }
 
 /// A file that is rebuilt for its own sake: from where its catalog says, and from nowhere else.
@@ -142,12 +169,17 @@ fn wanted_file(roll: RollId, entry: &Entry, (name, path): (&str, &[u8]), folder:
         modified: entry.modified_ns.and_then(system_time),
         rights: entry.rights,
     };
-    WantedFile { shown, path, wanted, parts: parts(roll, entry), elsewhere: Vec::new(), beside: 0 }
+    WantedFile::new(shown, path, wanted, vec![parts(roll, entry)])
 }
 
 /// Where the bytes of a file in the list of `roll` lie.
 pub fn parts(roll: RollId, entry: &Entry) -> Vec<Part> {
     entry.extents.iter().map(|extent| Part::of(roll, *extent)).collect()
+}
+
+pub(crate) fn places_of(version: &Earlier) -> Vec<Vec<Part>> {
+    let part = |extent: &Extent| Some(Part::of(extent.roll?, *extent));
+    version.places.iter().map(|extents| extents.iter().filter_map(part).collect()).collect()
 }
 
 pub(crate) fn system_time(nanos: i64) -> Option<SystemTime> {
@@ -212,7 +244,13 @@ mod tests {
             catalog(3, 6, &[("b", 2), ("a.xmp", 7)]),
         ]);
         let filter = &mut Filter::default();
-        let files = wanted_files(listing.files(|_, _| true), Some("Smith"), filter);
+        let files = named_files(
+            &Vec::from_iter(listing.files(|_, _| true)),
+            false,
+            ("Smith", None),
+            Some("Smith"),
+            filter,
+        );
         let told: Vec<_> = files.iter().map(|f| (f.shown.as_str(), f.parts[0].roll.0[0])).collect();
         assert_eq!(told, [("Smith/b", 3), ("Smith/a.xmp", 3), ("Smith/a (earlier 1).xmp", 9)]);
         assert_eq!(

@@ -15,6 +15,7 @@ pub mod document;
 pub mod error;
 pub mod files;
 pub mod filter;
+pub(crate) mod in_folders;
 pub(crate) mod outcome;
 pub(crate) mod passes;
 mod read;
@@ -45,6 +46,7 @@ use self::document::RestoreDoc;
 use self::error::RestoringError;
 use self::files::Folders;
 use self::filter::Filter;
+use self::in_folders::InFolders;
 use self::target::Target;
 use self::work::Work;
 use crate::listing::as_of::AsOf;
@@ -73,7 +75,7 @@ pub struct Restore {
     /// These shoots come first, in this order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first: Vec<String>,
-    /// Earlier versions are left out.
+    /// Versions that a proven edit has replaced are left out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub latest: bool,
     /// The latest versions at this time.
@@ -115,6 +117,15 @@ pub async fn restore_files(
     request: Restore,
     reporter: &Reporter,
 ) -> Result<RestoreDoc, Failure> {
+    restore_with(engine, request, InFolders::default(), reporter).await
+}
+
+pub(crate) async fn restore_with(
+    engine: &Arc<Engine>,
+    request: Restore,
+    mut in_folders: InFolders,
+    reporter: &Reporter,
+) -> Result<RestoreDoc, Failure> {
     let began = Instant::now();
     if engine.reading_key.is_none() {
         return Err(RightsError::VaultCannotRead.into());
@@ -128,7 +139,7 @@ pub async fn restore_files(
         return Err(Failure { exit: Exit::Usage, ..unknown });
     }
     let chosen = chosen(engine, &request.what, reporter).await?;
-    let order = in_order(&chosen, &request.first)?;
+    let order = in_order(&chosen, &request.first, &mut in_folders.names)?;
     let _reading = engine.volumes.begin("a restore");
     let folder = to.clone();
     let (is_new, target) = runtime::blocking(move || (!folder.exists(), Target::folder(&folder))).await;
@@ -148,11 +159,12 @@ pub async fn restore_files(
     for (shoot, folder) in order {
         let (folder, failed) =
             ((request.what == Selection::All).then_some(&*folder), work.doc.files_failed.len());
-        work.shoot(shoot, folder, &request, &mut filter).await?;
+        work.shoot(shoot, folder, &request, &mut filter, &mut in_folders).await?;
         if !request.first.is_empty() && work.doc.files_failed.len() == failed {
             reporter.notice(format!("{} is back.", title(shoot)));
         }
     }
+    work.files(in_folders.rest()).await?;
     if filter.found_nothing() && work.doc.files_failed.is_empty() {
         if is_new {
             // Nothing is in it; where it cannot be removed it does no harm.
@@ -170,7 +182,11 @@ pub async fn restore_files(
 }
 
 /// The shoots with their folders, whose names do not depend on the order.
-fn in_order<'a>(shoots: &'a [ShootView], first: &[String]) -> Result<Vec<(&'a ShootView, String)>, Failure> {
+fn in_order<'a>(
+    shoots: &'a [ShootView],
+    first: &[String],
+    folders: &mut Folders,
+) -> Result<Vec<(&'a ShootView, String)>, Failure> {
     let mut ranks: BTreeMap<String, usize> = shoots.iter().map(|shoot| (title(shoot), first.len())).collect();
     for (rank, typed) in first.iter().enumerate().rev() {
         ranks.insert(
@@ -178,7 +194,6 @@ fn in_order<'a>(shoots: &'a [ShootView], first: &[String]) -> Result<Vec<(&'a Sh
             rank,
         );
     }
-    let mut folders = Folders::default();
     let mut all: Vec<_> = shoots.iter().map(|shoot| (shoot, folders.name(&title(shoot)))).collect();
     all.sort_by_cached_key(|(shoot, _)| ranks[&title(shoot)]);
     Ok(all)

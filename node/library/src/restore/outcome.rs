@@ -16,6 +16,7 @@ use crate::destination::Restored;
 
 /// Counts a file that is back, and where; nowhere when it was only checked.
 pub fn count(doc: &mut RestoreDoc, file: &WantedFile, restored: Option<Restored>) {
+    doc.earlier_versions.extend(file.stands_in.clone());
     doc.files += 1;
     doc.bytes += file.wanted.len;
     let text = |path: PathBuf| String::from_utf8_lossy(&portable(&path)).into_owned();
@@ -53,6 +54,14 @@ impl Work<'_> {
         self.doc.files_failed.push(FailedFileDoc { path: path.to_owned(), error: error.into() });
     }
 
+    pub(super) fn cannot_read(&mut self, file: &WantedFile, why: &str) {
+        self.unreadable.insert(file.wanted.hash);
+        // The path of a stand-in is among the failed ones already.
+        if file.stands_in.is_none() {
+            self.fail(&file.shown, why);
+        }
+    }
+
     /// Gives up the rolls with such obstacles: files that lie elsewhere too are tried there, the others have failed.
     pub(super) fn give_up(
         &mut self,
@@ -80,7 +89,7 @@ impl Work<'_> {
         writer.forget(number);
         if !job.try_elsewhere() {
             job.over = true;
-            self.fail(&job.file.shown, why);
+            self.cannot_read(&job.file, why);
         }
     }
 }

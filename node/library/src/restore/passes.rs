@@ -166,7 +166,7 @@ mod tests {
         let len = parts.iter().map(|p| p.len).sum();
         let wanted = Wanted { len, hash: Hash([0; 32]), modified: None, rights: None };
         let (shown, path) = ("x".to_owned(), b"x".to_vec());
-        Job::new(WantedFile { shown, path, wanted, parts, elsewhere: vec![], beside: 0 })
+        Job::new(WantedFile::new(shown, path, wanted, vec![parts]))
     }
 
     fn pass(jobs: &mut [Job], roll: RollId) -> Vec<(usize, u64)> {

@@ -1,6 +1,6 @@
 //! Reads rolls, pass by pass, until every file is back or cannot come back.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use safelight_common::{Failure, NodeError, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::fetch::{Obstacle, RollSources, Source, SourceFailures, roll_sources};
-use safelight_proto::id::{CodingId, RollId};
+use safelight_proto::id::{CodingId, Hash, RollId};
 use safelight_proto::vocabulary::Site;
 
 use super::Restore;
@@ -17,6 +17,7 @@ use super::document::{RestoreDoc, SourceDoc};
 use super::error::RestoringError;
 use super::files::{WantedFile, named_files};
 use super::filter::Filter;
+use super::in_folders::InFolders;
 use super::passes::{Job, next_roll, ready, runs};
 use super::rehearsal::Rehearsal;
 use super::spread::Spread;
@@ -48,6 +49,8 @@ pub struct Work<'a> {
     pub(super) troubles: SourceFailures,
     pub tally: Arc<Tally>,
     pub doc: RestoreDoc,
+    /// Contents whose pieces could not be had.
+    pub(crate) unreadable: HashSet<Hash>,
     pub(super) taken: BTreeMap<String, u64>,
     pub(super) wrong_codings: BTreeSet<CodingId>,
     /// It waits while others work with the drives, and keeps to the limit of what comes in.
@@ -76,6 +79,7 @@ impl<'a> Work<'a> {
             troubles: SourceFailures::new(Arc::clone(engine), without),
             tally: Arc::new(Tally::new(reporter.clone(), phase)),
             doc: RestoreDoc::default(),
+            unreadable: HashSet::new(),
             taken: BTreeMap::new(),
             wrong_codings: BTreeSet::new(),
             polite: false,
@@ -119,14 +123,16 @@ impl<'a> Work<'a> {
         folder: Option<&str>,
         request: &Restore,
         filter: &mut Filter,
+        in_folders: &mut InFolders,
     ) -> Result<(), Failure> {
         let lists = self.lists(shoot, folder).await?;
         let listing = Listing::as_of(self.engine, shoot, lists, request.as_of).await?;
-        let files = listing
-            .files(shown(shoot))
-            .filter(|file| !file.is_earlier || !(request.latest || request.as_of.is_some()));
+        let title = shoots::title(shoot);
+        let only_latest = request.latest || request.as_of.is_some();
+        let naming = (title.as_str(), request.name_template.as_ref());
         let files =
-            named_files(files, (&shoots::title(shoot), request.name_template.as_ref()), folder, filter);
+            named_files(&Vec::from_iter(listing.files(shown(shoot))), only_latest, naming, folder, filter);
+        let files = in_folders.exchange(&title, files);
         drop(listing);
         self.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
         if filter.is_empty() {
@@ -135,8 +141,24 @@ impl<'a> Work<'a> {
         self.files(files).await.map(drop)
     }
 
-    /// Brings these files back; gives those that came.
+    /// Brings these files back, each in the newest version that can be read; gives those that came.
     pub async fn files(&mut self, mut files: Vec<WantedFile>) -> Result<Vec<WantedFile>, Failure> {
+        let mut came = Vec::new();
+        loop {
+            for job in self.attempt(std::mem::take(&mut files)).await? {
+                if job.came {
+                    came.push(job.file);
+                } else if self.unreadable.contains(&job.file.wanted.hash) {
+                    files.extend(job.file.stand_in());
+                }
+            }
+            if files.is_empty() {
+                return Ok(came);
+            }
+        }
+    }
+
+    async fn attempt(&mut self, mut files: Vec<WantedFile>) -> Result<Vec<Job>, Failure> {
         let (target, reporter, tally) =
             (Arc::clone(&self.target), self.reporter.clone(), Arc::clone(&self.tally));
         let (mut jobs, there) = blocking(move || {
@@ -162,7 +184,7 @@ impl<'a> Work<'a> {
             let writer = self.writer(&assembled);
             self.assemble(&mut assembled, &writer).await?;
         }
-        Ok(jobs.into_iter().chain(assembled).filter(|job| job.came).map(|job| job.file).collect())
+        Ok(jobs.into_iter().chain(assembled).collect())
     }
 
     fn writer(&self, jobs: &[Job]) -> Writer {

@@ -1,7 +1,7 @@
 //! The journal on bare drives: names of shoots, and folders as they were. There are no signatures here, so a page is believed as a
 //! list of files is.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use safelight_common::{Failure, Reporter};
 use safelight_core::files::history::{History, Mark, Replay, Tree};
@@ -11,9 +11,10 @@ use safelight_proto::journal::{Change, Page, Subject};
 
 use super::{Found, cancelled};
 use crate::destination::RestoreTarget;
-use crate::folders::contents::{Located, MAX_PLACES};
+use crate::folders::contents::{MAX_PLACES, Sources};
 use crate::folders::export::{Export, with_names};
 use crate::folders::{FolderChoice, Studios, confined};
+use crate::listing::Listing;
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::{WantedFile, parts, sort_for_reading};
 use crate::restore::filter::Filter;
@@ -57,11 +58,11 @@ impl Journal {
 }
 
 impl Found {
-    /// Makes the chosen folders, and gives their files. `rolls` are all that have files.
+    /// Makes the chosen folders, and gives their files. `shoots` have all rolls with files.
     pub(super) fn folders(
         &mut self,
         choice: &FolderChoice,
-        rolls: impl Iterator<Item = RollId>,
+        shoots: BTreeMap<String, Vec<RollId>>,
         target: &RestoreTarget,
         doc: &mut RestoreDoc,
         reporter: &Reporter,
@@ -79,10 +80,9 @@ impl Found {
                 below,
             });
         }
-        let wanted: HashSet<Hash> =
-            exports.iter().flat_map(Export::contents).map(|content| content.hash).collect();
-        let mut located: HashMap<Hash, Located> = HashMap::new();
-        for roll in rolls {
+        let wanted: HashSet<Hash> = exports.iter().flat_map(Export::items).map(|file| file.hash).collect();
+        let mut sources = Sources::default();
+        for &roll in shoots.values().flatten() {
             cancelled(reporter)?;
             for entry in self
                 .lists(vec![roll], doc)
@@ -91,14 +91,21 @@ impl Found {
                 .filter(|entry| wanted.contains(&entry.hash))
             {
                 let (places, place) =
-                    (&mut located.entry(entry.hash).or_default().places, parts(roll, entry));
+                    (&mut sources.located.entry(entry.hash).or_default().places, parts(roll, entry));
                 if places.len() < MAX_PLACES && !places.contains(&place) {
                     places.push(place);
                 }
             }
         }
+        for file in exports.iter().flat_map(Export::items) {
+            sources.earlier.want(file, sources.located.contains_key(&file.hash));
+        }
+        for (name, rolls) in shoots {
+            cancelled(reporter)?;
+            sources.earlier.look(&name, &Listing::bare(self.lists(rolls, doc)), |_, _| true);
+        }
         let mut files: Vec<_> =
-            exports.iter().flat_map(|export| export.wanted(&located, &mut Filter::default(), doc)).collect();
+            exports.iter().flat_map(|export| export.wanted(&sources, &mut Filter::default(), doc)).collect();
         sort_for_reading(&mut files);
         exports.iter().for_each(|export| export.make_folders(target, doc));
         Ok(files)

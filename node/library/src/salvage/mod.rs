@@ -73,11 +73,9 @@ pub fn salvage(
                     .filter(|line| found.was_moved(line))
                     .map(|line| (line.roll, line.number))
                     .collect();
-                let files = listing
-                    .files(|roll, place| !moved.contains(&(*roll, place)))
-                    .filter(|file| as_of.is_none() || !file.is_earlier);
                 let files = named_files(
-                    files,
+                    &Vec::from_iter(listing.files(|roll, place| !moved.contains(&(*roll, place)))),
+                    as_of.is_some(),
                     (&name, template.as_ref()),
                     Some(&folders.name(&name)),
                     &mut Filter::default(),
@@ -87,7 +85,7 @@ pub fn salvage(
             }
         }
         Wanted::Folders(choice) => {
-            let files = found.folders(choice, shoots.into_values().flatten(), &target, &mut doc, reporter)?;
+            let files = found.folders(choice, shoots, &target, &mut doc, reporter)?;
             found.bring_all(files, &target, &tally, &mut doc, reporter)?;
         }
     }
@@ -247,7 +245,7 @@ impl Found {
                 !reporter.is_cancelled()
             },
         );
-        for (_, file) in files.iter().enumerate().filter(|(number, _)| !there.contains(number)) {
+        for (_, file) in files.into_iter().enumerate().filter(|(number, _)| !there.contains(number)) {
             cancelled(reporter)?;
             self.bring(file, target, tally, doc)?;
         }
@@ -267,22 +265,26 @@ impl Found {
         doc.files_failed.push(FailedFileDoc { path, error });
     }
 
-    /// Writes one file; what cannot be rebuilt is listed. Only a full disk ends the salvage.
+    /// Writes one file, in the newest version that can be rebuilt; what cannot is listed. Only a full disk ends the salvage.
     fn bring(
         &mut self,
-        file: &WantedFile,
+        file: WantedFile,
         target: &RestoreTarget,
         tally: &Tally,
         doc: &mut RestoreDoc,
     ) -> Result<(), Failure> {
-        match self.rebuild(file, target, tally) {
-            Ok(restored) => came(file, restored, tally, doc),
-            Err(Lost::Target(RestoreError::Full(_))) => {
-                return Err(SalvagingError::TargetFull.into());
-            }
-            Err(lost) => {
-                let error = lost.to_string();
-                doc.files_failed.push(FailedFileDoc { path: file.shown.clone(), error });
+        let mut next = Some(file);
+        while let Some(file) = next.take() {
+            match self.rebuild(&file, target, tally) {
+                Ok(restored) => came(&file, restored, tally, doc),
+                Err(Lost::Target(RestoreError::Full(_))) => return Err(SalvagingError::TargetFull.into()),
+                Err(lost) => {
+                    if file.stands_in.is_none() {
+                        doc.files_failed
+                            .push(FailedFileDoc { path: file.shown.clone(), error: lost.to_string() });
+                    }
+                    next = file.stand_in().filter(|_| matches!(lost, Lost::Bytes(_)));
+                }
             }
         }
         Ok(())

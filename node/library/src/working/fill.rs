@@ -18,7 +18,7 @@ use safelight_platform::fs::durable::sync_many;
 use safelight_platform::fs::times::{Times, set_modified};
 use safelight_platform::fs::{file, rights};
 use safelight_platform::path::real;
-
+use safelight_proto::id::Hash;
 use safelight_store::db::working::WorkingFile;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,6 +52,12 @@ pub struct CopiedDoc {
     pub folders: BTreeSet<String>,
     /// Why some are missing there; the library has them all the same.
     pub problem: Option<String>,
+    /// Paths that got the newest version that can be read, each with its date.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_versions: Vec<String>,
+    /// The files that were wanted at those paths, each with the content that came.
+    #[serde(skip)]
+    pub stand_ins: Vec<(WorkingFile, Hash)>,
 }
 
 impl CopiedDoc {
@@ -154,14 +160,25 @@ impl WorkingCopy {
         if staging.hangs() {
             return Err(WorkingError::FolderHangs.into());
         }
-        let job = Job { engine: Arc::clone(&library.engine), staging, plan, reporter: reporter.clone() };
-        let (lacking, job) = blocking(move || (job.unstaged(), job)).await;
-        let (lacking, target) = lacking?;
+        let dir = staging.dir.clone();
+        let target = blocking(move || Target::folder(&dir)).await.map_err(unwritable)?;
         let mut work = Work::new(&library.engine, target, Vec::new(), reporter, "fetching the working copy");
         (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
-        if !lacking.is_empty() {
-            work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
-            work.files(lacking).await?;
+        let engine = Arc::clone(&library.engine);
+        let mut job = Job { engine, staging, plan, unreadable: HashSet::new(), reporter: reporter.clone() };
+        // Each further round fetches the versions before those that could not be read.
+        loop {
+            let lacking;
+            (lacking, job) = blocking(move || (job.unstaged(), job)).await;
+            let lacking = lacking?;
+            if !lacking.is_empty() {
+                work.tally.expect(lacking.len() as u64, lacking.iter().map(|file| file.wanted.len).sum());
+                work.files(lacking).await?;
+            }
+            if job.unreadable == work.unreadable {
+                break;
+            }
+            job.unreadable.clone_from(&work.unreadable);
         }
         let unfetched =
             work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
@@ -191,14 +208,20 @@ struct Job {
     engine: Arc<Engine>,
     staging: Arc<Staging>,
     plan: Plan,
+    /// Contents whose pieces could not be had.
+    unreadable: HashSet<Hash>,
     reporter: Reporter,
 }
 
 impl Job {
-    /// What has to be rebuilt, and where to.
-    fn unstaged(&self) -> Result<(Vec<WantedFile>, Target), Failure> {
+    fn placings(&self) -> Result<Vec<Placing>, Failure> {
+        Ok((self.plan)()?.into_iter().filter_map(|placing| placing.readable(&self.unreadable)).collect())
+    }
+
+    /// What has to be rebuilt.
+    fn unstaged(&self) -> Result<Vec<WantedFile>, Failure> {
         // Nothing is fetched that could not be placed.
-        let (mut placings, mut hashes) = ((self.plan)()?, HashSet::new());
+        let (mut placings, mut hashes) = (self.placings()?, HashSet::new());
         placings.retain(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
         let mut files = Vec::new();
         for Placing { record: WorkingFile { name, content, .. }, places, .. } in placings {
@@ -220,12 +243,12 @@ impl Job {
         if needed > space.free.saturating_sub(LEFT_FREE_BYTES.min(space.total / 50)) {
             return Err(WorkingError::FolderFull { needed: bytes(needed) }.into());
         }
-        Ok((files, Target::folder(&self.staging.dir).map_err(unwritable)?))
+        Ok(files)
     }
 
     /// Plans once more, since people went on working meanwhile, and does it.
     fn place(&self) -> Result<CopiedDoc, Failure> {
-        let (placings, mut copied, mut noted) = ((self.plan)()?, CopiedDoc::default(), Vec::new());
+        let (placings, mut copied, mut noted) = (self.placings()?, CopiedDoc::default(), Vec::new());
         if placings.is_empty() {
             return Ok(copied);
         }
@@ -253,6 +276,10 @@ impl Job {
             match named.and_then(|()| path.metadata()) {
                 Ok(written) => {
                     copied.files += u64::from(placing.needs_copy());
+                    if let Some((wanted, told)) = placing.stands_in_for.clone() {
+                        copied.earlier_versions.push(told);
+                        copied.stand_ins.push((wanted, placing.record.content.hash));
+                    }
                     copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
                     noted.push(WorkingFile { times: Times::at(&path, &written), ..placing.record.clone() });
                 }
@@ -324,6 +351,9 @@ impl Job {
             return Err(io::Error::other(
                 "the log of another state of this catalog lies beside it. Close its program",
             ));
+        }
+        if placing.found.is_some() && sqlite::beside(&path, ".lock").exists() {
+            return Err(io::Error::other("this catalog is open. Close its program"));
         }
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => file::rename(staged, &path)?,

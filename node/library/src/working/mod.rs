@@ -5,10 +5,9 @@
 //! the library ◀─ ingest ◀─ origin (which shoot, which name) ◀─ workers/watch ◀─ people's edits
 //! ```
 //!
-//! A file there is replaced only by a later version or by going back, and only while the library has what is in it.
+//! A file there is replaced only by what was saved over that very file or by going back, and only while the library has what is in it.
 
 pub mod fill;
-pub mod free;
 pub mod origin;
 pub mod plan;
 pub mod staging;

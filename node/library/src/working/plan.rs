@@ -5,17 +5,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use safelight_common::Content;
-use safelight_core::files::{is_litter, split};
+use safelight_core::files::proof::Proof;
+use safelight_core::files::{is_litter, split, with_mark};
 use safelight_platform::fs::times::Times;
-use safelight_proto::id::Hash;
+use safelight_proto::id::{FileId, Hash};
 use safelight_store::db::working::{Presence, WorkingFile};
 use safelight_store::{Store, StoreError};
 
 use super::as_path;
 use crate::listing::Listed;
+use crate::listing::earlier::{Earlier, Versions};
 use crate::listing::kind::Kind;
 use crate::naming::{NamedGroup, Rules, Stems, caseless};
-use crate::restore::files::{Part, parts};
+use crate::restore::files::{Part, parts, places_of};
 
 /// Selects and names the files of a working copy.
 pub struct WorkingCopyOptions {
@@ -36,13 +38,35 @@ pub struct Placing {
     pub rights: Option<u32>,
     /// Whether it gets the date of its record.
     pub has_date: bool,
-    /// What lies there now: this very file, or another version of it.
+    /// What lies there now: this very file, or what it was saved over.
     pub found: Option<Hash>,
+    /// What can stand in for it, the oldest first.
+    pub earlier: Vec<Earlier>,
+    /// The file that it stands in for, and how that is told.
+    pub stands_in_for: Option<(WorkingFile, String)>,
 }
 
 impl Placing {
     pub fn needs_copy(&self) -> bool {
         self.found != Some(self.record.content.hash)
+    }
+
+    /// This file, or else for an empty path its newest version that is not known to be `unreadable`.
+    pub fn readable(mut self, unreadable: &HashSet<Hash>) -> Option<Self> {
+        if !self.places.is_empty() && !unreadable.contains(&self.record.content.hash) {
+            return Some(self);
+        }
+        self.earlier.retain(|version| !unreadable.contains(&version.content.hash));
+        let version = self.earlier.pop().filter(|_| self.found.is_none())?;
+        let told = version.told(&String::from_utf8_lossy(&self.record.path));
+        let times = Times { modified_ns: version.modified_ns.unwrap_or(0), changed_ns: 0 };
+        Some(Self {
+            record: WorkingFile { content: version.content, times, ..self.record.clone() },
+            places: places_of(&version),
+            has_date: version.modified_ns.is_some(),
+            stands_in_for: Some((self.record, told)),
+            ..self
+        })
     }
 }
 
@@ -62,28 +86,22 @@ pub fn plan(
     let copies = store.working_files(|copy| {
         own.get(&copy.content.hash).is_some_and(|moved| *moved || names.contains(&copy.shoot))
     })?;
-    let mut planner = Planner {
+    let planner = Planner {
         folder,
         shoot,
         wish,
         files: &files,
-        versions: HashMap::new(),
+        contents: &own,
+        versions: Versions::of(&files),
+        saved_over: saved_over(&files),
         by_path: copies.iter().map(|copy| (caseless(&copy.path), copy)).collect(),
-        by_name: copies.iter().map(|copy| ((copy.content.hash, copy.name.as_slice()), copy)).collect(),
+        by_name: copies.iter().map(|copy| ((copy.content.hash, copy.name.clone()), copy)).collect(),
         by_hash: copies.iter().map(|copy| (copy.content.hash, copy)).collect(),
     };
-    // The other of two edits is never replaced.
-    files
-        .iter()
-        .filter(|file| file.is_earlier || file.version_of.is_none())
-        .for_each(|file| planner.versions.entry(file.latest_path()).or_default().push(file.entry().hash));
     let (mut stems, mut taken, mut placings) = (Stems::default(), TakenStems::default(), Vec::new());
     for group in wish.rules.groups(shoot, &files) {
         let (photo, ending) = (&files[group.files[0].0], &group.files[0].1);
-        if photo.version_of.is_some()
-            || is_litter(photo.path)
-            || !group.files.iter().any(|(at, _)| planner.is_wished(&files[*at]))
-        {
+        if is_litter(photo.path) || !group.files.iter().any(|(at, _)| planner.is_wished(&files[*at])) {
             continue;
         }
         let stem = match planner.copy_in(&group) {
@@ -97,8 +115,9 @@ pub fn plan(
                     .to_vec()
             }
             None => stems.claim(&group.stem, |stem| {
-                !taken.has(&folder.join(as_path(stem)))
-                    || planner.version_at(photo, &[stem, ending].concat()).is_some()
+                let path = [stem, ending].concat();
+                (!taken.has(&folder.join(as_path(stem))) && !planner.is_reserved(&path))
+                    || planner.content_at(&path).is_some_and(|found| planner.may_replace(photo, found))
             }),
         };
         placings.extend(planner.placings(&group, &stem));
@@ -108,32 +127,60 @@ pub fn plan(
     Ok(placings)
 }
 
+/// For the last save of each file, the contents that it was saved over.
+fn saved_over(files: &[Listed<'_>]) -> HashMap<(FileId, Hash), Vec<Hash>> {
+    let mut all: HashMap<_, Vec<Hash>> = HashMap::new();
+    for file in files {
+        if let Some(last) = file.succession.and_then(|succession| succession.last_save) {
+            all.entry((file.file, last)).or_default().push(file.entry().hash);
+        }
+    }
+    all
+}
+
 struct Planner<'p, 'a> {
     folder: &'p Path,
     shoot: &'p str,
     wish: &'p WorkingCopyOptions,
     files: &'p [Listed<'a>],
-    /// The contents that each path of the shoot has had.
-    versions: HashMap<Vec<u8>, Vec<Hash>>,
+    /// All that the shoot has.
+    contents: &'p HashMap<Hash, bool>,
+    versions: Versions<'p, 'a>,
+    saved_over: HashMap<(FileId, Hash), Vec<Hash>>,
     /// The copies that were made of them.
     by_path: HashMap<String, &'p WorkingFile>,
-    by_name: HashMap<(Hash, &'p [u8]), &'p WorkingFile>,
+    by_name: HashMap<(Hash, Vec<u8>), &'p WorkingFile>,
     by_hash: HashMap<Hash, &'p WorkingFile>,
 }
 
 impl<'p, 'a> Planner<'p, 'a> {
+    /// Who asks for a whole shoot also gets the files that lost their name to another without being replaced by it.
     fn is_wished(&self, file: &Listed<'_>) -> bool {
-        self.wish.only.as_ref().is_none_or(|only| only.contains(&file.entry().hash))
+        let is_work = || self.wish.again && file.is_earlier && !file.is_replaced(Proof::Followed);
+        (file.version_of.is_none() || is_work())
+            && self.wish.only.as_ref().is_none_or(|only| only.contains(&file.entry().hash))
     }
 
-    /// The copy of any version of a file. Only a photo is known by its content alone: many sidecars are equal.
+    /// The content of a file, and then those that it was saved over.
+    fn line(&self, file: &Listed<'_>) -> impl Iterator<Item = Hash> {
+        let own = file.entry().hash;
+        [own].into_iter().chain(self.saved_over.get(&(file.file, own)).into_iter().flatten().copied())
+    }
+
+    fn may_replace(&self, file: &Listed<'_>, content: Hash) -> bool {
+        self.line(file).any(|own| own == content)
+    }
+
+    /// The copy of a file, or of what it was saved over. Only a photo is known by its content alone: many sidecars are equal.
     fn copy_of(&self, file: &Listed<'_>) -> Option<&'p WorkingFile> {
-        let versions = || self.versions.get(file.path).into_iter().flatten();
-        let named = versions()
-            .find_map(|hash| self.by_name.get(&(*hash, file.path)).map(|copy| caseless(&copy.path)));
-        let equal =
-            || versions().find_map(|hash| self.by_hash.get(hash)).filter(|_| Kind::of(file.path).is_frame());
-        named.and_then(|path| self.by_path.get(&path)).or_else(equal).copied()
+        let name = file.version_of.unwrap_or(file.path);
+        let named = self.line(file).find_map(|hash| self.by_name.get(&(hash, name.to_vec())));
+        let equal = || {
+            self.line(file)
+                .find_map(|hash| self.by_hash.get(&hash))
+                .filter(|_| Kind::of(file.path).is_frame())
+        };
+        named.or_else(equal).copied()
     }
 
     /// The copy beside which the rest of a group belongs, however people have moved and renamed it.
@@ -142,10 +189,29 @@ impl<'p, 'a> Planner<'p, 'a> {
         copies.min_by_key(|copy| copy.presence != Presence::There)
     }
 
-    /// What is at `path`, if it is a version of `file`.
-    fn version_at(&self, file: &Listed<'_>, path: &[u8]) -> Option<Hash> {
-        let found = Content::read(&self.folder.join(as_path(path))).ok()?.hash;
-        self.versions.get(file.path)?.contains(&found).then_some(found)
+    fn is_there(&self, path: &[u8]) -> bool {
+        self.folder.join(as_path(path)).symlink_metadata().is_ok()
+    }
+
+    fn content_at(&self, path: &[u8]) -> Option<Hash> {
+        Some(Content::read(&self.folder.join(as_path(path))).ok()?.hash)
+    }
+
+    /// Whether a file of the shoot lies at `path`, or is to come back there.
+    fn is_reserved(&self, path: &[u8]) -> bool {
+        self.by_path.get(&caseless(path)).is_some_and(|copy| copy.presence != Presence::Removed)
+    }
+
+    /// The path for a file that has no copy yet. Another file of the shoot that has its name stays, and it comes beside that.
+    fn new_path(&self, file: &Listed<'_>, usual: Vec<u8>) -> Vec<u8> {
+        let is_anothers = |path: &Vec<u8>| match self.content_at(path) {
+            Some(found) => self.contents.contains_key(&found) && !self.may_replace(file, found),
+            None => self.is_reserved(path),
+        };
+        let (stem, ending) = split(&usual);
+        let marked =
+            (2_u64..).map(|number| [&with_mark(stem, &format!(" (other {number})")), ending].concat());
+        [usual.clone()].into_iter().chain(marked).find(|path| !is_anothers(path)).unwrap_or_default()
     }
 
     fn placings(&self, group: &NamedGroup, stem: &[u8]) -> Vec<Placing> {
@@ -153,16 +219,23 @@ impl<'p, 'a> Planner<'p, 'a> {
         let placing = |(at, ending): &(usize, Vec<u8>)| {
             let (file, beside) =
                 (Some(&self.files[*at]).filter(|file| self.is_wished(file))?, [stem, ending].concat());
-            let copy = self.by_path.get(&caseless(&beside)).copied().or_else(|| self.copy_of(file));
-            let path = copy.map_or(beside, |copy| copy.path.clone());
-            let is_there = || self.folder.join(as_path(&path)).symlink_metadata().is_ok();
+            let here = self.by_path.get(&caseless(&beside)).copied();
+            let copies = here
+                .filter(|copy| self.may_replace(file, copy.content.hash))
+                .into_iter()
+                .chain(self.copy_of(file));
+            let copy = copies.min_by_key(|copy| copy.content.hash != file.entry().hash);
+            let path = copy.map_or_else(|| self.new_path(file, beside), |copy| copy.path.clone());
             if copy.is_some_and(|copy| copy.content.hash == file.entry().hash)
-                && (!self.wish.again || is_there())
+                && (!self.wish.again || self.is_there(&path))
             {
                 return None;
             }
             // Anything else at that path is somebody's edit. It stays, and becomes the latest version.
-            let found = if is_there() { Some(self.version_at(file, &path)?) } else { None };
+            let found = match self.is_there(&path) {
+                true => Some(self.content_at(&path).filter(|found| self.may_replace(file, *found))?),
+                false => None,
+            };
             let entry = file.entry();
             let record = WorkingFile {
                 path,
@@ -170,11 +243,13 @@ impl<'p, 'a> Planner<'p, 'a> {
                 times: Times { modified_ns: entry.modified_ns.unwrap_or(0), changed_ns: 0 },
                 presence: Presence::There,
                 shoot: self.shoot.to_owned(),
-                name: file.path.to_vec(),
+                name: file.latest_path(),
                 is_guest: copy.map_or(is_beside_guest, |copy| copy.is_guest),
             };
             let places = file.places.iter().map(|place| parts(place.roll, place.entry)).collect();
-            Some(Placing { record, places, rights: None, has_date: entry.modified_ns.is_some(), found })
+            let earlier = if self.wish.again { self.versions.before(file) } else { Vec::new() };
+            let has_date = entry.modified_ns.is_some();
+            Some(Placing { record, places, rights: None, has_date, found, earlier, stands_in_for: None })
         };
         group.files.iter().filter_map(placing).collect()
     }

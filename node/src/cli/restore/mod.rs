@@ -2,7 +2,7 @@
 
 mod owner;
 
-use super::history::{TimeArgs, never_kept};
+use super::history::{TimeArgs, never_kept, paths};
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::export::RestoreFolders;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use clap::{Args, ValueHint};
 use safelight_common::Failure;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_library::naming::template::Template;
-use safelight_library::restore::document::{FailedFileDoc, RestoreDoc};
+use safelight_library::restore::document::{EARLIER_VERSIONS, FailedFileDoc, RestoreDoc};
 use safelight_library::restore::{Restore, Selection};
 use safelight_proto::vocabulary::Site;
 
@@ -56,7 +56,7 @@ pub struct RestoreArgs {
     /// Name folders and files by this, not as on the card; see `safelight naming --help`
     #[arg(long, value_name = "TEMPLATE")]
     name_template: Option<Template>,
-    /// Only the latest version of each file
+    /// Leave out the versions that an edit has replaced
     #[arg(long)]
     latest: bool,
     #[command(flatten)]
@@ -117,6 +117,10 @@ pub(super) fn came_back(document: &RestoreDoc) -> String {
     }
     let heading = |count| format!("{} did not come back", counted(count, "file", "files"));
     text.push_str(&failed(&document.files_failed, heading));
+    text.push_str(&paths(EARLIER_VERSIONS, &document.earlier_versions));
+    if !document.earlier_versions.is_empty() {
+        text.push_str("If a drive or computer comes back, move these away and restore again.\n");
+    }
     for renamed in document.renamed.iter().take(MAX_TOLD) {
         text.push_str(&format!("  {} was written as {}\n", plain(&renamed.path), plain(&renamed.written_as)));
     }

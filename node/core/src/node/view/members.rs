@@ -159,7 +159,7 @@ impl State {
 
     /// Whether an undelete that was said while this node was off would be known by now: some member that counts has
     /// told all it knows, or there is nobody to tell anything, or nobody came for as long as a deletion takes.
-    pub(crate) fn has_heard_enough(&self) -> bool {
+    pub fn has_heard_enough(&self) -> bool {
         let others = self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
         let waited = self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS);
         let asked = others.filter(|id| self.counts(id) || self.has_synced_with(id));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, blocking};
+use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};
 
 use super::round::{Round, read};
@@ -169,6 +170,7 @@ impl<'r, 'a> Edits<'r, 'a> {
                 no_working_copy: true,
                 are_edits: true,
                 parents: files.iter().filter_map(parent).collect(),
+                saved_over: self.saved_over(&files),
                 ..Options::default()
             };
             let taken = self.round.ingest(&shoot, sources, options).await;
@@ -180,6 +182,24 @@ impl<'r, 'a> Edits<'r, 'a> {
             );
         }
         Ok(())
+    }
+
+    /// See [`Options::saved_over`]. A file that was removed, freed or moved away has left its path to another file.
+    fn saved_over(&self, files: &[(Source, WorkingFile)]) -> BTreeMap<(Vec<u8>, Hash), Hash> {
+        let elsewhere: HashSet<_> = self.noted.iter().map(|file| (&file.name, file.content.hash)).collect();
+        let was_there = |file: &&WorkingFile| {
+            file.presence == Presence::There && !elsewhere.contains(&(&file.name, file.content.hash))
+        };
+        // A sidecar that was edited and moved at once is known by its photo, which gave it its name.
+        let sidecars = self.unseen.values().copied().filter(|file| Kind::of(&file.path) == Kind::Sidecar);
+        let moved: HashMap<_, _> =
+            sidecars.filter(was_there).map(|file| ((&file.shoot, &file.name), file)).collect();
+        let before = |(_, file): &(Source, WorkingFile)| {
+            let here = record_of(self.round.known, &file.path).filter(was_there);
+            let before = here.or_else(|| moved.get(&(&file.shoot, &file.name)).copied())?;
+            Some(((file.name.clone(), file.content.hash), before.content.hash))
+        };
+        files.iter().filter_map(before).collect()
     }
 }
 

@@ -15,6 +15,7 @@ use safelight_library::folders::FolderChoice;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
 use safelight_library::folders::refill::Goal;
+use safelight_library::restore::document::EARLIER_VERSIONS;
 
 use super::{job, recover, working};
 use crate::advice::{buttons, worded};
@@ -206,9 +207,14 @@ pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
             None => (answer(Tone::Safe, "The working folder is", "ready", about)),
         }
         (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
+        @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) }
         (list("Written under another name, since this drive cannot hold theirs", &done.renamed, |path| html! { p { (path) } }))
         (never_kept(&done.left_out))
     }
+}
+
+pub fn earlier_versions(paths: &[String]) -> Markup {
+    list(EARLIER_VERSIONS, paths, |path| html! { p { (path) } })
 }
 
 pub fn never_kept(paths: &[String]) -> Markup {

@@ -12,6 +12,7 @@ use safelight_common::container;
 use safelight_common::units::{counted, number};
 use safelight_library::drill::document::DrillDoc;
 use safelight_library::drill::{Drill, Extent};
+use safelight_library::folders::everything::RestoreEverything;
 use safelight_library::restore::Restore;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
@@ -91,7 +92,10 @@ async fn what_survives(page: Page) -> Shown {
     let form = html! {
         h2 { "What do you need first?" }
         div.row { @for label in ["First", "Second", "Third"] { (input(label, "first").of_shoots().optional()) } }
-        small { "All other shoots follow, the latest first." }
+        small {
+            "All other shoots follow, the latest first. Your folders come back as they last were, so your editing program finds its "
+            "photos. What lay in none of them gets a folder for each shoot."
+         }
         (target(None))
         button.button.main { "Bring everything back" }
     };
@@ -165,7 +169,14 @@ async fn bring_back(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     let latest = readable.filter_map(|shoot| shoot.doc.name.clone());
     let request =
         Restore { first: fields.all("first").into_iter().chain(latest).collect(), ..everything(&fields)? };
-    restoring("Bringing every shoot back".into(), "/", request).begin(&page).await
+    let title = "Bringing every shoot back".into();
+    let task = match request {
+        Restore { name_template: None, to, first, .. } => {
+            restoring_into(to.as_path().display().to_string(), title, "/", RestoreEverything { to, first })
+        }
+        renaming => restoring(title, "/", renaming),
+    };
+    task.begin(&page).await
 }
 
 pub fn restoring(title: String, back: &str, request: Restore) -> Task {
@@ -186,6 +197,7 @@ pub fn restoring_into(
                 (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))
                 (failed_files("Turn on what is silent, then restore again to get these", &done.files_failed))
             }
+            (history::earlier_versions(&done.earlier_versions))
             (list("Written under another name", &done.renamed, |file| item(&file.written_as, format!("for {}", file.path))))
             (history::never_kept(&done.left_out))
         }

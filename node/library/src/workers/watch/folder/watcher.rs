@@ -217,7 +217,7 @@ impl<'a> Watcher<'a> {
             (course.missing, course.notes) = (whole.missing, whole.notes.clone());
         } else if look.skipped.contains(Path::new(SET_ASIDE)) {
             let folder = plain(&self.folder.join(SET_ASIDE).display().to_string());
-            course.notes.push(format!("going back has put files into {folder}, which is not backed up. Take out what you need, then delete that folder"));
+            course.notes.push(format!("going back has put files into {folder}, which is not backed up and may hold the only copy of your latest work. Take out what you need before you delete that folder"));
         }
         let is_recorded = !is_at_rest || self.write_moment(look, known, &mut course).await;
         let is_done = is_recorded && self.is_done() && !account.is_paused;

@@ -1,6 +1,6 @@
 //! Removes working copies that the library has, to free their room. Their records stay, so they come back to the same paths.
 
-use std::collections::HashMap;
+use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -13,13 +13,14 @@ use safelight_store::db::working::{Presence, WorkingFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::staging::is_marked;
-use super::{WorkingError, as_path};
+use super::contents::rebuildable;
 use crate::context::Library;
-use crate::lookup::custody::{Custody, custody, is_readable};
-use crate::restore::tally::Tally;
+use crate::restore::target::Target;
+use crate::restore::work::Work;
 use crate::sqlite::is_database;
 use crate::store::with_store;
+use crate::working::staging::is_marked;
+use crate::working::{WorkingError, as_path};
 
 /// So many files are compared, noted and removed at a time.
 const AT_A_TIME: usize = 256;
@@ -33,11 +34,14 @@ pub struct FreedDoc {
     pub bytes: u64,
     /// Files that stay, each with the reason.
     pub kept: Vec<String>,
+    /// How many of those could not be rebuilt from their pieces.
+    #[serde(default)]
+    pub not_rebuilt: u64,
     /// Nothing was removed.
     pub dry_run: bool,
 }
 
-/// Removes those of the `files` that are, byte for byte, what the library can read now.
+/// Removes those of the `files` that are, byte for byte, what the library rebuilds from its pieces now.
 pub async fn free(
     library: &Arc<Library>,
     files: Vec<WorkingFile>,
@@ -49,18 +53,24 @@ pub async fn free(
     if !blocking(move || is_marked(&top)).await {
         return Err(WorkingError::FolderGone { path: folder.display().to_string() }.into());
     }
-    let (tally, mut freed) =
-        (Arc::new(Tally::new(reporter.clone(), "comparing")), FreedDoc { dry_run, ..FreedDoc::default() });
-    tally.expect(files.len() as u64, files.iter().map(|file| file.content.bytes).sum());
+    let _reading = library.volumes.begin("freeing up space");
+    let mut freed = FreedDoc { dry_run, ..FreedDoc::default() };
+    let mut work = Work::new(&library.engine, Target::Nowhere, Vec::new(), reporter, "comparing");
+    work.tally.expect(files.len() as u64, files.iter().map(|file| file.content.bytes).sum());
     for files in files.chunks(AT_A_TIME).take_while(|_| !reporter.is_cancelled()) {
-        let kept =
-            custody(&library.engine, files.iter().map(|file| file.content).collect(), is_readable).await?;
-        let (files, top, tally) = (files.to_vec(), Arc::clone(&folder), Arc::clone(&tally));
+        let rebuilt =
+            match rebuildable(&library.engine, &mut work, files.iter().map(|file| file.content).collect())
+                .await
+            {
+                Err(_) if reporter.is_cancelled() => break,
+                rebuilt => rebuilt?,
+            };
+        freed.not_rebuilt += files.iter().filter(|file| !rebuilt.contains(&file.content.hash)).count() as u64;
+        let files = files.to_vec();
+        let top = Arc::clone(&folder);
         let compared = blocking(move || {
             Vec::from_iter(files.into_iter().map(|file| {
-                let times = compare(&top, &file, &kept);
-                tally.written(file.content.bytes);
-                tally.file();
+                let times = compare(&top, &file, &rebuilt);
                 (file, times)
             }))
         });
@@ -81,14 +91,15 @@ pub async fn free(
 /// A file with the times that it had when it was found equal, or why it stays.
 type Compared = (WorkingFile, Result<Times, String>);
 
+const NOT_REBUILT: &str = "the library cannot rebuild it now, so this may be its only good copy";
 const CHANGED: &str = "it has changed since it was backed up";
 
 /// Blocks.
-fn compare(folder: &Path, file: &WorkingFile, kept: &HashMap<Hash, Custody>) -> Result<Times, String> {
+fn compare(folder: &Path, file: &WorkingFile, rebuilt: &HashSet<Hash>) -> Result<Times, String> {
     let path = folder.join(as_path(&file.path));
     let times = Times::at(&path, &path.symlink_metadata().map_err(|error| error.to_string())?);
-    if kept[&file.content.hash] != Custody::Kept {
-        Err("the library cannot read it now".into())
+    if !rebuilt.contains(&file.content.hash) {
+        Err(NOT_REBUILT.into())
     } else if is_database(&path) {
         Err("it is a catalog, which its program needs".into())
     } else if Content::read(&path).map_err(|error| error.to_string())? != file.content {

@@ -1,0 +1,212 @@
+//! What proves that a version is an edit of an earlier one. A shared name does not: scanners, recorders and exports use names again.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use safelight_proto::catalog::Entry;
+use safelight_proto::id::{Hash, RollId};
+
+use super::decide::is_frame;
+use super::endings::{Rank, is_catalog, is_raw, is_recording, split};
+use super::evidence::Evidence;
+use super::shelf::{Arrival, File, Shelf, Version};
+use super::{FileList, Place};
+
+/// An edit is looked for among so many of the following versions.
+const MAX_LOOKAHEAD: usize = 16;
+/// A file that has this much of another's bytes was made from it. Different pictures share some: borders, a colour profile.
+const SHARED_PERCENT: u128 = 90;
+/// A picture that a save leaves with less than this of its length may be cut short, flattened or a smaller export.
+const KEPT_PERCENT: u128 = 75;
+
+/// How well it is known that a later version took the place of an earlier one. The more is at stake, the more it takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Proof {
+    /// It followed in a working folder. That allows nothing, but the earlier one is not missing there.
+    Followed,
+    /// It was saved over that very file. Other working copies of it may be replaced.
+    SavedOver,
+    /// It is also the same picture, or no picture. A restore of the latest versions may leave the earlier one out.
+    Edited,
+    /// It has nearly all bytes of the earlier one, or is the next state of a sidecar or catalog. Thinning may take the earlier one.
+    Certain,
+}
+
+/// What became of a version of a file that has several.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Succession {
+    /// Counts the versions of its file, from the oldest.
+    pub order: usize,
+    /// That a version which is not deleted took its place.
+    pub proof: Option<Proof>,
+    /// The last content that was saved over it, directly or not.
+    pub last_save: Option<Hash>,
+}
+
+/// A version among those of its file, with the index of the one that took its place.
+pub(super) struct Link<'a> {
+    pub version: &'a Version,
+    pub next: Option<(usize, Proof)>,
+}
+
+impl Shelf {
+    /// By the first place of each version. `lists` are those that the shelf was made of.
+    pub fn successions(&self, lists: &[FileList<'_>]) -> BTreeMap<Place, Succession> {
+        let mut all: BTreeMap<Place, Succession> = BTreeMap::new();
+        for file in self.files.iter().filter(|file| file.versions.len() > 1) {
+            let links = self.links(file, lists);
+            for (order, link) in links.iter().enumerate().rev() {
+                let mut own = Succession { order, ..Succession::default() };
+                if let Some((next, proof)) = link.next {
+                    let next = links[next].version;
+                    let further = all[&next.places[0]];
+                    own.proof = if next.is_hidden { further.proof.min(Some(proof)) } else { Some(proof) };
+                    own.last_save =
+                        further.last_save.or(Some(next.hash)).filter(|_| proof >= Proof::SavedOver);
+                }
+                all.insert(link.version.places[0], own);
+            }
+        }
+        all
+    }
+
+    /// The versions of a file, the oldest first.
+    pub(super) fn links<'a>(&self, file: &'a File, lists: &[FileList<'_>]) -> Vec<Link<'a>> {
+        let mut versions: Vec<&Version> = file.versions.iter().collect();
+        versions.sort_by_key(|version| (version.counts.total(), version.ingested_ms));
+        let is_sidecar = Rank::of(&file.name) == Rank::Sidecar && !is_recording(split(&file.name).1);
+        let judge = Judge {
+            name: &file.name,
+            lists,
+            holds_settings: is_sidecar || is_catalog(&file.name),
+            is_ambiguous: is_sidecar && self.has_several_pictures(file, lists),
+        };
+        let link = |(at, version): (usize, &&'a Version)| {
+            let mut later = versions.iter().enumerate().skip(at + 1).take(MAX_LOOKAHEAD);
+            let next = later.find_map(|(at, later)| Some((at, judge.proof(version, later)?)));
+            Link { version, next }
+        };
+        versions.iter().enumerate().map(link).collect()
+    }
+
+    /// Whether the name of a sidecar's photo stands for different pictures, so that its versions may describe different ones.
+    fn has_several_pictures(&self, sidecar: &File, lists: &[FileList<'_>]) -> bool {
+        let pictures = self.set(split(&sidecar.name).0).filter(|file| is_frame(&file.name));
+        pictures.min_by_key(|file| Rank::of(&file.name)).is_some_and(|picture| {
+            self.links(picture, lists).iter().filter(|link| link.next.is_none()).count() > 1
+        })
+    }
+}
+
+impl File {
+    /// The line to record for a new version. An edit that was saved over nothing begins one.
+    pub(super) fn line_for(&self, arrival: &Arrival<'_>, evidence: &dyn Evidence) -> Option<u64> {
+        let stump = || {
+            let before = self.versions.iter().rfind(|version| version.hash != arrival.hash)?;
+            let is_stump = is_frame(&self.name)
+                && before.traits.bytes < arrival.traits.bytes
+                && evidence.continues(
+                    arrival.traits.source,
+                    arrival.path,
+                    (before.traits.bytes, before.hash),
+                );
+            is_stump.then_some(before.hash)
+        };
+        match evidence.saved_over(arrival.path, arrival.hash).or_else(stump) {
+            Some(before) => Some(self.version(&before).map_or(line_from(before), Version::line)),
+            None => arrival.traits.is_edit.then(|| line_from(arrival.hash)),
+        }
+    }
+}
+
+impl Version {
+    fn line(&self) -> u64 {
+        self.traits.line.unwrap_or(line_from(self.hash))
+    }
+}
+
+fn line_from(first: Hash) -> u64 {
+    u64::from_le_bytes(std::array::from_fn(|at| first.0[at]))
+}
+
+/// Compares the versions of one file.
+struct Judge<'a> {
+    name: &'a [u8],
+    lists: &'a [FileList<'a>],
+    /// It is a sidecar or catalog, which its program writes anew with every change.
+    holds_settings: bool,
+    /// It is not known which picture each version describes.
+    is_ambiguous: bool,
+}
+
+impl Judge<'_> {
+    fn proof(&self, earlier: &Version, later: &Version) -> Option<Proof> {
+        let is_saved_over = earlier.line() == later.line();
+        if !later.counts.replaces(&earlier.counts) || (later.traits.line.is_some() && !is_saved_over) {
+            return None;
+        }
+        let (old, new) = (&earlier.traits, &later.traits);
+        let is_from_same_folder = !old.is_edit && old.source == new.source && old.card == new.card;
+        let is_next_state = is_saved_over || (!self.is_ambiguous && (new.is_edit || is_from_same_folder));
+        let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
+        if new.bytes == 0 || (is_frame(self.name) && !reaches(new.bytes, least_percent, old.bytes)) {
+            (is_saved_over || new.is_edit).then_some(Proof::Followed)
+        } else if (self.holds_settings && is_next_state) || self.shares_bytes(earlier, later) {
+            Some(Proof::Certain)
+        } else if !is_saved_over {
+            new.is_edit.then_some(Proof::Followed)
+        } else if Rank::of(self.name) == Rank::Other || self.is_same_picture(earlier, later) {
+            Some(Proof::Edited)
+        } else {
+            Some(Proof::SavedOver)
+        }
+    }
+
+    fn entry(&self, (list, at): Place) -> &Entry {
+        &self.lists[list].catalog.entries[at as usize]
+    }
+
+    fn is_same_picture(&self, earlier: &Version, later: &Version) -> bool {
+        let [old, new] = [earlier, later].map(|version| {
+            let details = &self.entry(version.places[0]).details;
+            Some((details.taken?.clock_ms, details.pixels))
+        });
+        old.is_some() && old == new
+    }
+
+    /// A version that is stored as a difference points to the very bytes that it has of an earlier one.
+    fn shares_bytes(&self, earlier: &Version, later: &Version) -> bool {
+        let mut kept: Vec<Run> = later.places.iter().flat_map(|place| self.runs(*place)).collect();
+        kept.sort_by_key(|(store, range)| (*store, range.start));
+        kept.dedup_by(|(store, range), (last_store, last)| {
+            let overlaps = store == last_store && range.start <= last.end;
+            last.end = last.end.max(if overlaps { range.end } else { 0 });
+            overlaps
+        });
+        let shared = |(store, range): Run| -> u64 {
+            let first = kept.partition_point(|(other, kept)| (*other, kept.end) <= (store, range.start));
+            let overlapping =
+                kept[first..].iter().take_while(|(other, kept)| *other == store && kept.start < range.end);
+            overlapping.map(|(_, kept)| kept.end.min(range.end) - kept.start.max(range.start)).sum()
+        };
+        let is_kept = |place: &Place| {
+            reaches(self.runs(*place).map(shared).sum(), SHARED_PERCENT, earlier.traits.bytes)
+        };
+        earlier.places.iter().any(is_kept)
+    }
+
+    fn runs(&self, place: Place) -> impl Iterator<Item = Run> {
+        self.entry(place).extents.iter().map(move |extent| {
+            let roll = extent.roll.unwrap_or(self.lists[place.0].roll);
+            let start = extent.inflated.map_or(extent.offset, |inflated| inflated.skip.into());
+            ((roll, extent.inflated.map(|_| extent.offset)), start..start + extent.file_bytes())
+        })
+    }
+}
+
+/// Bytes of a roll, or of the compressed frame at an offset in it.
+type Run = ((RollId, Option<u64>), Range<u64>);
+
+fn reaches(part: u64, percent: u128, whole: u64) -> bool {
+    u128::from(part) * 100 >= u128::from(whole) * percent
+}

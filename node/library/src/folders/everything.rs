@@ -1,0 +1,112 @@
+//! Brings the whole library back after a loss: the folders that the editor knows, and shoot by shoot what lay in none of them.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, blocking};
+use safelight_engine::Engine;
+use safelight_engine::names::normal_name;
+use safelight_proto::journal::{FileItem, Item, Presence};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::contents::Sources;
+use super::export::{Export, open_target};
+use super::{FolderChoice, all};
+use crate::lookup::custody::{Custody, custody, is_recoverable};
+use crate::restore::document::RestoreDoc;
+use crate::restore::files::Folders;
+use crate::restore::in_folders::InFolders;
+use crate::restore::{Restore, restore_with};
+use crate::shoots::{list_shoots, title};
+
+/// Brings back all folders as they last were, and the latest versions of all other files in a folder for each shoot.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RestoreEverything {
+    /// The folder to fill, absolute.
+    pub to: RawPath,
+    /// These shoots come first, in this order.
+    #[serde(default)]
+    pub first: Vec<String>,
+}
+
+pub async fn restore_everything(
+    engine: &Arc<Engine>,
+    RestoreEverything { to, first }: RestoreEverything,
+    reporter: &Reporter,
+) -> Result<Outcome<RestoreDoc>, Failure> {
+    let _busy = engine.scrubs.busy();
+    let mut in_folders = InFolders::default();
+    let exports = exports(engine, &mut in_folders.names, reporter).await?;
+    let items = || exports.iter().flat_map(Export::items);
+    let sources = Sources::of(engine, items().collect()).await?;
+    let unlisted = items().filter(|file| !sources.located.contains_key(&file.hash));
+    let unlisted = custody(engine, unlisted.map(Content::of_item).collect(), is_recoverable).await?;
+    // Only a file that lay there to the last can have been on its way. Any other that the library lacks was deleted from it.
+    let was_deleted = |file: &FileItem| {
+        unlisted
+            .get(&file.hash)
+            .is_some_and(|custody| *custody == Custody::Deleted || file.presence != Presence::There)
+    };
+    let shoots: HashSet<String> = list_shoots(engine).await?.iter().map(title).collect();
+    let mut of_folders = RestoreDoc::default();
+    for export in &exports {
+        for (path, item) in export.at.files(&export.tree).filter(|(_, item)| !was_deleted(item)) {
+            let Some(file) = export.file(path, item, &sources, &mut of_folders) else { continue };
+            let shoot =
+                Some(normal_name(&item.shoot)).filter(|name| shoots.contains(name)).unwrap_or_default();
+            in_folders.files.entry((shoot, file.wanted.hash)).or_default().push(file);
+        }
+    }
+    let top = to.clone();
+    let made = blocking(move || {
+        let target = open_target(&top)?;
+        exports.iter().for_each(|export| export.make_folders(&target, &mut of_folders));
+        Ok::<_, Failure>(of_folders)
+    });
+    let of_folders = made.await?;
+    let request = Restore { first, latest: true, ..Restore::all(to) };
+    let mut document = restore_with(engine, request, in_folders, reporter).await?;
+    document.files_failed.extend(of_folders.files_failed);
+    Ok(Outcome::judged(document.files_failed.is_empty(), document))
+}
+
+/// The last moment of each folder that has anything of its own. A computer that replaces another has the same folders once more.
+async fn exports(
+    engine: &Arc<Engine>,
+    names: &mut Folders,
+    reporter: &Reporter,
+) -> Result<Vec<Export>, Failure> {
+    let (histories, studios) = all(engine).await?;
+    let mut found = Vec::new();
+    // It only fails where no folder has a history.
+    for at in FolderChoice::default().among(&histories, &studios).unwrap_or_default() {
+        let mut tree = at.tree(engine).await?;
+        for item in tree.values_mut() {
+            // The editor knows freed files by their paths, too.
+            if let Item::File(file) = item
+                && file.presence == Presence::Freed
+            {
+                file.presence = Presence::Missing;
+            }
+        }
+        found.push(Export { tree, at, below: String::new() });
+    }
+    let mut exports: Vec<Export> = Vec::new();
+    found.sort_by_cached_key(|export| std::cmp::Reverse(export.items().count()));
+    for export in found {
+        let is_same = |other: &Export| other.at.name() == export.at.name() && has_all(other, &export);
+        if export.items().next().is_some() && !exports.iter().any(is_same) {
+            let name = names.name(&export.at.name());
+            export.at.announce(&studios, reporter);
+            reporter.notice(format!("It comes back as the folder {name}. Point your editing program there."));
+            exports.push(Export { below: name + "/", ..export });
+        }
+    }
+    Ok(exports)
+}
+
+fn has_all(whole: &Export, part: &Export) -> bool {
+    let files: HashSet<_> = whole.at.files(&whole.tree).map(|(path, file)| (path, file.hash)).collect();
+    part.at.files(&part.tree).all(|(path, file)| files.contains(&(path, file.hash)))
+}

@@ -1,0 +1,164 @@
+//! Different files under one name.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+
+use super::{contents, recorded, thin_all, work_in};
+use crate::skip::skip;
+use crate::support::camera::{jpeg, shoot};
+use crate::support::http::Http;
+use crate::support::moments::{fire, studio_and_friend};
+use crate::support::photos::{noise, write};
+use crate::support::process::{Job, command};
+use crate::support::{Cluster, assert_same, eventually, tree};
+use crate::web::forms::send;
+use crate::{photos, words};
+
+const TAKEN: &str = "2021:11:21 14:30:05";
+
+/// The same capture at the same size, in another look.
+fn export(look: &str) -> Vec<u8> {
+    [jpeg("Z8", TAKEN), look.into()].concat()
+}
+
+#[test]
+fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_after_a_fire() {
+    let (mut cluster, work) = studio_and_friend();
+    work_in(&cluster, "studio", &work);
+    cluster.ingest("studio", &photos::card(&cluster), "Smith");
+    let job = work.join("Smith");
+    let is_nikon = |path: &PathBuf| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("nef"));
+    let raws: Vec<PathBuf> = tree(&job).into_keys().filter(is_nikon).collect();
+    let save = |ending: &str, bytes: &dyn Fn(&str) -> Vec<u8>| {
+        for raw in &raws {
+            fs::write(job.join(raw.with_extension(ending)), bytes(&raw.to_string_lossy())).expect("saved");
+        }
+    };
+    for look in ["Print", "Web"] {
+        save("xmp", &|raw| format!("{raw} for {look}").into());
+        save("jpeg", &|raw| export(&format!("{raw} for {look}")));
+        recorded(&cluster, &work);
+        fs::create_dir(job.join(look)).expect("made");
+        for name in raws.iter().map(|raw| raw.with_extension("jpeg")) {
+            fs::rename(job.join(&name), job.join(look).join(&name)).expect("moved");
+        }
+        recorded(&cluster, &work);
+    }
+    let finished = tree(&job);
+    assert_eq!(thin_all(&cluster)["versions"], raws.len(), "the first edit of each sidecar");
+    let free = || cluster.ask("studio", &words!["working", "free", "Smith"]).done()["freed"]["files"].clone();
+    assert_eq!(free(), finished.len());
+    cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
+    assert_same(&finished, &job);
+    free();
+    recorded(&cluster, &work);
+    shoot(&cluster.place("other"), "IMG_1", "Z6", TAKEN);
+    cluster
+        .ask("studio", &words!["ingest", cluster.place("other"), "--shoot", "Jones", "--no-working-copy"])
+        .done();
+
+    fire(&mut cluster, &[]);
+    let back = cluster.place("back");
+    let (_, page) = send(
+        &Http::of(&cluster, "new"),
+        "/recover/photos",
+        "/recover/restore",
+        &[("folder", &back.to_string_lossy())],
+    );
+    assert!(page.contains("Your photos are"), "{page}");
+    assert_same(&finished, &back.join("work/Smith"));
+    assert_same(&tree(&cluster.place("other")), &back.join("Jones"));
+    assert!(contents(&back).is_superset(&contents(&photos::card(&cluster))));
+}
+
+#[test]
+fn scans_with_the_same_numbers_all_stay_with_their_sidecars() {
+    let cluster = Cluster::easily_safe();
+    let [work, scans] = ["work", "scans"].map(|name| cluster.place(name));
+    work_in(&cluster, "studio", &work);
+    let mut all = BTreeSet::new();
+    for film in 0..3 {
+        // They share a colour profile.
+        write(&scans, "scan1.tif", &[noise(0, 0, 100_000), noise(1, film, 100_000)].concat());
+        write(&scans, "scan1.xmp", format!("film {film}").as_bytes());
+        write(&scans, "contact sheet.pdf", &noise(2, film, 1_000));
+        all.extend(contents(&scans));
+        cluster.ingest("studio", &scans, "Negatives");
+    }
+    assert_eq!(contents(&work.join("Negatives")), all);
+    fs::remove_dir_all(work.join("Negatives")).expect("removed");
+    recorded(&cluster, &work);
+    cluster.ask("studio", &words!["working", "forget"]).done();
+    assert_eq!(thin_all(&cluster)["versions"], 0);
+    assert_eq!(contents(&cluster.restore_all("studio", "latest", &["--latest"])), all);
+    cluster.ask("studio", &words!["working", "restore", "Negatives"]).done();
+    assert_eq!(contents(&work.join("Negatives")), all);
+}
+
+#[test]
+fn a_copy_on_another_studio_is_replaced_only_by_what_was_saved_over_it() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    let [desk, road] = ["desk", "road"].map(|name| cluster.place(name));
+    work_in(&cluster, "studio", &desk);
+    work_in(&cluster, "laptop", &road);
+    shoot(&cluster.place("card"), "IMG_1", "Z8", TAKEN);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let follow = || {
+        recorded(&cluster, &desk);
+        eventually(|| {
+            let reply = cluster.ask("laptop", &words!["working", "restore", "Smith"]);
+            if contents(&road).is_superset(&contents(&desk.join("Smith"))) { Ok(()) } else { Err(reply.out) }
+        });
+    };
+    write(&desk, "Smith/IMG_1.tif", &export("colour"));
+    follow();
+    let whole = fs::read(desk.join("Smith/IMG_1.NEF")).expect("there");
+    fs::rename(desk.join("Smith/IMG_1.tif"), desk.join("Smith/colour.tif")).expect("renamed");
+    recorded(&cluster, &desk);
+    write(&desk, "Smith/IMG_1.tif", &export("mono"));
+    write(&desk, "Smith/IMG_1.JPG", &export("retouched"));
+    write(&desk, "Smith/IMG_1.xmp", b"brighter");
+    write(&desk, "Smith/IMG_1.NEF", &whole[..whole.len() - 100]);
+    follow();
+    for (name, wanted) in [
+        ("IMG_1.JPG", export("retouched")),
+        ("IMG_1.xmp", b"brighter".to_vec()),
+        ("IMG_1.NEF", whole),
+        ("IMG_1.tif", export("colour")),
+        ("IMG_1 (other 2).tif", export("mono")),
+    ] {
+        assert!(fs::read(road.join("Smith").join(name)).expect(name) == wanted, "{name}");
+    }
+}
+
+#[test]
+fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
+    let shim =
+        PathBuf::from(format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", std::env::consts::ARCH));
+    if !shim.exists() {
+        return skip(&[], "faketime is not installed");
+    }
+    let mut cluster = Cluster::easily_safe();
+    for edit in ["as shot", "second", "third", "latest"] {
+        write(&cluster.place("job"), "IMG_1.xmp", edit.as_bytes());
+        cluster.ingest("studio", &cluster.place("job"), "Job");
+    }
+    cluster.stop("studio");
+    let mut run = command(
+        Some(&cluster.home("studio")),
+        &["run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"],
+    );
+    run.env("LD_PRELOAD", shim).env("FAKETIME", "+400d").env("DONT_FAKE_MONOTONIC", "1");
+    let _node = Job::spawn(&cluster.place("logs"), run);
+    let due = |span: &str| {
+        eventually(|| {
+            let reply =
+                cluster.ask("studio", &words!["thin", "--all", span, "--daily", span, "--weekly", span]);
+            if reply.code == Some(0) { Ok(reply.done()["versions"].clone()) } else { Err(reply.out) }
+        })
+    };
+    assert_eq!([due("30d"), due("1s")], [0, 2]);
+}
