@@ -4,10 +4,9 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::support::Cluster;
-use crate::support::assert_same;
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{handful, wedding};
+use crate::support::{Cluster, assert_same, column, disk};
 use crate::words;
 
 fn volume_state<'a>(status: &'a Value, path_or_node: &str) -> Option<&'a str> {
@@ -179,4 +178,59 @@ fn a_drive_that_travels_brings_its_shards_along() {
     let foreign = cluster.place("not a drive");
     fs::write(&foreign, b"a file").expect("written");
     cluster.ask("cloud", &words!["volume", "add", foreign]).failed(1);
+}
+
+#[test]
+fn a_computer_that_is_still_needed_is_not_retired_and_no_card_rests_on_it() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    let card = cluster.place("card");
+    handful(&card, 67);
+    let ingest = words!["ingest", card, "--shoot", "Adams", "--wait", "safe"];
+    cluster.ask("studio", &ingest).done();
+    cluster.ask("studio", &words!["retire", "friend"]).done();
+    let friend = |status: &Value| {
+        status["nodes"].as_array().unwrap().iter().find(|node| node["name"] == "friend").unwrap().clone()
+    };
+    let listed = friend(&cluster.status("studio"));
+    assert!(listed["state"] == "online" && listed["leaving"] == true, "{listed}");
+    let again = cluster.ask("studio", &ingest);
+    assert!(again.exit(3)["safe_to_format"] == false && again.err.contains("being retired"), "{again:#?}");
+    cluster.stop("friend");
+    cluster.until("studio", "it is missed", |status| {
+        friend(status)["state"] == "away" && status["silent"][0]["name"] == "friend"
+    });
+    cluster.join("cloud", &["cloud"]);
+    cluster.until("studio", "it can go", |status| friend(status)["state"] == "retired");
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+}
+
+#[test]
+fn leaving_drives_do_not_stand_in_for_each_other_and_take_nothing_new() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();
+    handful(&cluster.place("card"), 68);
+    cluster
+        .ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Old", "--wait", "safe"])
+        .done();
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    let drives = ["ssd", "hdd"].map(|media| cluster.volume("studio", media));
+    for drive in &drives {
+        cluster.ask("studio", &words!["volume", "retire", drive]).done();
+    }
+    assert_eq!(column(&cluster.status("studio")["volumes"], "state"), ["leaving"; 2]);
+    // Its shards could wait on the old drives until the friend has them.
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    let shards = || drives.each_ref().map(|drive| disk::shards(drive).len());
+    let before = shards();
+    handful(&cluster.place("next"), 69);
+    cluster.ask("studio", &words!["ingest", cluster.place("next"), "--shoot", "New"]).refused(&["retired"]);
+    cluster.until("studio", "they are emptied", |status| {
+        volume_state(status, "volume-studio-hdd") == Some("retired")
+    });
+    assert_eq!(shards(), before);
 }

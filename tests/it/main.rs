@@ -40,6 +40,8 @@ mod cables;
 #[cfg(target_os = "linux")]
 mod cards;
 #[cfg(target_os = "linux")]
+mod carried;
+#[cfg(target_os = "linux")]
 mod cli;
 #[cfg(target_os = "linux")]
 mod clients;
@@ -47,6 +49,8 @@ mod clients;
 mod copies;
 #[cfg(target_os = "linux")]
 mod drives;
+#[cfg(target_os = "linux")]
+mod elsewhere;
 #[cfg(target_os = "linux")]
 mod failing;
 #[cfg(target_os = "linux")]

@@ -18,4 +18,4 @@ mod tree;
 mod volume;
 
 pub use crate::error::{BucketError, Result};
-pub use crate::volume::{Bucket, PART_BYTES, Upload};
+pub use crate::volume::{Bucket, PART_BYTES, Stray, Upload};

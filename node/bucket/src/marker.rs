@@ -32,6 +32,9 @@ pub struct Marker {
     pub replaces: NodeId,
     pub name: String,
     pub site: String,
+    /// A recovery left out what was written from the first of these times to the second, by the server's clock. So does every survey.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ignored: Option<(u64, u64)>,
     #[serde(flatten)]
     pub terms: Terms,
 }

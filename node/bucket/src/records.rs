@@ -101,14 +101,24 @@ fn report(reporter: &Reporter, phase: &str, done: usize, all: usize) -> Result<(
     }
 }
 
-/// Reads the batches among `listed`, hidden ones included, and keeps the records that lead back to the library's authority.
-pub async fn read(
+/// The records of some batches. Only their signatures are checked.
+pub struct Batches {
+    /// The latest of each author on each subject.
+    pub records: Vec<Record>,
+    pub opened: Vec<Hash>,
+    /// Batches that are damaged, not ours, or beyond the bound.
+    pub skipped: usize,
+    written: u64,
+}
+
+/// Reads the batches among `listed`, hidden ones included.
+pub async fn read_batches(
     client: &Client,
     listed: &[Listed],
     library: LibraryId,
     key: &ReadingKey,
     reporter: &Reporter,
-) -> Result<Found> {
+) -> Result<Batches> {
     let mut batches = by_name(listed, 2 * BATCH_BYTES as u64, |name| {
         if let Name::Records(hash) = name { Some(hash) } else { None }
     });
@@ -119,14 +129,13 @@ pub async fn read(
     });
     let mut downloads =
         stream::iter(batches).map(|batch| first_right(client, batch)).buffered(DOWNLOADS_AT_ONCE);
-    let (mut latest, mut opened, mut written) = (BTreeMap::new(), 0, 0);
+    let (mut latest, mut opened, mut written) = (BTreeMap::new(), Vec::new(), 0);
     while let Some(download) = downloads.try_next().await? {
-        report(reporter, "reading the library's records from the bucket", opened, all)?;
-        let Some((Ok(batch), at)) = download.map(|(sealed, at)| (open_records(key, library, &sealed), at))
-        else {
-            continue;
-        };
-        (opened, written) = (opened + 1, at);
+        report(reporter, "reading the library's records from the bucket", opened.len(), all)?;
+        let Some((sealed, at)) = download else { continue };
+        let Ok(batch) = open_records(key, library, &sealed) else { continue };
+        opened.push(Hash::of(&sealed));
+        written = at;
         for record in blocking(move || split(library, &batch)).await {
             let subject = (record.key(), record.author);
             if latest.get(&subject).is_none_or(|known: &Record| known.rank() < record.rank()) {
@@ -134,12 +143,26 @@ pub async fn read(
             }
         }
     }
+    Ok(Batches { records: latest.into_values().collect(), skipped: all - opened.len(), opened, written })
+}
+
+/// Reads the batches among `listed`, and keeps the records that lead back to the library's authority.
+pub async fn read(
+    client: &Client,
+    listed: &[Listed],
+    library: LibraryId,
+    key: &ReadingKey,
+    reporter: &Reporter,
+) -> Result<Found> {
+    let Batches { mut records, skipped, written, .. } =
+        read_batches(client, listed, library, key, reporter).await?;
     let (manifest, records) = blocking(move || {
         let mut manifest = Manifest::new(library);
-        manifest.load(latest.values().cloned());
+        manifest.load(records.iter().cloned());
         let members = manifest.members();
-        latest.retain(|(_, author), _| members.is_authority(author) || members.ever(author).is_some());
-        (manifest, latest.into_values().collect())
+        records
+            .retain(|Record { author, .. }| members.is_authority(author) || members.ever(author).is_some());
+        (manifest, records)
     })
     .await;
     manifest.members().reading_public().ok_or(BucketError::NoLibrary)?;
@@ -148,18 +171,17 @@ pub async fn read(
     let unknown = by_name(listed, u64::MAX, |name| {
         if let Name::Shard(hash) = name { Some(hash).filter(|hash| !known.contains(hash)) } else { None }
     });
-    Ok(Found { records, manifest, skipped_batches: all - opened, unknown_shards: unknown.len(), written })
+    Ok(Found { records, manifest, skipped_batches: skipped, unknown_shards: unknown.len(), written })
 }
 
-/// Downloads the catalogs that `manifest` names. One that is not there is read from its roll's shards when it is needed.
+/// Downloads the `named` catalogs. One that is not there is read from its roll's shards when it is needed.
 pub async fn read_catalogs(
     client: &Client,
     listed: &[Listed],
-    manifest: &Manifest,
+    named: &BTreeSet<Hash>,
     into: &Catalogs,
     reporter: &Reporter,
 ) -> Result<()> {
-    let named: BTreeSet<Hash> = manifest.rolls().map(|(roll, _)| roll.catalog_hash).collect();
     let most_bytes = limit::CATALOG_BYTES_MAX + limit::SEGMENT as u64;
     let catalogs = by_name(listed, most_bytes, |name| {
         if let Name::Catalog(hash) = name { named.get(&hash).copied() } else { None }

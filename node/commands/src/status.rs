@@ -83,6 +83,9 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
 async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
     document.buckets = buckets::all(app).await?;
     document.warnings.extend(document.buckets.iter().filter_map(buckets::BucketDoc::trouble));
+    if document.has_unknown_work() {
+        document.verdict = document.verdict.max(Verdict::AtRisk);
+    }
     for (node, _) in app.buckets() {
         document.verdict = document.verdict.max(node.crashes.verdict());
         document.warnings.extend(node.crashes.warnings());

@@ -76,6 +76,30 @@ const LITTER: [&str; 10] = [
     SET_ASIDE,
 ];
 
+/// Bins and scratch folders that systems close to ordinary programs.
+const BINS: [&str; 9] = [
+    ".Trashes",
+    ".Trash",
+    ".TemporaryItems",
+    ".DocumentRevisions-V100",
+    "$RECYCLE.BIN",
+    "RECYCLER",
+    "#recycle",
+    "@Recycle",
+    "lost+found",
+];
+
+/// Returns the usual spelling of the name of such a bin. Linux adds the user's number: `.Trash-1000`.
+pub fn bin(name: &OsStr) -> Option<&'static str> {
+    let name = name.to_str()?;
+    let is_of_a_user = name.strip_prefix(".Trash-").is_some_and(|user| user.parse::<u32>().is_ok());
+    if is_of_a_user {
+        Some(".Trash")
+    } else {
+        BINS.into_iter().find(|known| name.eq_ignore_ascii_case(known))
+    }
+}
+
 /// Our own: where copies for the working folder lie until they are checked.
 pub const INCOMING: &str = ".safelight-incoming";
 /// Our own, too: where going back puts the files that are in its way and that the library does not have.

@@ -46,7 +46,7 @@ pub enum Event {
     Answered { from: NodeId, question: Question, answer: Result<Response, String> },
     /// A record came by gossip.
     Gossip { bytes: Vec<u8>, token: Token },
-    /// A member that takes this node for a stranger told why, in records.
+    /// Records that came outside an exchange: from a bucket, or from a member that takes this node for a stranger.
     Told(Vec<Vec<u8>>),
     /// A stranger wants to join.
     Join {

@@ -151,6 +151,9 @@ pub enum Unavailable {
         /// The other one, as a person would say it.
         original: String,
     },
+    /// It may be such a duplicate.
+    #[error("{0} waits to hear whether another computer has this drive in use")]
+    Unheard(PathBuf),
     /// The user ejected the drive.
     #[error("it was ejected and can be unplugged")]
     Ejected,

@@ -79,6 +79,11 @@ pub(crate) async fn write_roll(engine: &Engine, tended: &Tended, roll: RollId) -
 /// Reads the records as a recovery would, with nothing from this computer but the keys. Fails if they leave out a shard that counts.
 pub async fn rehearse_recovery(engine: &Engine, tended: &Tended, reporter: &Reporter) -> Result<()> {
     let (client, Some(key)) = (&tended.bucket.client, &tended.tender.reading_key) else { return Ok(()) };
+    if tended.unmerged().unknown_bytes > 0 {
+        return Err(BucketError::interrupted(
+            "it holds work that the library does not know, and a recovery would leave that out",
+        ));
+    }
     let held = engine
         .core
         .ask(|node| Vec::from_iter(node.ledger().values().flat_map(|shards| shards.values().copied())))

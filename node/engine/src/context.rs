@@ -7,6 +7,7 @@ use parking_lot::{Mutex, RwLock};
 use safelight_bucket::{Bucket, BucketError};
 use safelight_common::Gate;
 use safelight_core::seal::ReadingKey;
+use safelight_drive::FsVolume;
 use safelight_drive::volumes::Volumes;
 use safelight_net::NetHandle;
 use safelight_net::meter::Meter;
@@ -17,7 +18,7 @@ use safelight_proto::vocabulary::Site;
 use safelight_store::Store;
 use safelight_store::catalogs::Catalogs;
 
-use crate::driver::Core;
+use crate::driver::{Core, Stopped};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
@@ -71,10 +72,20 @@ pub struct Tended {
     pub(crate) tender: Arc<Engine>,
     /// Why the bucket could not be read at the last look.
     pub(crate) read_problem: Mutex<Option<BucketError>>,
+    pub(crate) unmerged: Mutex<Unmerged>,
     /// Asks for a survey, after a read has failed.
     pub(crate) suspicion: tokio::sync::Notify,
     pub(crate) surveying: tokio::sync::Mutex<()>,
     pub(crate) archiving: tokio::sync::Mutex<()>,
+}
+
+/// What the last survey found in a bucket and could not bring into the library.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Unmerged {
+    /// Batches of records that cannot be read.
+    pub damaged_batches: usize,
+    /// Bytes of shards whose rolls the library does not know.
+    pub unknown_bytes: u64,
 }
 
 impl Tended {
@@ -85,10 +96,15 @@ impl Tended {
             bucket: Arc::new(bucket),
             tender,
             read_problem,
+            unmerged: Mutex::default(),
             suspicion,
             surveying,
             archiving,
         }
+    }
+
+    pub fn unmerged(&self) -> Unmerged {
+        *self.unmerged.lock()
     }
 
     pub fn read_problem(&self) -> Option<BucketError> {
@@ -101,6 +117,12 @@ impl Tended {
 }
 
 impl Engine {
+    /// The open volumes that new shards may be written to, with their room. A leaving one takes none, not even for a while.
+    pub async fn rooms(&self) -> Result<BTreeMap<VolumeId, (Arc<FsVolume>, u64)>, Stopped> {
+        let rooms = self.volumes.rooms().await;
+        self.core.ask(move |node| rooms.into_iter().filter(|(id, _)| !node.is_leaving(id)).collect()).await
+    }
+
     /// The buckets that this node tends, each with its own node.
     pub fn buckets(&self) -> Vec<(Arc<Self>, Arc<Tended>)> {
         self.bucket_nodes

@@ -6,6 +6,7 @@
 //! While the disk of the home is full, the steps that found no room wait for it, and nothing of them gets out. Questions are
 //! answered, what peers want and would say again is turned away, what somebody waits for is refused, and the rest waits.
 
+mod clock;
 #[cfg(test)]
 mod tests;
 
@@ -14,12 +15,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, NodeError, wall_millis};
+use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Effect, Event, Step, Token};
 use safelight_core::node::Node;
-use safelight_core::time::Now;
 use safelight_store::{Store, StoreError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+
+use self::clock::Clock;
 
 /// Events that wait for the core; who has more waits.
 const WAITING: usize = 1024;
@@ -186,7 +188,7 @@ pub struct Driver<P> {
     waiting: VecDeque<Message>,
     /// Steps from before it ran that found no room.
     first: Vec<Step>,
-    started: Instant,
+    clock: Clock,
 }
 
 impl<P: Perform> Driver<P> {
@@ -198,8 +200,9 @@ impl<P: Perform> Driver<P> {
         perform: P,
         inbox: Inbox,
     ) -> Result<Self, StoreError> {
-        let (waiting, started) = (VecDeque::new(), Instant::now());
-        let mut driver = Self { node, store, perform, inbox, waiting, first: vec![first], started };
+        let waiting = VecDeque::new();
+        let mut driver =
+            Self { node, store, perform, inbox, waiting, first: vec![first], clock: Clock::start() };
         match driver.store.commit(&driver.first) {
             Ok(proofs) => {
                 let steps = std::mem::take(&mut driver.first);
@@ -225,6 +228,12 @@ impl<P: Perform> Driver<P> {
             };
             match message {
                 Message::Stop => return Ok(()),
+                // The first answer after waking must not be that of the evening before.
+                Message::Question(_) if self.clock.has_slept() => {
+                    let tick = QueuedEvent { event: Box::new(Event::Tick), settled: None, _place: None };
+                    self.waiting.push_front(message);
+                    self.waiting.push_front(Message::Event(tick));
+                }
                 Message::Question(question) => question(&self.node),
                 Message::Event(told) => {
                     let batch = self.batch(told);
@@ -255,7 +264,7 @@ impl<P: Perform> Driver<P> {
     fn handle(&mut self, batch: Vec<QueuedEvent>) -> Result<Next, StoreError> {
         let (mut steps, mut settled) = (Vec::new(), Vec::new());
         for told in batch {
-            steps.push(self.node.handle(*told.event, now(self.started)));
+            steps.push(self.node.handle(*told.event, self.clock.now()));
             settled.extend(told.settled);
         }
         self.make_durable(steps, settled)
@@ -342,10 +351,6 @@ fn tell(settled: impl Iterator<Item = Settled>, outcome: Result<(), Unsettled>) 
         // Whoever asked may have gone.
         let _ = settled.send(outcome);
     }
-}
-
-fn now(started: Instant) -> Now {
-    Now { wall: wall_millis(), steady: started.elapsed().as_millis() as u64 }
 }
 
 impl From<Stopped> for Failure {

@@ -27,4 +27,4 @@ mod transfer;
 pub mod workers;
 pub mod writer;
 
-pub use crate::context::{Engine, Tended};
+pub use crate::context::{Engine, Tended, Unmerged};

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fs::Metadata;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use safelight_common::clutter::litter;
+use safelight_common::clutter::{bin, litter};
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::why_not_to_read;
 use safelight_store::home::Home;
@@ -157,7 +158,9 @@ impl Iterator for Walk<'_> {
             let tree = self.tree.as_mut()?;
             let entry = match tree.next()? {
                 Ok(entry) => entry,
-                Err(error) => return Some(self.found(error.path().unwrap_or(&self.root), failed(&error))),
+                Err(error) => {
+                    return Some(self.found(error.path().unwrap_or(&self.root), failed(&error, &self.root)));
+                }
             };
             let path = entry.path();
             // A root that is a link to a folder is walked through like that folder.
@@ -215,7 +218,13 @@ fn classify(entry: &DirEntry) -> Kind {
     }
 }
 
-fn failed(error: &walkdir::Error) -> Kind {
+fn failed(error: &walkdir::Error, root: &Path) -> Kind {
+    // A bin that opens is taken in. One that the system keeps closed would hold the card up for ever.
+    let is_closed = error.io_error().is_some_and(|error| error.kind() == ErrorKind::PermissionDenied);
+    let below = error.path().and_then(|path| path.strip_prefix(root).ok());
+    if is_closed && let Some(name) = below.and_then(|below| below.iter().find_map(bin)) {
+        return Kind::Skipped(Skip::Litter(name, 0));
+    }
     match error.path().is_some_and(Path::is_dir) {
         true => Kind::Failed(format!("this whole folder cannot be read. {}", why(error))),
         false => Kind::Failed(why(error)),

@@ -239,6 +239,7 @@ mod tests {
             site: "friend".into(),
             role: "vault".into(),
             state: NodeState::Online,
+            leaving: false,
             addresses: vec!["/ip4/203.0.113.7/udp/3210/quic-v1/p2p/12D3".into()],
             way: None,
             version: None,

@@ -67,6 +67,8 @@ pub(super) fn page(document: &NodesDoc) -> String {
 pub(super) fn nodes_table(nodes: &[NodeDoc]) -> String {
     let row = |node: &NodeDoc| {
         let state = match node.state {
+            NodeState::Online if node.leaving => "leaving",
+            NodeState::Away if node.leaving => "away, still needed",
             NodeState::Online => "online",
             NodeState::Away => "away",
             NodeState::Unseen => "never answered",

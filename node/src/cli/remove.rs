@@ -190,6 +190,7 @@ mod tests {
             site: "studio".into(),
             role: "studio".into(),
             state: NodeState::Removed,
+            leaving: false,
             addresses: vec![],
             way: None,
             version: None,

@@ -20,6 +20,8 @@ pub struct BucketInfo {
     pub locked_until: u64,
     /// Why it cannot be read or written, as a sentence.
     pub problem: Option<String>,
+    /// Bytes of shards in it whose rolls the library does not know.
+    pub unknown_bytes: u64,
     pub usage: BucketUsage,
 }
 
@@ -49,6 +51,7 @@ pub(super) fn to_schema(info: &BucketInfo) -> schema::Bucket {
         lock_ms: info.lock_ms,
         locked_until: info.locked_until,
         problem: info.problem.clone().unwrap_or_default(),
+        unknown: info.unknown_bytes,
         usage: Some(schema::BucketUsage {
             month: usage.month,
             stored: usage.stored_bytes,
@@ -72,6 +75,7 @@ pub(super) fn from_schema(bucket: schema::Bucket) -> Result<BucketInfo, RecordEr
         lock_ms: bucket.lock_ms,
         locked_until: bucket.locked_until,
         problem: Some(bucket.problem).filter(|problem| !problem.is_empty()),
+        unknown_bytes: bucket.unknown,
         usage: BucketUsage {
             month: usage.month,
             stored_bytes: usage.stored,

@@ -272,6 +272,7 @@ fn bucket() -> BucketInfo {
         lock_ms: 1,
         locked_until: 2,
         problem: Some("it does not answer".into()),
+        unknown_bytes: 10,
         usage: BucketUsage {
             month: 3,
             stored_bytes: 4,

@@ -145,6 +145,8 @@ impl Simulation {
         for volume in self.machines[machine].running()?.open.iter().filter(|v| self.is_writable(machine, v)) {
             room.insert(*volume, self.drives.get(volume)?.room());
         }
+        let node = self.node(machine)?;
+        room.retain(|volume, _| !node.is_leaving(volume));
         let plan = self.plan_roll(machine, shoot, shape.sealed_len(), &room)?;
         let unit = unit_for(shape.sealed_len(), plan.k);
         let length = Geometry { shape, k: plan.k, unit }.shard_len();

@@ -136,6 +136,7 @@ async fn bucket(address: &str, home: &Path) -> Arc<Bucket> {
         replaces: node,
         site: name.clone(),
         name,
+        ignored: None,
         terms: Terms::new(CAPACITY),
     };
     let bucket = Bucket::load(

@@ -3,6 +3,7 @@
 mod adding;
 mod contract;
 mod faults;
+mod merging;
 mod places;
 mod proxy;
 pub mod server;

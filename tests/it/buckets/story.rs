@@ -110,6 +110,9 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     recover(&cluster, &server, "new", &["--stolen", "--as-of", &theft]).done();
     assert_same(&card, &cluster.place("back-new/Wedding"));
     cluster.start("new");
+    // Under another name it is taken over once more, and the thief's deletions stay out.
+    cluster.ask("new", &server.add_words("photos", &["--name", "renamed"])).done();
+    assert_eq!(column(&cluster.status("new")["shoots"], "name"), ["Wedding"]);
     cluster.ask("new", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
     cluster.until_safe("new", "Wedding");
     cluster.until("new", "it is locked again", |status| status["buckets"][0]["locked_until"].is_string());

@@ -34,6 +34,9 @@ pub(super) struct Version {
     pub etag: Option<String>,
     /// Of a batch: the first 8 bytes of the id of each record in it. A vault cannot open what it sealed.
     pub records: Vec<u64>,
+    /// Of a found batch or shard: it has nothing more to tell the library.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_settled: bool,
     /// It was written after the last listing began.
     #[serde(skip)]
     pub is_new: bool,
@@ -41,7 +44,16 @@ pub(super) struct Version {
 
 impl Version {
     pub(super) fn kept(id: String, bytes: u64, locked_until: u64) -> Self {
-        Self { id, bytes, role: Role::Kept, locked_until, etag: None, records: Vec::new(), is_new: true }
+        Self {
+            id,
+            bytes,
+            role: Role::Kept,
+            locked_until,
+            etag: None,
+            records: Vec::new(),
+            is_settled: false,
+            is_new: true,
+        }
     }
 
     pub(super) fn listed(&self, name: Name) -> Listed {

@@ -1,9 +1,10 @@
 //! A bucket in use. Objects are read by version, so one that is hidden or overwritten is still there.
 //!
 //! `inventory` knows the versions, and `survey` compares it with the server. `upload` and `read` move shards, `archive` keeps
-//! records and catalogs, and `upkeep` renews locks, deletes and samples.
+//! records and catalogs, `found` picks out what others wrote, and `upkeep` renews locks, deletes and samples.
 
 mod archive;
+mod found;
 mod inventory;
 mod note;
 mod read;
@@ -23,6 +24,7 @@ use safelight_proto::id::Hash;
 use safelight_store::Store;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
 
+pub use self::found::Stray;
 use self::inventory::{Inventory, Version};
 pub use self::upload::{PART_BYTES, Upload};
 use crate::error::{BucketError, Result};

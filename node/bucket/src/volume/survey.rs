@@ -9,6 +9,7 @@ use super::inventory::{Role, Version};
 use crate::error::{BucketError, Result};
 use crate::marker::{self, Marker};
 use crate::names::Name;
+use crate::s3::Listed;
 use crate::tree::BLOCK_BYTES;
 
 impl Bucket {
@@ -23,7 +24,7 @@ impl Bucket {
     }
 
     /// Lists everything, so that what is gone is held no longer, and tries writing again. Fails if the bucket cannot be read.
-    pub async fn survey(&self) -> Result<()> {
+    pub async fn survey(&self) -> Result<Vec<Listed>> {
         let _listing = self.listing.lock().await;
         // First, so that an outage costs no listings.
         let latest = self.latest_marker().await;
@@ -57,7 +58,7 @@ impl Bucket {
             && self.put(Name::Marker, ours.text().into(), Vec::new()).await.is_ok();
         self.state.lock().seen_marker = if is_written { Some(ours.text()) } else { latest };
         if !is_written || self.is_unchanged().await? || self.is_unchanged().await? {
-            Ok(())
+            Ok(listed)
         } else {
             Err(BucketError::WrongBytes)
         }

@@ -48,7 +48,9 @@ impl Picture<'_> {
         for drive in drives {
             let failing = self.failing.contains(&drive.id)
                 || self.is_missed(drive, pace)
-                || self.bucket(drive).is_some_and(|bucket| bucket.needs_owner || bucket.lock_overdue);
+                || self.bucket(drive).is_some_and(|bucket| {
+                    bucket.needs_owner || bucket.lock_overdue || bucket.unknown_bytes > 0
+                });
             let kinds = [
                 (Kind::DriveFailing, failing),
                 (Kind::DriveFull, drive.state == VolumeState::Full),

@@ -7,6 +7,7 @@ use safelight_bucket::access::Access;
 use safelight_bucket::marker::{FORMAT, Marker, Terms};
 use safelight_bucket::probe::probe;
 use safelight_bucket::s3::Client;
+use safelight_common::units::{moment, rfc3339};
 use safelight_common::{Failure, Outcome, PhraseText, Progress, Reporter, random, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
@@ -63,6 +64,7 @@ impl Action for BucketAdd {
         let old = match (known, probed.marker) {
             (Some(known), Some(found)) => Some(Marker {
                 node: found.node,
+                ignored: found.ignored,
                 terms: Terms { checks_percent: found.terms.checks_percent, ..known.terms },
                 ..known
             }),
@@ -82,12 +84,20 @@ impl Action for BucketAdd {
         };
         let node = match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
             Some((node, tended)) => {
-                app.tending.change(&tended, client, marker).await?;
+                app.tending
+                    .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })
+                    .await?;
                 open(app, &node, &tended, reporter).await.map(|()| node.me)?
             }
             None => {
                 if self.access.address.is_private() {
                     reporter.notice(format!("This server is in your own network. It counts as the place {}, which is right only if it stands there.", marker.site));
+                }
+                if let Some((from, _)) = marker.ignored {
+                    reporter.notice(format!(
+                        "A recovery went back to {}. What it left out of the bucket stays out.",
+                        moment(&rfc3339(from))
+                    ));
                 }
                 enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?
             }
@@ -156,6 +166,7 @@ pub(crate) fn new_marker(
         replaces: nobody,
         name,
         site,
+        ignored: None,
         terms: Terms::new(capacity),
     })
 }
@@ -172,6 +183,7 @@ pub(crate) fn recorded_marker(node: &Node, address: &str) -> Option<Marker> {
             replaces: host,
             name: node.name_of(&host),
             site: node.manifest().members().get(&host)?.site.name().to_owned(),
+            ignored: None,
             terms: Terms { lock_ms: bucket.lock_ms, whole: bucket.whole, ..Terms::new(info.capacity) },
         })
     })

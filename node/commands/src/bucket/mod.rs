@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use safelight_bucket::access::{Access, Keys};
 use safelight_bucket::marker::{MAX_LOCK_MS, Terms};
+use safelight_common::units::counted;
 use safelight_common::{Failure, Outcome, Progress, Reporter};
 use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
@@ -138,6 +139,10 @@ impl Action for BucketCheck {
                 tended.problem().map_or(Ok(()), Err)
             };
             failures.extend(checked.await.err().map(|error| format!("{}: {error}", node.name)));
+            if tended.unmerged().unknown_bytes > 0 {
+                failures.push(format!("{}: it holds work that your library does not have", node.name));
+            }
+            tell_of_damaged_records(&tended, reporter);
             hear_from(app, &node, reporter).await?;
         }
         Ok(Outcome::judged(
@@ -156,10 +161,19 @@ pub(crate) async fn open(
 ) -> Result<(), Failure> {
     reporter.progress(Progress { phase: "listing what is in the bucket".into(), ..Progress::default() });
     survey(node, tended).await?;
+    tell_of_damaged_records(tended, reporter);
     if let Err(error) = catch_up(node, tended).await {
         reporter.notice(format!("The bucket can be read, but not written to: {error}."));
     }
     hear_from(tender, node, reporter).await
+}
+
+fn tell_of_damaged_records(tended: &Tended, reporter: &Reporter) {
+    let damaged = tended.unmerged().damaged_batches as u64;
+    if damaged > 0 {
+        let files = counted(damaged, "file of records", "files of records");
+        reporter.notice(format!("Left out: {files} in the bucket that cannot be read."));
+    }
 }
 
 /// Waits until the tender has all that the node of its bucket has said, for as long as more of it comes.

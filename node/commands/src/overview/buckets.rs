@@ -8,7 +8,7 @@ use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::workers::bucket::describe;
 use safelight_proto::id::NodeId;
-use safelight_proto::record::{BucketInfo, VolumeInfo};
+use safelight_proto::record::{BucketInfo, Leaver, VolumeInfo};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,12 @@ pub struct BucketDoc {
     pub problem: Option<String>,
     /// That is no outage, which would pass by itself.
     pub needs_owner: bool,
+    /// Bytes in it of work that the library does not know.
+    #[serde(default)]
+    pub unknown_bytes: u64,
+    /// The computer that looks after it is being retired.
+    #[serde(default)]
+    pub tender_leaving: bool,
     /// It has proven to hold enough to bring everything back alone.
     pub enough_alone: bool,
     /// The owner has asked for that.
@@ -100,6 +106,25 @@ impl BucketDoc {
 
     /// What its owner has to act on.
     pub fn trouble(&self) -> Option<Advice> {
+        let all = self.unknown_work().into_iter().chain(self.tending_trouble());
+        all.reduce(|first, second| advice!("{} {}", first, second))
+    }
+
+    fn unknown_work(&self) -> Option<Advice> {
+        let name = &self.name;
+        let size = bytes(self.unknown_bytes);
+        (self.unknown_bytes > 0).then(|| {
+            advice!(
+                "The bucket {name} holds {size} of work that your library does not have. Do not delete the bucket. If a computer \
+                 that cannot see photos looks after it, add it on a studio. Otherwise a removed computer put that there, or its \
+                 records are damaged: download the bucket with rclone, get the photos out with `{}`, take them in, and use `{}`.",
+                Step::SalvageDrives,
+                Step::CheckBucket
+            )
+        })
+    }
+
+    fn tending_trouble(&self) -> Option<Advice> {
         let (Self { name, tender, .. }, take) = (self, Step::TakeBucket { address: self.address.clone() });
         let check = if self.tended_here { Step::CheckBucket } else { Step::CheckBucket.there() };
         match &self.problem {
@@ -118,6 +143,10 @@ impl BucketDoc {
             None if self.lock_overdue => Some(advice!(
                 "The locks of the bucket {name} were not renewed in time. Keep {tender} on; to try at once: {}",
                 check
+            )),
+            None if self.tender_leaving => Some(advice!(
+                "{tender} cannot leave while it looks after the bucket {name}. On a computer that stays: {}",
+                if self.tended_here { take.there() } else { take }
             )),
             None => None,
         }
@@ -158,6 +187,8 @@ fn document(node: &Node, host: NodeId, info: &VolumeInfo, bucket: &BucketInfo) -
         problem: bucket.problem.clone(),
         // Through an outage a bucket goes on offering its room.
         needs_owner: bucket.problem.is_some() && info.free == 0,
+        unknown_bytes: bucket.unknown_bytes,
+        tender_leaving: node.manifest().is_retired(&Leaver::Node(bucket.tender)),
         enough_alone: info.absent == 0
             && node.volume_counts(volume)
             && node.rolls_lacking_on(volume).next().is_none(),

@@ -84,6 +84,11 @@ pub struct StatusDoc {
 }
 
 impl StatusDoc {
+    /// Whether a bucket holds work that the library does not have.
+    pub fn has_unknown_work(&self) -> bool {
+        self.buckets.iter().any(|bucket| bucket.unknown_bytes > 0)
+    }
+
     /// The bucket that `node` stands for, if it is no computer.
     pub fn bucket_of(&self, node: &NodeDoc) -> Option<&BucketDoc> {
         self.buckets.iter().find(|bucket| bucket.node == node.id)

@@ -4,6 +4,7 @@ use safelight_core::members::Member;
 use safelight_core::node::{Condition, Node};
 use safelight_net::{Connection, Way};
 use safelight_proto::id::NodeId;
+use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +22,7 @@ pub enum NodeState {
     Unseen,
     /// Declared lost.
     Lost,
-    /// Left for good, in order.
+    /// Emptied: it can be switched off for good.
     Retired,
     /// Shut out for good: it belongs to the library no more.
     Removed,
@@ -54,6 +55,9 @@ pub struct NodeDoc {
     pub role: String,
     /// How it stands.
     pub state: NodeState,
+    /// It is being retired, and is still needed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leaving: bool,
     /// Multiaddrs, each ending in `/p2p/` and its peer id.
     #[serde(default)]
     pub addresses: Vec<String>,
@@ -74,12 +78,15 @@ pub fn nodes(node: &Node, local: &Local) -> Vec<NodeDoc> {
         let info = manifest.node(id);
         let own = *id == node.id();
         let connection = local.connections.get(id).filter(|connection| connection.member);
+        let state = node_state(node, id);
+        let is_expected = matches!(state, NodeState::Online | NodeState::Away | NodeState::Unseen);
         NodeDoc {
             id: id.to_string(),
             name: info.map_or_else(|| id.short(), |info| info.name.clone()),
             site: member.site.name().to_owned(),
             role: member.role.to_string(),
-            state: node_state(node, id),
+            state,
+            leaving: is_expected && manifest.is_retired(&Leaver::Node(*id)),
             addresses: match info {
                 _ if own => local.addresses.clone(),
                 Some(info) => info.addresses.clone(),

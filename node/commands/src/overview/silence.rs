@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use safelight_common::units::rfc3339;
-use safelight_core::node::Node;
+use safelight_core::node::{Condition, Node};
 use safelight_drive::volumes::State;
 use safelight_proto::id::VolumeId;
+use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Site;
 
 use super::document::{LastAnswerDoc, SilentDoc, SilentKind};
@@ -15,7 +16,11 @@ use super::document::{LastAnswerDoc, SilentDoc, SilentKind};
 pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)>) -> Vec<SilentDoc> {
     let manifest = node.manifest();
     let site = |site: Option<Site>| site.map(|site| site.name().to_owned()).unwrap_or_default();
-    let computers = node.silent().map(|id| SilentDoc {
+    let left_early =
+        manifest.members().iter().map(|(id, _)| *id).filter(|id| {
+            manifest.is_retired(&Leaver::Node(*id)) && node.condition(id) == Some(Condition::Away)
+        });
+    let computers = node.silent().chain(left_early).map(|id| SilentDoc {
         kind: SilentKind::Node,
         id: id.to_string(),
         name: node.name_of(&id),

@@ -35,6 +35,7 @@ mod tests {
             site: name.into(),
             role: "vault".into(),
             state: NodeState::Online,
+            leaving: false,
             addresses: vec![],
             way: None,
             version: version.map(str::to_owned),

@@ -11,6 +11,7 @@ use safelight_core::place::Topology;
 use safelight_drive::FsVolume;
 use safelight_drive::volumes::State;
 use safelight_engine::Engine;
+use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
 
 use super::volumes::VolumeDoc;
@@ -192,7 +193,7 @@ pub fn failed(engine: &Engine) -> Vec<Advice> {
         )),
         _ => None,
     };
-    engine.volumes.all().into_iter().filter_map(sentence).collect()
+    engine.volumes.all().into_iter().filter_map(sentence).chain(origin::copies(engine)).collect()
 }
 
 /// What drives brought along and is still to be read: one sentence for each.

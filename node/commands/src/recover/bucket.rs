@@ -33,6 +33,8 @@ pub(super) struct Opened {
     /// The member that the newest marker names.
     last_node: Option<NodeId>,
     stored_bytes: u64,
+    /// See [`Marker::ignored`].
+    ignored: Option<(u64, u64)>,
     /// When its records were last written, milliseconds since 1970.
     pub written: u64,
     /// No photos are known to be missing from its records.
@@ -55,19 +57,17 @@ impl FromBucket {
             if error == BucketError::OtherLibrary { BucketError::NoLibrary } else { error }
         })?;
         let last_node = marker.as_ref().map(|marker| marker.node);
+        let mut ignored = None;
         if let Some(AsOf(time)) = self.as_of {
+            let last = listed.iter().map(|object| object.written).max();
+            ignored = last.filter(|last| *last > time).map(|last| (time + 1, last));
             listed.retain(|object| object.written <= time);
             marker = Marker::find(&client, &listed, library).await?;
         }
         let found = records::read(&client, &listed, library, &phrase.reading_key(), reporter).await?;
         let catalogs = Catalogs::open(&Home::create(home)?.catalogs()).map_err(BucketError::interrupted)?;
-        records::read_catalogs(&client, &listed, &found.manifest, &catalogs, reporter).await?;
-        if found.skipped_batches > 0 {
-            reporter.notice(format!(
-                "Left out: {} in the bucket that cannot be read.",
-                counted(found.skipped_batches as u64, "file of records", "files of records")
-            ));
-        }
+        let named = found.manifest.rolls().map(|(roll, _)| roll.catalog_hash).collect();
+        records::read_catalogs(&client, &listed, &named, &catalogs, reporter).await?;
         if found.unknown_shards > 0 {
             reporter.notice(format!(
                 "No record names {} in the bucket. That is usual after photos were erased. If you miss any, download the bucket with rclone and run: {}",
@@ -77,7 +77,7 @@ impl FromBucket {
         }
         let is_complete = found.skipped_batches == 0 || found.unknown_shards == 0;
         Ok((
-            Opened { client, marker, last_node, stored_bytes, written: found.written, is_complete },
+            Opened { client, marker, last_node, stored_bytes, ignored, written: found.written, is_complete },
             found.records,
         ))
     }
@@ -108,7 +108,7 @@ impl Opened {
             engine,
             tending,
             client,
-            Marker { node: self.last_node.unwrap_or(marker.node), ..marker },
+            Marker { node: self.last_node.unwrap_or(marker.node), ignored: self.ignored, ..marker },
             None,
             reporter,
         )

@@ -1,6 +1,7 @@
 //! `recover`: back into a library with the recovery phrase. One surviving node or a bucket is the way in; shards come from all.
 
 mod bucket;
+mod drives;
 mod error;
 pub mod former;
 mod survivor;
@@ -234,6 +235,7 @@ async fn gather(
             tokio::time::sleep(LOOK).await;
         }
     }
+    drives::take_up(engine, reporter).await?;
     Ok(met)
 }
 
@@ -253,6 +255,7 @@ async fn restore_and_tell(
     };
     let (restored, complete) = match to {
         Some(to) => {
+            drives::read(engine, reporter).await?;
             let restored = restore_all(engine, to, name_template, reporter).await?;
             let deleted = much_deleted(engine).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();

@@ -93,6 +93,7 @@ fn node() -> NodeDoc {
         site: "friend".into(),
         role: "vault".into(),
         state: NodeState::Online,
+        leaving: false,
         addresses: vec!["/ip4/127.0.0.1/tcp/1/p2p/x".into()],
         way: None,
         version: None,

@@ -12,7 +12,7 @@ use safelight_drive::folder::naming;
 use safelight_drive::volumes::{State, is_same_folder};
 use safelight_drive::{DriveError, FsVolume, VolumeSpec};
 use safelight_engine::Engine;
-use safelight_engine::workers::drives::{self, Claim, open};
+use safelight_engine::workers::drives::{self, Claim, open, origin};
 use safelight_engine::workers::intake;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
@@ -51,6 +51,7 @@ impl Action for VolumeAdd {
             }
             Some(marker) => {
                 refuse_copy(&app.engine, marker.volume, &arg.path, reporter).await?;
+                origin::note_added(&app.engine, marker.volume).await?;
                 marker.volume
             }
             None => {

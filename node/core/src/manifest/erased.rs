@@ -77,6 +77,12 @@ impl Manifest {
         self.tombstones.all.iter().map(|(id, _)| *id)
     }
 
+    /// Whether a tombstone names `roll`, also after its records were forgotten.
+    pub fn is_entombed(&self, roll: &RollId) -> bool {
+        let mut all = self.tombstones.all.iter();
+        all.any(|(id, by)| named_by(self.get(&Key::Trash(*id, *by))).binary_search(roll).is_ok())
+    }
+
     /// The tombstones that name `roll`, as long as it has records.
     pub(crate) fn tombstones_of(&self, roll: &RollId) -> impl Iterator<Item = (RollId, &Entry)> {
         let named = self.tombstones.named.range(naming(roll));

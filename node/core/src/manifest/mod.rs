@@ -23,6 +23,7 @@ use crate::sync::Ids;
 use entries::Entries;
 use index::Index;
 
+mod archived;
 mod drill;
 mod entries;
 mod erased;

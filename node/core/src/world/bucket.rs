@@ -89,6 +89,7 @@ impl<O: Observer> World<O> {
             lock_ms: if bucket.has_lock { LOCK_MS } else { 0 },
             locked_until: 0,
             problem: None,
+            unknown_bytes: 0,
             usage: BucketUsage::default(),
         };
         VolumeInfo { host: provider, bucket: Some(bucket), ..info }

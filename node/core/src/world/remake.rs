@@ -77,6 +77,9 @@ impl<O: Observer> World<O> {
         for volume in open.iter().filter(|volume| self.is_writable(machine, volume)) {
             room.insert(*volume, self.drives.get(volume).map_or(0, |drive| drive.room()));
         }
+        room.retain(|volume, _| {
+            self.machines[machine].running().is_some_and(|it| !it.node.is_leaving(volume))
+        });
         let wanted: Vec<VolumeId> = what.make.iter().map(|(_, volume)| *volume).collect();
         let shard = |index: u8| Shard {
             hash: hash(index),

@@ -16,6 +16,7 @@ use safelight_store::{Identity, Store};
 use zeroize::ZeroizeOnDrop;
 
 use super::error::NewNodeError;
+use crate::workers::drives::origin;
 
 /// Name, site and volumes of a node that is to be created.
 #[derive(Debug, Clone)]
@@ -75,10 +76,13 @@ pub async fn make(
     let Keys { secret, library, reading_key } = keys;
     let made = Home::create(home)?;
     let mut volumes = Vec::new();
+    let mut brought = Vec::new();
     for volume in &plan.volumes {
         let path = std::path::absolute(&volume.path)
             .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
+        let has_marker = matches!(Marker::read(&path), Ok(Some(_)));
         let id = make_volume(volume, library).await?;
+        brought.extend(has_marker.then_some(id));
         if let Some(drive) = &volume.drive {
             Marker::set_drive(&path, drive.as_ref())
                 .map_err(|error| Failure::caused(error, |reason| NewNodeError::Drive { reason }))?;
@@ -88,6 +92,9 @@ pub async fn make(
     let (name, site) = (plan.name.clone(), plan.site.clone());
     let identity = Identity { secret, library, reading_key, name, site, hints };
     Store::create(&made.database(), &identity, records, &volumes)?;
+    for id in brought {
+        origin::note_brought(&Store::open(&made.database())?, id)?;
+    }
     if let Some(notice) = Places::of(home, None).notice(&identity.keys().node()) {
         tracing::warn!("{notice}");
     }

@@ -53,7 +53,8 @@ async fn try_remake(engine: &Arc<Engine>, remake: &Remake) -> Result<Made, Strin
         };
         let Some((from, chosen)) = known.choose(may) else { return Err(known.shortfall(may, &[])) };
         let (geometry, chosen) = (from.geometry, chosen.into_iter().cloned().collect::<Vec<Source>>());
-        let (rooms, library) = (engine.volumes.rooms().await, engine.library_id);
+        let rooms = engine.rooms().await.map_err(|error| error.to_string())?;
+        let library = engine.library_id;
         let (what, of) = (remake.clone(), known.roll.clone());
         let mut job = blocking(move || Job::new(library, rooms, &what, &of, geometry)).await?;
         if let Some(tended) = &engine.tended {

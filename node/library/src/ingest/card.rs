@@ -16,11 +16,16 @@ use safelight_proto::vocabulary::Rule;
 use crate::catalogs::local_catalogs_by_id;
 use crate::lookup::twins::twins;
 
+/// Why a card may have to wait although its shoot is safe.
+pub const ON_A_LEAVING_DRIVE: &str = "A drive that is being retired does not count for a card. Keep the card until your other drives protect it.";
+
 /// The verdict on the files of a card.
 pub struct CardVerdict {
     pub verdict: Verdict,
-    /// Every file is in the library, and drives that answered lately keep it by its shoot's rule.
+    /// Every file is in the library, and drives that stay and answered lately keep it by its shoot's rule.
     pub may_format: bool,
+    /// It is not safe, and a drive that is leaving holds some of it.
+    pub needs_leaving_drive: bool,
     /// Files that no shoot shows any more. A vault cannot follow a move, so there these count, too.
     pub missing: u64,
     /// The rolls that the other files need.
@@ -58,7 +63,7 @@ fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
         0 if engine.core.is_held_up() || node.is_behind() => Verdict::CatchingUp,
         0 => Verdict::Safe,
     };
-    let (sight, mut rolls) = (node.visible_drives(), BTreeSet::new());
+    let (sight, mut rolls) = (node.staying_drives(), BTreeSet::new());
     let mut may_format = verdict == Verdict::Safe && !by_rule.is_empty();
     for (rule, lists) in by_rule {
         let views = node.with_references(&lists);
@@ -73,7 +78,15 @@ fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
         let is_being_checked = now == Verdict::AtRisk && once_proven() <= Verdict::CatchingUp;
         verdict = verdict.max(if is_being_checked { Verdict::CatchingUp } else { now });
     }
-    CardVerdict { verdict, may_format, missing, rolls }
+    let is_on_leaving = |roll: &RollId| {
+        manifest
+            .holdings(roll)
+            .values()
+            .flat_map(|held| held.keys())
+            .any(|id| node.is_leaving(id) && node.volume_counts(id))
+    };
+    let needs_leaving_drive = verdict != Verdict::Safe && rolls.iter().any(is_on_leaving);
+    CardVerdict { verdict, may_format, needs_leaving_drive, missing, rolls }
 }
 
 async fn follow_moves(engine: &Arc<Engine>, files: &mut Places) -> Result<(), Failure> {

@@ -24,6 +24,10 @@ pub enum IngestError {
         "every drive of this computer failed; what was stored before stays stored. The last one: {reason}"
     )]
     NoDriveLeft { reason: String },
+    #[error(
+        "every drive of this computer is being retired and takes nothing new; what was stored before stays stored"
+    )]
+    DrivesRetired,
     #[error("this computer does not belong to the library any more, so these photos are not in it")]
     NotAMember,
 }
@@ -39,6 +43,9 @@ impl Explain for IngestError {
             Self::Interrupted => "run it again: nothing is stored twice".into(),
             Self::WaitInterrupted => Step::Status.into(),
             Self::NoDriveLeft { .. } => Step::Volumes.into(),
+            Self::DrivesRetired => {
+                "keep the card. Add a drive, or take it in on another computer if this one is leaving".into()
+            }
             Self::NotAMember => "keep the card, and take it in on another computer".into(),
             _ => return None,
         })

@@ -85,7 +85,7 @@ impl PlacementContext {
         };
         let (known, promised, silent, inbox_room) = engine.core.ask(known).await?;
         let me = engine.me;
-        let mut own = engine.volumes.rooms().await;
+        let mut own = engine.rooms().await?;
         own.retain(|volume, _| !avoid.contains(volume));
         let live = |view: &VolumeView| {
             let free = match own.get(&view.id) {

@@ -12,7 +12,7 @@ use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::vocabulary::Rule;
 
-use super::card::{CardVerdict, files_of, judge};
+use super::card::{CardVerdict, ON_A_LEAVING_DRIVE, files_of, judge};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
@@ -113,6 +113,9 @@ async fn wait_for(
                 let how = if engine.reading_key.is_some() { "deleted" } else { "moved or deleted" };
                 reporter.notice(format!("{files} {how} meanwhile: keep the card."));
             }
+            if judged.needs_leaving_drive {
+                reporter.notice(ON_A_LEAVING_DRIVE);
+            }
             if let Some(absent) = waits_for(&now.absent).filter(|_| verdict != Verdict::Safe) {
                 reporter.notice(format!("The shoot is not safe yet: it {absent}."));
             }
@@ -163,7 +166,7 @@ fn standing(node: &Node, engine: &Engine, rolls: BTreeSet<RollId>) -> Standing {
 fn remedy(node: &Node, rolls: &BTreeSet<RollId>) -> Option<Remedy> {
     let rolls: Vec<_> = rolls.iter().filter_map(|roll| node.manifest().body(roll)).collect();
     let rule = rolls.iter().map(|roll| node.rule_of(roll)).reduce(Rule::stricter)?;
-    let (sight, views) = (node.visible_drives(), node.assuming_audits_pass(node.with_references(&rolls)));
+    let (sight, views) = (node.staying_drives(), node.assuming_audits_pass(node.with_references(&rolls)));
     let found = node.find(&sight, &rule, None, &views);
     if found.lacks_room() { node.remedy_for(&sight, &rule, views) } else { found.judgement.remedy }
 }

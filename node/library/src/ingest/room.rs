@@ -63,15 +63,27 @@ impl Worker {
         self.broken.union(&self.crowded).copied().collect()
     }
 
+    /// Retired drives may have plenty of room, so "no room" would mislead.
+    fn check_not_retired(&self) -> Result<(), Failure> {
+        let are_all_leaving =
+            |node: &Node| !node.ledger().is_empty() && node.ledger().keys().all(|id| node.is_leaving(id));
+        match self.runtime.block_on(self.library.core.ask(are_all_leaving))? {
+            true => Err(IngestError::DrivesRetired.into()),
+            false => Ok(()),
+        }
+    }
+
     /// A file takes its own length at least, here or where it can go. Where there is less, that is said before hours are spent on
     /// filling the drives.
     pub(super) fn check_room(&self, len: u64) -> Result<(), StopReason> {
-        let (rooms, avoided) = (self.runtime.block_on(self.library.volumes.rooms()), self.avoided());
+        let rooms = self.runtime.block_on(self.library.rooms()).map_err(Failure::from)?;
+        let avoided = self.avoided();
         let room =
             rooms.iter().filter(|(volume, _)| !avoided.contains(volume)).map(|(_, (_, room))| room).sum();
         if len <= room {
             return Ok(());
         }
+        self.check_not_retired()?;
         let Outflow { staged_bytes, free_elsewhere, .. } = self.outflow()?;
         // A vault cannot delete the beginning of a file that does not get whole.
         let coming = if self.library.reading_key.is_some() {
@@ -131,6 +143,9 @@ impl Worker {
         let mut ground = self.runtime.block_on(ground)?;
         if ground.is_empty() && !self.broken.is_empty() {
             return Err(IngestError::NoDriveLeft { reason: self.last_fault.clone() }.into());
+        }
+        if ground.is_empty() {
+            self.check_not_retired()?;
         }
         ground.coming = coming;
         Ok(ground)

@@ -51,7 +51,7 @@ impl Transfer {
     }
 
     /// Which of this node's open volumes are to hold a shard of `roll` that they lack. One that is staged where it is
-    /// wanted by now is there to stay. Of a roll that may go nothing more is brought.
+    /// wanted by now is there to stay. Of a roll that may go nothing more is brought, and nothing to a leaving volume.
     pub(crate) fn review(&mut self, cx: &mut Context<Self>, roll: RollId) {
         let (mut wanted, mut staged) = (BTreeSet::new(), Vec::new());
         let laid_out = cx.manifest().laid_out(&roll);
@@ -67,7 +67,10 @@ impl Transfer {
                     Some(shard) if shard.staged && !staged.contains(&(*volume, shard)) => {
                         staged.push((*volume, shard))
                     }
-                    None if cx.shards().is_open(volume) && !cx.inbox_stops(&roll, volume) => {
+                    None if cx.shards().is_open(volume)
+                        && !cx.is_leaving(volume)
+                        && !cx.inbox_stops(&roll, volume) =>
+                    {
                         wanted.insert(Want { volume: *volume, roll, coding: layout.coding, index });
                     }
                     _ => {}

@@ -100,8 +100,8 @@ impl Writer<'_> {
                     dirty.mark(Topic::Deletions);
                 }
             }
-            // Who hosts a volume, whether it is believed, and the rules bear on every roll.
-            Key::Volume(..) | Key::Lost(..) | Key::Rule(..) => self.state.mark_all(),
+            // Who hosts a volume, whether it is believed or leaves, and the rules bear on every roll.
+            Key::Volume(..) | Key::Lost(..) | Key::Retired(..) | Key::Rule(..) => self.state.mark_all(),
             _ => {}
         }
     }

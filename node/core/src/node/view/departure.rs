@@ -1,6 +1,6 @@
 //! Volumes that have left for good: emptied ones that were unplugged, and those that were given up.
 
-use safelight_proto::id::{RollId, VolumeId};
+use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Body, Holding, Key, Leaver, Retired, Roll, VolumeInfo};
 
 use crate::node::state::State;
@@ -22,8 +22,32 @@ impl State {
             return false;
         }
         let topology = self.topology();
+        let is_all_known = info.bucket.as_ref().is_none_or(|bucket| bucket.unknown_bytes == 0);
         let is_safe = |roll: &Roll| self.is_dead(&roll.roll) || self.meets(&roll.roll, &topology);
-        info.absent == GIVEN_UP || self.rolls_on(volume).all(is_safe)
+        info.absent == GIVEN_UP || is_all_known && self.rolls_on(volume).all(is_safe)
+    }
+
+    /// Whether the library needs nothing of `node` any more: none of its drives, and no bucket that it tends.
+    pub(super) fn can_go(&self, node: &NodeId) -> bool {
+        let own = self.manifest().each_volume().filter(|(host, info)| {
+            let is_tended = info.bucket.as_ref().is_some_and(|bucket| bucket.tender == *node);
+            host == node || is_tended && !self.manifest().is_lost(host)
+        });
+        own.map(|(_, info)| &info.volume)
+            .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
+    }
+
+    /// Whether this node's copy of `volume` can yield to the original on `host`, and every roll on it stays readable.
+    pub fn can_yield(&self, volume: &VolumeId, host: NodeId) -> bool {
+        let is_on_original = |roll: &RollId| {
+            let said = self.manifest().get(&Key::Holding(*roll, *volume, host)).map(|entry| &entry.body);
+            matches!(said, Some(Body::Holding(holding)) if !holding.held.is_empty())
+        };
+        self.shards().on(volume).all(|shard| {
+            self.is_dead(&shard.roll)
+                || is_on_original(&shard.roll)
+                || self.manifest().has_enough_on(&shard.roll, |on| on != volume && self.answers(on))
+        })
     }
 
     /// Builds the record that declares a local volume dead: nobody waits for it, or puts anything on it. It stays in

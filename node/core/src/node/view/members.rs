@@ -18,7 +18,7 @@ pub enum Condition {
     Away,
     /// Declared lost, or out of reach for longer than its grace.
     Lost,
-    /// Leaving: it is emptied, and takes nothing new.
+    /// It was to leave, and nothing needs it any more.
     Retired,
 }
 
@@ -59,7 +59,7 @@ impl State {
         self.manifest().members().get(who)?;
         Some(if self.manifest().is_lost(who) {
             Condition::Lost
-        } else if self.manifest().is_retired(&Leaver::Node(*who)) {
+        } else if self.manifest().is_retired(&Leaver::Node(*who)) && self.can_go(who) {
             Condition::Retired
         } else if self.is_near(who) {
             Condition::Online

@@ -121,7 +121,9 @@ impl State {
                     self.volume_counts(holder) && indexes.contains(&index)
                 };
                 let somewhere = held.is_some_and(|held| held.iter().any(held_by));
-                let waits = turns_away(info, coding.shard_bytes) || self.inbox_stops(&roll, volume);
+                let waits = turns_away(info, coding.shard_bytes)
+                    || self.inbox_stops(&roll, volume)
+                    || self.is_leaving(volume);
                 if somewhere && (there || !waits) && !(there && self.manifest().believed(&roll, volume)) {
                     *pending.entry(host).or_default() += coding.shard_bytes;
                 }

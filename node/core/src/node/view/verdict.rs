@@ -52,7 +52,7 @@ pub struct Finding {
     pub readable_now: bool,
     /// Safe even if the silent nodes never come back.
     pub safe_without_silent: bool,
-    /// The rule is met by drives that answered lately: a card with these photos may be formatted.
+    /// The rule is met by drives that stay and answered lately: a card with these photos may be formatted.
     pub may_format: bool,
     /// Nobody answers now, and it was safe when somebody last did.
     pub was_safe: bool,
@@ -78,9 +78,15 @@ impl State {
         VisibleDrives {
             judged: self.judged(),
             answering: self.answering(),
-            lately: self.answered_lately(),
+            lately: self.without_leaving(&self.answered_lately()),
             last: self.is_alone().then(|| self.answered_last()),
         }
+    }
+
+    /// The same for a card, whose verdict rests on no drive that is leaving.
+    pub fn staying_drives(&self) -> VisibleDrives {
+        let all = self.visible_drives();
+        VisibleDrives { judged: self.without_leaving(&all.judged), ..all }
     }
 
     /// Assesses the shoot `name` (none where names cannot be read), by its rolls and all they refer to.

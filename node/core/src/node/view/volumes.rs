@@ -9,7 +9,7 @@ use safelight_proto::vocabulary::{Media, Role, Site};
 use crate::node::facts::pool::Pool;
 use crate::node::state::State;
 use crate::node::view::departure::GIVEN_UP;
-use crate::place::{Topology, VolumeView, evaluate_roll, meets};
+use crate::place::{RollView, Topology, VolumeView, evaluate_roll, meets};
 
 /// Shards on a removable volume that lies somewhere unmounted count so long after they were last verified, milliseconds.
 pub const TRUST_PERIOD_MS: u64 = 180 * 24 * 3_600_000;
@@ -77,18 +77,31 @@ impl State {
         })
     }
 
-    /// Whether some roll would be worse off without what `volume` holds.
+    /// Whether some roll on `volume` would be worse off once all leaving volumes have gone: they do not stand in for each other.
+    /// A bucket is also missed while it holds unknown work, or nobody can say whether it does.
     pub fn is_missed(&self, volume: &VolumeId) -> bool {
-        let with = self.topology();
-        let without = Topology::new(with.volumes().iter().filter(|view| view.id != *volume).cloned());
+        let Some((host, info)) = self.manifest().volume(volume) else { return false };
+        if info.bucket.as_ref().is_some_and(|bucket| bucket.unknown_bytes > 0 || !self.is_near(&host)) {
+            return true;
+        }
+        // One that is away is needed no less for that.
+        let with = self.topology_of(|host, info| info.volume == *volume || self.shards_count(host, info));
+        let without = self.without_leaving(&with);
         self.rolls_on(volume).any(|roll| {
-            let (rule, view) = (self.rule_of(roll), self.roll_view(roll));
-            let standing = |topology| {
-                let standing = evaluate_roll(topology, &rule, &view);
+            let rule = self.rule_of(roll);
+            let proven = self.roll_view(roll);
+            let standing = |topology: &Topology, view: &RollView| {
+                let standing = evaluate_roll(topology, &rule, view);
                 (standing.readable, standing.offsite, standing.copies.survives_volumes, standing.media)
             };
-            !meets(&without, &rule, &view) && standing(&without) != standing(&with)
+            let is_better = |claimed: &RollView| standing(&with, claimed) != standing(&without, &proven);
+            !meets(&without, &rule, &proven)
+                && self.assuming_audits_pass(vec![proven.clone()]).iter().any(is_better)
         })
+    }
+
+    pub(super) fn without_leaving(&self, topology: &Topology) -> Topology {
+        Topology::new(topology.volumes().iter().filter(|view| !self.is_leaving(&view.id)).cloned())
     }
 
     /// All about a volume but for its room, which every shard changes and which bears on plans alone.

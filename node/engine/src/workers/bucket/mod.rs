@@ -1,5 +1,6 @@
 //! What the node of a bucket does by the clock. Every request is paid for, so all of it has a period, and retries slow down.
 
+mod merge;
 mod parts;
 mod survey;
 mod tell;
@@ -38,9 +39,14 @@ fn survey_period(engine: &Engine) -> Duration {
     *engine.scrubs.period.borrow() / SURVEYS_PER_PERIOD
 }
 
+async fn count_rolls(engine: &Engine) -> Option<usize> {
+    engine.core.ask(|node| node.manifest().rolls().count()).await.ok()
+}
+
 async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
     let (mut pause, volume) = (ROUND, tended.volume);
     loop {
+        let rolls = count_rolls(&engine).await;
         // It tells of its own failure.
         let _ = survey(&engine, &tended).await;
         let (surveyed, mut glanced, mut is_suspect) = (Instant::now(), Instant::now(), false);
@@ -56,6 +62,9 @@ async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
                 engine.core.ask(move |node| node.manifest().host_of(&volume) != Some(node.id())).await
                     != Ok(false);
             is_suspect |= is_claimed || tended.suspicion.notified().now_or_never().is_some();
+            // A vault cannot open the records of unknown work, but a studio that is back may bring them.
+            let awaits_records = tended.tender.reading_key.is_none() && tended.unmerged().unknown_bytes > 0;
+            is_suspect = is_suspect || awaits_records && count_rolls(&engine).await != rolls;
             if !is_claimed && let Ok(_surveying) = tended.surveying.try_lock() {
                 let _ = tell(&engine, &tended, false).await;
             }

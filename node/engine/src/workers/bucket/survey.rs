@@ -10,6 +10,7 @@ use safelight_core::event::{Event, Shard};
 use safelight_core::node::Node;
 use safelight_proto::id::{Hash, VolumeId};
 
+use super::merge::merge;
 use super::tell;
 use crate::context::{Engine, Tended};
 
@@ -41,7 +42,8 @@ async fn rows(engine: &Engine, volume: VolumeId) -> Result<Vec<Shard>> {
 
 async fn open(engine: &Engine, tended: &Tended) -> Result<usize> {
     let (bucket, volume) = (&tended.bucket, tended.volume);
-    bucket.survey().await?;
+    let listed = bucket.survey().await?;
+    merge(engine, tended, &listed).await?;
     if !engine.core.ask(move |node| node.ledger().contains_key(&volume)).await? {
         engine.core.tell(Event::VolumeOpened { volume, shards: rows(engine, volume).await? }).await;
     }

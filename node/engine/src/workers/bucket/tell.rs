@@ -32,6 +32,7 @@ pub async fn describe(engine: &Engine, tended: &Tended) -> Result<BucketInfo, St
         lock_ms: terms.lock_ms,
         locked_until: bucket.locked_until(),
         problem,
+        unknown_bytes: tended.unmerged().unknown_bytes,
         usage: BucketUsage {
             stored_bytes: bucket.stored_bytes(),
             budget_bytes,
@@ -40,11 +41,12 @@ pub async fn describe(engine: &Engine, tended: &Tended) -> Result<BucketInfo, St
     })
 }
 
-/// Adds what the record says of this month to the counters.
+/// Adds what the record says of this month to the counters. What it says of unknown work holds until the next survey.
 pub(crate) async fn recall_usage(engine: &Engine, tended: &Tended) -> Result<(), Stopped> {
     let volume = tended.volume;
-    if let Some(said) = engine.core.ask(move |node| node.bucket(&volume).map(|bucket| bucket.usage)).await? {
-        tended.bucket.client.add_usage(said);
+    if let Some(said) = engine.core.ask(move |node| node.bucket(&volume).cloned()).await? {
+        tended.bucket.client.add_usage(said.usage);
+        tended.unmerged.lock().unknown_bytes = said.unknown_bytes;
     }
     Ok(())
 }

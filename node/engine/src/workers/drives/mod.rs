@@ -6,6 +6,7 @@
 
 mod dead;
 mod open;
+pub mod origin;
 mod tell;
 
 use std::collections::BTreeMap;
@@ -130,6 +131,7 @@ async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), 
         })
     });
     checked.await.unwrap_or_else(|| Err(silent(volume.dir().to_owned())))?;
+    origin::check(engine, id, volume.dir()).await?;
     match user_elsewhere(engine, id, Claim::Outranked).await {
         Some(user) => Err(open::copy_of(volume.dir(), user)),
         None => Ok(()),

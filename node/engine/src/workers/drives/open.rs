@@ -10,12 +10,12 @@ use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::vocabulary::Role;
 
-use super::tell;
+use super::{origin, tell};
 use crate::context::Engine;
 use crate::transfer;
 
 /// A node that has just started hears so long whether others have its volumes in use.
-const HEARING: Duration = Duration::from_secs(15);
+pub(super) const HEARING: Duration = Duration::from_secs(15);
 
 pub(super) fn copy_of(path: &Path, original: String) -> DriveError {
     Unavailable::Copy { path: path.to_owned(), original }.into()
@@ -23,6 +23,9 @@ pub(super) fn copy_of(path: &Path, original: String) -> DriveError {
 
 /// Opens a volume of this node, unless another node has it in use.
 pub(super) async fn take_up(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
+    if let Err(why) = origin::check(engine, id, &path).await {
+        return miss(engine, id, &why).await;
+    }
     match user_elsewhere(engine, id, Claim::Remembered).await {
         Some(user) => miss(engine, id, &copy_of(&path, user)).await,
         None => open_now(engine, id, path).await,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
-use safelight_library::ingest::card::{CardVerdict, judge};
+use safelight_library::ingest::card::{CardVerdict, ON_A_LEAVING_DRIVE, judge};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
@@ -97,6 +97,8 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             @for problem in problems { p { (sentence(problem)) } }
             @if judged.missing > 0 {
                 p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
+            } @else if judged.needs_leaving_drive {
+                p { (ON_A_LEAVING_DRIVE) }
             } @else if is_whole && !is_safe {
                 p { "The " a href="/" { "overview" } " says what is missing. This light turns green by itself." }
             }

@@ -118,6 +118,10 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
 
 /// Files that are not in the library come first, unless what is in it is in danger.
 fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
+    if status.has_unknown_work() && sentence.tone != Tone::Risk {
+        let about = "Keep the bucket, and see below how to bring that work back.".into();
+        return Sentence { tone: Tone::Risk, lead: "Some work is".into(), answer: "only in a bucket", about };
+    }
     let backlog = &status.not_backed_up;
     if backlog.files == 0 || sentence.tone == Tone::Risk {
         return sentence;

@@ -98,6 +98,7 @@ fn drive_state(drive: &VolumeDoc) -> (Tone, &'static str) {
 
 fn computer_state(node: &NodeDoc) -> (Tone, &'static str) {
     match node.state {
+        NodeState::Online if node.leaving => (Tone::Busy, "being emptied"),
         NodeState::Online => (Tone::Safe, "online"),
         NodeState::Away | NodeState::Unseen => (Tone::Risk, "silent"),
         NodeState::Lost => (Tone::Quiet, "lost"),

@@ -1,0 +1,103 @@
+//! A bucket that knows more than the computer that takes it over.
+
+use super::proxy::{Fault, has};
+use super::server::Server;
+use super::{first_evening, until_bucket, wedding};
+use crate::support::cluster::shoot_of;
+use crate::support::{Cluster, Tree, assert_same, photos, warns};
+use crate::words;
+
+/// A studio with a bucket and the shoot Spring, and a laptop that knows both.
+fn with_laptop(server: &Server) -> Cluster {
+    let mut cluster = first_evening(server, &[]);
+    photos::handful(&cluster.place("spring"), 2);
+    cluster.ingest("studio", &cluster.place("spring"), "Spring");
+    cluster.until_safe("studio", "Spring");
+    cluster.join_studio("laptop", &["ssd", "usb"]);
+    cluster.start("laptop");
+    cluster.until_safe("laptop", "Spring");
+    cluster
+}
+
+/// Takes in a wedding of which only the bucket hears, and loses the studio.
+fn wedding_and_fire(cluster: &mut Cluster) -> Tree {
+    let card = wedding(cluster);
+    until_bucket(cluster, "studio", "enough_alone", true);
+    cluster.burn("studio");
+    cluster.start("laptop");
+    card
+}
+
+fn switch_off(cluster: &mut Cluster, node: &str) {
+    cluster.stop(node);
+    cluster.until_away("studio", node);
+}
+
+#[test]
+fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_back() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    cluster.join("vm", &["cloud,capacity=100KB"]);
+    cluster.until_online("laptop", 4);
+    switch_off(&mut cluster, "vm");
+    switch_off(&mut cluster, "laptop");
+    let card = wedding_and_fire(&mut cluster);
+    cluster.ask("laptop", &words!["retire", "photos"]).done();
+    assert_eq!(cluster.status("laptop")["buckets"][0]["retired"], false, "nobody has looked into it");
+
+    cluster.start("vm");
+    cluster.ask("vm", &server.add_words("photos", &["--invite", &cluster.invite("laptop")])).done();
+    cluster.ask("vm", &words!["bucket", "check"]).exit(3);
+    cluster.ask("laptop", &words!["nodes", "address", "vm", cluster.address("vm")]).done();
+    cluster.until("laptop", "it is told", |status| warns(status, "Do not delete the bucket"));
+
+    assert_eq!(
+        cluster.ask("laptop", &server.add_words("photos", &[])).done()["buckets"][0]["unknown_bytes"],
+        0
+    );
+    assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
+    cluster.ask("laptop", &words!["bucket", "set", "photos", "--checks=0%"]).done();
+    let reads = server.proxy.asked("GET /records/");
+    cluster.ask("laptop", &words!["bucket", "check"]).done();
+    assert_eq!(server.proxy.asked("GET /records/"), reads, "merged records are not paid for again");
+}
+
+#[test]
+fn a_removed_studio_deletes_nothing_through_the_bucket_and_its_work_there_is_told() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    switch_off(&mut cluster, "laptop");
+    cluster.ask("studio", &words!["delete", "Spring"]).done();
+    wedding_and_fire(&mut cluster);
+    cluster.ask("laptop", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    cluster.until_safe("laptop", "Spring");
+    cluster.ask("laptop", &words!["bucket", "check"]).exit(3);
+    cluster.ask("laptop", &words!["drill", "--without", "laptop"]).exit(3);
+    cluster.ask("laptop", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("laptop", &words!["retire", "photos"]).done();
+    let status = cluster.status("laptop");
+    assert!(status["verdict"] == "at-risk" && warns(&status, "Do not delete the bucket"), "{status:#}");
+    assert!(shoot_of(&status, "Wedding").is_none() && status["buckets"][0]["retired"] == false, "{status:#}");
+
+    cluster.ingest("laptop", &cluster.place("card"), "Salvaged");
+    cluster.ask("laptop", &words!["bucket", "check"]).done();
+    until_bucket(&cluster, "laptop", "retired", true);
+}
+
+#[test]
+fn records_that_were_unreadable_at_the_takeover_are_merged_by_a_later_survey() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    switch_off(&mut cluster, "laptop");
+    let card = wedding_and_fire(&mut cluster);
+    server.proxy.set(|line| has(line, "GET /records/").then_some(Fault::Flip));
+    let taken = cluster.ask("laptop", &server.add_words("photos", &[]));
+    assert!(
+        taken.done()["buckets"][0]["unknown_bytes"] != 0 && taken.err.contains("cannot be read"),
+        "{taken:#?}"
+    );
+    server.proxy.heal();
+    cluster.ask("laptop", &words!["bucket", "check"]).done();
+    assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
+}
