@@ -185,6 +185,32 @@ fn what_the_library_has_lost_is_imported_again() {
 }
 
 #[test]
+fn out_of_touch_neither_an_import_nor_a_watched_folder_undoes_a_delete() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd"]);
+    let others = [("friend", "nas"), ("cloud", "cloud"), ("parents", "hdd")];
+    others.iter().for_each(|(node, drive)| cluster.join(node, &[drive]));
+    cluster.until("studio", "all drives are known", |status| status["volumes"][3].is_object());
+    let archive = archive(&cluster, &["Smith/a.NEF", "Smith/copied.NEF", "Smith/twice.NEF", "Jones/b.NEF"]);
+    write(&archive, "Best/twice.NEF", b"Smith/twice.NEF");
+    import(&cluster).done();
+    cluster.ask("studio", &words!["delete", "Smith"]).done();
+    cluster.ask("studio", &words!["delete", "Jones"]).done();
+    // The same content with a new date.
+    write(&archive, "Smith/copied.NEF", b"Smith/copied.NEF");
+    for (node, _) in others {
+        cluster.stop(node);
+        cluster.until_away("studio", node);
+    }
+    let again = cluster.ask("studio", &words!["ingest", archive, "--shoot-per-folder"]).json();
+    assert!(tally(&again)[2] >= 3, "{again}");
+    cluster.ask("studio", &words!["watch", "add", archive.join("Jones"), "--shoot", "Jones"]).done();
+    let status =
+        cluster.until("studio", "the deleted photo is named", |status| not_backed_up(status) == ["b.NEF"]);
+    assert_eq!(column(&status["shoots"], "name"), ["Best"]);
+}
+
+#[test]
 fn waiting_for_safety_includes_what_was_imported_before() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["hdd"]);

@@ -118,13 +118,11 @@ impl<'a> Round<'a> {
     }
 }
 
-/// Records the files that the shoot has by name, size and date, from before the folder had records.
+/// Records the files that the shoot has or had by name, size and date, from before the folder had records. Deleted ones stay deleted.
 pub async fn adopt(engine: &Arc<Engine>, watched: &WatchedFolder, look: &Look) -> Result<(), Failure> {
     let listed = Listed::of(engine, &watched.shoot).await?;
     let record = |file: &Seen| {
-        let like = listed
-            .like(&file.source, file.times.modified_ns)
-            .filter(|like| like.custody != Custody::Absent)?;
+        let like = listed.like_or_deleted(&file.source, file.times.modified_ns)?;
         let mut record = file.record(like.content, &watched.shoot);
         if !like.is_newer_than(file.times) {
             // It no longer matches its record, so it is read and compared.
