@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::access::between;
-use super::client::listed;
+use super::client::{Client, listed};
 use crate::support::http::Http;
 use crate::support::{Cluster, camera, eventually, photos};
 use crate::words;
@@ -95,6 +95,38 @@ fn a_choice_survives_a_search_and_the_client_gets_every_photo_of_it() {
     cluster.ask("studio", &words!["delete", "Wedding", "DCIM/B.NEF", "DCIM/B.JPG", "DCIM/B.xmp"]).done();
     let page = http.get(&address).text();
     assert!(page.contains(">0</span> chosen") && page.contains("choose again"), "{page}");
+}
+
+#[test]
+fn a_client_gets_no_master_and_only_what_the_form_named() {
+    let (cluster, http, shoot) = wedding();
+    let add = |names: &[&str]| {
+        names.iter().for_each(|name| photos::write(&cluster.place("card"), name, name.as_bytes()));
+        cluster.ingest("studio", &cluster.place("card"), "Wedding");
+    };
+    let submit = |form: &str| {
+        let named = between(form, "name=\"named\" value=\"", "\"");
+        http.post(&format!("{shoot}/do/send"), &[("named", named), ("finished", "yes"), ("days", "7")]).status
+    };
+    let outdated = http.get(&format!("{shoot}/send")).text();
+    add(&["DCIM/A.psd", "DCIM/A.tif", "DCIM/E.PSB", "Masters/B-Edit.psd", "Print.tif"]);
+    assert_eq!(submit(&outdated), 400);
+    // A mistake in the form does not widen the choice.
+    let browser = http.with("referer", &format!("{}{shoot}/send", http.base));
+    let refused = browser.post(&format!("{shoot}/do/send"), &[("photo", "DCIM%2FA.JPG"), ("days", "many")]);
+    let ticked = http.get(refused.header("location")).text();
+    assert_eq!(between(&ticked, "Your client gets ", "</p>"), "1 JPG file (A.JPG).");
+
+    let form = http.get(&format!("{shoot}/send")).text();
+    let named = "4 JPG files (A.JPG, B.JPG, C.JPG, D.JPG), 1 NEF file (E.NEF), 1 TIF file (Print.tif).";
+    assert_eq!(between(&form, "Your client gets ", "</p>"), named);
+    assert_eq!(submit(&form), 303);
+    let link = eventually(|| Some(listed(&cluster)).filter(Value::is_object).ok_or("no link".into()));
+    assert_eq!(link["files"], 6);
+    let zip = Client::open(&cluster, &link).get("/zip").text();
+    assert!(
+        zip.contains("Print.tif") && [".psd", ".PSB", "A.tif"].iter().all(|master| !zip.contains(master))
+    );
 }
 
 #[test]

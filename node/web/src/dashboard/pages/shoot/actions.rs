@@ -22,7 +22,7 @@ use crate::dashboard::page::Page;
 use crate::dashboard::pages::{recover, settings, shoots};
 use crate::dashboard::task::{Asked, Task};
 use crate::dashboard::{Dashboard, Routes};
-use crate::fields::{Fields, wrong};
+use crate::fields::{Fields, RETRY, wrong};
 use crate::forms::{hidden, input};
 use crate::frame::Refusal;
 use crate::text::in_url;
@@ -96,6 +96,14 @@ fn asking(title: &'static str, forms: fn(&Page, &Choice) -> Markup) -> MethodRou
     on(
         MethodFilter::GET.or(MethodFilter::POST),
         move |page: Page, Path(id): Path<String>, fields: Fields| async move {
+            // A refused form leads back here without its ticks, which must not come to mean the whole shoot.
+            let fields = match page.dashboard.retries.find(&page.visitor, &page.query) {
+                Some(retry) => retry.sent.fields.without_secrets(),
+                None if page.query.has(RETRY) => {
+                    return Err(wrong("choice", "it is no longer known. Choose again"));
+                }
+                None => fields,
+            };
             let (choice, glance) = (Choice::of(&page, &id, fields).await?, page.glance().await?);
             let bytes = choice.files().map(|file| file.entry.bytes).sum();
             let size = files_and_bytes(choice.files().count() as u64, bytes);

@@ -1,9 +1,10 @@
 //! Sending photos to a client: which files of each go out, and which picture is the cover.
 
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
-use safelight_common::units::counted;
+use safelight_common::units::{counted, number};
 use safelight_library::cache::albums::AlbumFile;
 use safelight_library::listing::kind::Kind;
 
@@ -14,11 +15,37 @@ use crate::dashboard::page::Page;
 use crate::dashboard::pages::links;
 use crate::dashboard::task::Asked;
 use crate::fields::wrong;
-use crate::forms::checkbox;
+use crate::forms::{checkbox, hidden};
 use crate::text::in_url;
 use crate::widgets::fold;
 
 const MAX_COVERS: usize = 24;
+/// Files of one ending that the form lists by name. The rest is counted.
+const MAX_NAMED: usize = 12;
+
+/// The forms of a picture, the most finished first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Finished,
+    /// A print file or a master with layers: its name does not tell.
+    Tiff,
+    Raw,
+    Layered,
+}
+
+fn stage(file: &AlbumFile) -> Option<Stage> {
+    match (kind(file), ending(file).as_str()) {
+        (Kind::Photo, "PSD" | "PSB") => Some(Stage::Layered),
+        (Kind::Photo, "TIF" | "TIFF") => Some(Stage::Tiff),
+        (Kind::Photo, _) => Some(Stage::Finished),
+        (Kind::Raw, _) => Some(Stage::Raw),
+        _ => None,
+    }
+}
+
+fn ending(file: &AlbumFile) -> String {
+    file.short_name().rsplit_once('.').map_or_else(|| "other".into(), |(_, ending)| ending.to_uppercase())
+}
 
 fn kind(file: &AlbumFile) -> Kind {
     Kind::of(file.name.as_bytes())
@@ -28,14 +55,15 @@ fn chosen(choice: &Choice) -> Vec<Group<'_>> {
     choice.shoot.groups().into_iter().filter(|group| choice.includes(group.files[0])).collect()
 }
 
-/// The files of a photo that a client wants. A RAW without a finished picture goes out itself, and so does a document
-/// that was ticked.
+/// The files of a photo that a client wants: its most finished form, and films. A layered file or a document goes out only
+/// if it was ticked and stands alone.
 fn finished<'a>(choice: &Choice, group: &'a Group<'_>) -> Vec<&'a AlbumFile> {
-    let has_picture = group.current().any(|file| kind(file) == Kind::Photo);
+    let best =
+        group.current().filter_map(stage).min().filter(|best| *best != Stage::Layered || !choice.is_all());
     let is_ticked_document = !choice.is_all() && !group.current().any(|file| kind(file).is_frame());
     let is_wanted = |file: &&AlbumFile| match kind(file) {
-        Kind::Photo | Kind::Video => true,
-        Kind::Raw => !has_picture,
+        Kind::Video => true,
+        Kind::Photo | Kind::Raw => stage(file) == best,
         Kind::Sidecar | Kind::Other => is_ticked_document,
     };
     group.current().filter(is_wanted).collect()
@@ -44,7 +72,11 @@ fn finished<'a>(choice: &Choice, group: &'a Group<'_>) -> Vec<&'a AlbumFile> {
 pub(super) fn form(page: &Page, choice: &Choice) -> Markup {
     let groups = chosen(choice);
     let wanted: Vec<Vec<&AlbumFile>> = groups.iter().map(|group| finished(choice, group)).collect();
-    let (all, kept) = (groups.iter().flat_map(Group::current).count(), wanted.iter().flatten().count());
+    let all: Vec<&AlbumFile> = groups.iter().flat_map(Group::current).collect();
+    let kept = wanted.concat();
+    let is_kept: BTreeSet<&str> = kept.iter().map(|file| file.name.as_str()).collect();
+    let rest: Vec<&AlbumFile> =
+        all.iter().copied().filter(|file| !is_kept.contains(file.name.as_str())).collect();
     let raws = wanted.iter().filter(|files| files.iter().any(|file| kind(file) == Kind::Raw)).count();
     let mut covers: Vec<(u8, &AlbumFile)> = groups
         .iter()
@@ -54,8 +86,10 @@ pub(super) fn form(page: &Page, choice: &Choice) -> Markup {
     covers.sort_by_key(|(stars, _)| Reverse(*stars));
     covers.truncate(MAX_COVERS);
     let body = html! {
-        @if 0 < kept && kept < all {
-            (checkbox("Leave out sidecars, documents, and RAW files that have a finished picture", "finished", "yes", true))
+        (hidden("named", &(fingerprint(&kept) + &fingerprint(&all))))
+        p { "Your client gets " (named(if kept.is_empty() { &all } else { &kept })) "." }
+        @if !kept.is_empty() && !rest.is_empty() {
+            (checkbox(html! { "Leave out the working files" small { (named(&rest)) "." } }, "finished", "yes", true))
         }
         @if raws > 0 {
             p.soft { (counted(raws as u64, "photo exists", "photos exist")) " only as RAW. Your client gets the RAW file." }
@@ -64,6 +98,28 @@ pub(super) fn form(page: &Page, choice: &Choice) -> Markup {
         (links::terms_fields(page))
     };
     choice.form(page, "send", body)
+}
+
+/// Every ending with its count, so that no kind of file hides among many others.
+fn named(files: &[&AlbumFile]) -> String {
+    let mut by_ending: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for file in files {
+        by_ending.entry(ending(file)).or_default().push(file.short_name());
+    }
+    let told = by_ending.iter().map(|(ending, names)| {
+        let (listed, more) = names.split_at(names.len().min(MAX_NAMED));
+        let more =
+            if more.is_empty() { String::new() } else { format!(" and {} more", number(more.len() as u64)) };
+        let count = counted(names.len() as u64, &format!("{ending} file"), &format!("{ending} files"));
+        format!("{count} ({}{more})", listed.join(", "))
+    });
+    told.collect::<Vec<_>>().join(", ")
+}
+
+/// Tells whether the files are still those that a form has named.
+fn fingerprint(files: &[&AlbumFile]) -> String {
+    let names: BTreeSet<&str> = files.iter().map(|file| file.name.as_str()).collect();
+    blake3::hash(Vec::from_iter(names).join("\0").as_bytes()).to_hex()[..16].to_owned()
 }
 
 fn cover_field(choice: &Choice, covers: &[(u8, &AlbumFile)]) -> Markup {
@@ -84,11 +140,17 @@ pub(super) fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
     let (groups, mut files) = (chosen(choice), Vec::new());
     for group in &groups {
         let wanted = if fields.has("finished") { finished(choice, group) } else { group.current().collect() };
-        files.extend(wanted.iter().map(|file| file.name.clone()));
+        files.extend(wanted);
     }
     if files.is_empty() {
         return Err(wrong("choice", "it has no file to send"));
     }
-    let files = if choice.is_all() && !fields.has("finished") { Vec::new() } else { files };
+    if fields.has("named") && !fields.exact("named").contains(&fingerprint(&files)) {
+        return Err(wrong(
+            "choice",
+            "its files have changed since the form named them. Look at them again; no link was made",
+        ));
+    }
+    let files = files.iter().map(|file| file.name.clone()).collect();
     links::making(choice.title("Making a link to"), &shoot.url(), &shoot.name, files, fields)
 }
