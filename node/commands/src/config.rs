@@ -14,10 +14,12 @@ use safelight_engine::settings::list::{
     BRAKE, GRACE_NODE, GRACE_SITE, KEEP_LOCAL, Kind, NONE, ON, QUARANTINE, RELEASE, SETTINGS, Setting,
     WORKING_FOLDER,
 };
+use safelight_engine::settings::web::WebSettings;
 use safelight_engine::settings::{
     DAY_MS, MAX_SPAN, apply, check, inbox, parse_percent, parse_rate, parse_span, web, working_folder,
 };
 use safelight_engine::workers::drives;
+use safelight_library::store::with_store;
 use safelight_library::working::{WorkingError, fill, staging};
 use safelight_proto::record::{Body, Grace};
 use safelight_store::KEYRING;
@@ -26,6 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::links::recall;
 
 /// Shows the node's settings, or one of them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -57,7 +60,13 @@ impl Action for ConfigSet {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ConfigDoc>, Failure> {
+        let gateway = || WebSettings::of(&app.store).gateway;
+        let before = gateway();
         let done = set(app, &self.key, &self.value).await?;
+        if let Some(former) = before.filter(|_| gateway() != before) {
+            with_store(app, move |store| recall::record_all(store, former)).await?;
+            recall::follow_change(app, reporter).await?;
+        }
         explained(&self.key, &self.value).into_iter().for_each(|text| reporter.notice(text));
         Ok(done)
     }

@@ -62,6 +62,7 @@ pub mod volume;
 pub mod volumes;
 pub mod watch;
 mod web_server;
+mod withdrawn;
 pub mod working;
 
 pub use crate::action::Action;

@@ -1,26 +1,41 @@
-//! `lockout`: ends all that somebody could use who has a copy of this studio's data.
+//! `lockout`: ends all that somebody could use who has a copy of a studio's data, which has the set-up of every studio.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use safelight_common::units::plain;
 use safelight_common::{Advice, Failure, Outcome, Reporter, Step, advice};
 use safelight_engine::rights::studio_only;
 use safelight_library::store::with_store;
+use safelight_proto::journal::Subject;
+use safelight_proto::vocabulary::Role;
 use safelight_store::sealed::{AUTHORITY, AUTHORITY_FOUNDER, Sealed};
+use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
-use crate::links;
+use crate::links::{self, recall};
+use crate::takeover::copy::WAYS;
+use crate::takeover::others::{Other, withdrawn_anywhere};
+use crate::withdrawn::{self, Mark, Withdrawn};
 
-/// Ends this computer's client links, signs every browser out, and makes a new certificate authority.
+/// Between two looks for news of other studios.
+const ROUND: Duration = Duration::from_secs(2);
+
+/// Ends client links, signs browsers out, and makes a new certificate authority: here, and on each studio that hears of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Lockout {}
+pub struct Lockout {
+    /// Browsers that were let in on this computer itself stay signed in. Their sessions work nowhere else.
+    #[serde(default)]
+    pub keep_local_sessions: bool,
+}
 
 /// `lockout`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LockoutDoc {
-    /// Client links that were ended.
+    /// Client links of this computer that were ended.
     pub links: u64,
     /// Browsers that were signed out.
     pub sessions: u64,
@@ -34,45 +49,128 @@ impl Action for Lockout {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LockoutDoc>, Failure> {
         studio_only(app, "end links and sessions")?;
-        let (links, mut sessions, store) =
-            (links::working(app).await?.len() as u64, 0, Arc::clone(&app.store));
+        let store = Arc::clone(&app.store);
+        let links = links::working(app).await?.len() as u64;
         let had_authority = with_store(app, move |_| {
-            store.remove_links(|_| true)?;
-            let had_authority = Sealed::open(&store)?.get(AUTHORITY, "").is_some();
-            store.set(AUTHORITY, "").and_then(|()| store.set(AUTHORITY_FOUNDER, "")).map(|()| had_authority)
+            links::end(&store, &store.links()?)?;
+            end_authority(&store, |_| true)
         })
         .await?;
+        let mut sessions = 0;
         app.people
             .change(|roster| {
-                sessions = roster.sign_all_out() as u64;
+                sessions = roster.sign_all_out(self.keep_local_sessions) as u64;
                 Ok(())
             })
             .await?;
         Arc::clone(&app.web).reload().await;
-        let to_do = [
+        let others = Other::all(&app.engine).await?;
+        let marks: Vec<Mark> = others.iter().flat_map(|other| other.parts.token_marks()).collect();
+        let recalls: Vec<_> = others.iter().flat_map(Other::recalls).collect();
+        with_store(app, move |store| {
+            recall::record(store, recalls).and_then(|()| withdrawn::record(store, marks))
+        })
+        .await?;
+        recall::tell_gateways(app).await?;
+        let mut to_do = recall::still_open(app).await?;
+        to_do.extend(on_other_studios(app).await?);
+        let by_hand = [
             (
-                had_authority,
+                had_authority || others.iter().any(|other| other.parts.authority().is_some()),
                 "remove the old Safelight certificate from every phone, and install the new one".into(),
             ),
             (
-                !app.people.now().await.people.is_empty(),
+                !app.people.now().await.people.is_empty()
+                    || others.iter().any(|other| !other.parts.roster().people.is_empty()),
                 advice!(
                     "a short password can be worked out from the copy. Give new ones to everybody in `{}`",
                     Step::People
                 ),
             ),
             (
-                app.notifier.has_ways(),
+                app.notifier.has_ways() || others.iter().any(|other| other.parts.0.contains_key(WAYS)),
                 advice!(
                     "change the mail passwords, topics and addresses of the alerts in `{}`",
                     Step::Alerts
                 ),
             ),
         ];
-        Ok(Outcome::done(LockoutDoc {
-            links,
-            sessions,
-            to_do: to_do.into_iter().filter(|(is_due, _)| *is_due).map(|(_, advice)| advice).collect(),
-        }))
+        to_do.extend(by_hand.into_iter().filter(|(is_due, _)| *is_due).map(|(_, advice)| advice));
+        Ok(Outcome::done(LockoutDoc { links, sessions, to_do }))
     }
+}
+
+async fn on_other_studios(app: &App) -> Result<Option<Advice>, Failure> {
+    let stolen = Withdrawn::here(&app.store).stolen;
+    let names = app.core.ask(move |node| {
+        let members = node.manifest().members().iter();
+        let studios = members.filter(|(id, member)| {
+            member.role == Role::Studio && **id != node.id() && !stolen.contains_key(&id.to_string())
+        });
+        studios.map(|(id, _)| node.name_of(id)).collect::<Vec<_>>()
+    });
+    let names = names.await?;
+    Ok((!names.is_empty()).then(|| {
+        advice!(
+            "links and sign-ins on {} work until this news arrives there. Keep both sides on and connected, update \
+             Safelight there if it is older than 0.5.0, and check there that no link is left",
+            plain(&names.join(", "))
+        )
+    }))
+}
+
+/// Gives up this computer's certificate authority if it `is_meant`; whether it did. Blocks.
+fn end_authority(store: &Arc<Store>, is_meant: impl Fn(&Mark) -> bool) -> Result<bool, StoreError> {
+    let own = Sealed::open(store)?.get(AUTHORITY, "").map(|pem| Mark::of(&pem));
+    let Some(mark) = own.filter(is_meant) else { return Ok(false) };
+    withdrawn::record(store, [mark])?;
+    store.set(AUTHORITY, "")?;
+    store.set(AUTHORITY_FOUNDER, "").map(|()| true)
+}
+
+/// Ends here what any studio has withdrawn, until the node stops. That also finishes what a crash has cut short.
+pub(crate) async fn follow(app: Arc<App>) {
+    let mut done = None;
+    while app.reading_key.is_some() {
+        let setups = with_store(&app, |store| {
+            let setups = store.histories(|history| history.subject == Subject::Setup, 1)?;
+            Ok(Vec::from_iter(
+                setups.iter().map(|setup| (setup.id, setup.moments.last().map(|last| last.number))),
+            ))
+        });
+        let now = setups.await.ok();
+        if now != done {
+            match enforce(&app).await {
+                Ok(()) => done = now,
+                Err(failure) => tracing::debug!(%failure, "what was withdrawn is ended later"),
+            }
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+async fn enforce(app: &App) -> Result<(), Failure> {
+    let store = Arc::clone(&app.store);
+    let marks = with_store(app, move |_| {
+        let marks = withdrawn_anywhere(&store)?;
+        let mut ended = store.links()?;
+        ended.retain(|link| marks.contains(&Mark::of(&link.id)));
+        if !ended.is_empty() {
+            links::end(&store, &ended)?;
+        }
+        if !marks.is_empty() {
+            end_authority(&store, |mark| marks.contains(mark))?;
+        }
+        Ok(marks)
+    })
+    .await?;
+    if app.people.now().await.marks().is_disjoint(&marks) {
+        return Ok(());
+    }
+    app.people
+        .change(|roster| {
+            roster.withdraw(&marks);
+            Ok(())
+        })
+        .await
 }

@@ -1,5 +1,6 @@
 //! Starts and stops a node: the engine, then the library, then alerts.
 
+use crate::lockout;
 use crate::takeover;
 use crate::thin;
 use std::net::SocketAddr;
@@ -52,6 +53,7 @@ impl RunningApp {
         running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
+        running.tasks.spawn("ending what other studios have withdrawn", lockout::follow(Arc::clone(&app)));
         Ok((Self { app, running }, web))
     }
 

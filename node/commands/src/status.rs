@@ -73,6 +73,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
+    document.warnings.extend(crate::links::warnings(app).await);
     document.certificate_trouble = app.web.certificate_trouble();
     document.warnings.extend(document.certificate_trouble.clone());
     document.phrase = phrase_quiz::state(&app.engine).await?;

@@ -155,8 +155,8 @@ pub trait WebServer: Send + Sync {
     /// Bytes that are free for deliveries at this studio's gateway.
     fn gateway_room(&self) -> Result<u64, CannotLeave>;
 
-    /// Removes a delivery from the gateway; whether it confirmed that.
-    fn withdraw<'a>(&'a self, id: &'a str) -> BoxFuture<'a, bool>;
+    /// Removes a delivery from a gateway; whether it confirmed that.
+    fn withdraw<'a>(&'a self, gateway: NodeId, id: &'a str) -> BoxFuture<'a, bool>;
 
     /// Asks the other computers which of them are gateways, unless this studio has one.
     fn find_gateways(&self) -> BoxFuture<'_, ()>;

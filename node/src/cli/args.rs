@@ -164,7 +164,7 @@ pub enum Verb {
     Rekey(rekey::RekeyArgs),
     /// Take over the set-up and the working folder of a studio that is gone
     Takeover(takeover::TakeoverArgs),
-    /// End all client links and sign all browsers out, if somebody else may have this studio's data
+    /// End the client links and sign-ins of all studios, if somebody else may have a studio's data
     Lockout,
     /// Say that a computer which was filled elsewhere has arrived at its place
     Moved(retire::NodeArg),

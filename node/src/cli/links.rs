@@ -131,8 +131,13 @@ fn sent(link: &ClientLinkDoc) -> String {
 }
 
 fn list(document: &ClientLinksDoc) -> String {
+    let warnings: String = document.warnings.iter().map(|warning| plain(warning) + "\n").collect();
     if document.links.is_empty() {
-        return "There are no links. Next: safelight send SHOOT\n".into();
+        return if warnings.is_empty() {
+            "There are no links. Next: safelight send SHOOT\n".into()
+        } else {
+            warnings
+        };
     }
     let row = |link: &ClientLinkDoc| {
         let most = link.max_downloads.map(|most| format!(" of {}", number(most))).unwrap_or_default();
@@ -159,4 +164,5 @@ fn list(document: &ClientLinksDoc) -> String {
     table(&head, document.links.iter().map(row))
         + &document.links.iter().map(told).collect::<String>()
         + &document.links.iter().filter(|link| link.outdated > 0).map(outdated).collect::<String>()
+        + &warnings
 }

@@ -98,7 +98,11 @@ pub(super) fn page(document: &RemovalDoc) -> String {
     if document.removed.role == "studio" {
         text.push_str("Safelight cannot change the library's reading key yet: keep your other drives out of foreign hands.\n");
     }
-    text + &stays(document) + &next(document)
+    text += &(stays(document) + &next(document));
+    if document.removed.role == "studio" && !document.preview {
+        text += "If somebody else has it, end the client links and sign-ins of all your studios now: safelight lockout\n";
+    }
+    text
 }
 
 fn stays(document: &RemovalDoc) -> String {

@@ -43,7 +43,7 @@ pub(super) fn page(document: &TakeoverDoc) -> String {
 }
 
 pub fn lockout(global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Lockout {}, |done: &LockoutDoc| {
+    global.ask(Lockout { keep_local_sessions: false }, |done: &LockoutDoc| {
         let (links, sessions) = (
             counted(done.links, "client link", "client links"),
             counted(done.sessions, "browser", "browsers"),

@@ -50,6 +50,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         }
         Config | Setting { .. } | Announce | AnnouncePort => ("Change the setting", "/settings/all"),
         People => ("See who has access", "/settings/access"),
+        Lockout => ("End all links and sign-ins", "/settings/lockout"),
         CheckPhrase => ("Check the words", "/settings/phrase"),
         Alerts | AddAlert | RemoveAlert | TestAlerts => ("See your alerts", "/settings/alerts"),
         NamingHelp | Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {

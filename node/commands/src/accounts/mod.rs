@@ -2,7 +2,7 @@
 
 pub mod passwords;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -12,6 +12,8 @@ use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::withdrawn::{self, Mark};
+
 const KEY: &str = "people";
 /// A browser stays signed in for so long.
 pub const SESSION_SECONDS: u64 = 30 * 24 * 3600;
@@ -20,6 +22,8 @@ const MAX_SESSIONS: usize = 20;
 /// How long a code of `safelight open` holds, and how many do at once.
 const CODE_MILLIS: u64 = 5 * 60 * 1000;
 const MAX_CODES: usize = 16;
+/// Names of removed people that are remembered.
+const MAX_REMOVED: usize = 1000;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Person {
@@ -40,6 +44,9 @@ pub struct Session {
 pub struct Roster {
     pub people: Vec<Person>,
     sessions: Vec<Session>,
+    /// The names that were removed here, the latest first. No takeover adds them, whatever password they had elsewhere.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    removed: Vec<String>,
 }
 
 impl Roster {
@@ -53,7 +60,32 @@ impl Roster {
         let Some(name) = self.person(name).map(|person| person.name.clone()) else { return false };
         self.people.retain(|person| person.name != name);
         self.sessions.retain(|session| session.person.as_ref() != Some(&name));
+        self.removed.retain(|known| *known != name);
+        self.removed.insert(0, name);
+        self.removed.truncate(MAX_REMOVED);
         true
+    }
+
+    /// The marks of the sessions that another computer may have a copy of.
+    pub(crate) fn session_marks(&self) -> impl Iterator<Item = Mark> {
+        self.sessions
+            .iter()
+            .filter(|session| session.person.is_some())
+            .map(|session| Mark::of(&session.cookie_hash))
+    }
+
+    /// Those, and the marks of the passwords.
+    pub(crate) fn marks(&self) -> BTreeSet<Mark> {
+        self.people.iter().map(|person| Mark::of(&person.password_hash)).chain(self.session_marks()).collect()
+    }
+
+    /// Removes the people and sessions that have these marks.
+    pub(crate) fn withdraw(&mut self, marks: &BTreeSet<Mark>) {
+        self.people.retain(|person| !marks.contains(&Mark::of(&person.password_hash)));
+        let is_known = |name: &String| self.people.iter().any(|person| person.name == *name);
+        self.sessions.retain(|session| {
+            !marks.contains(&Mark::of(&session.cookie_hash)) && session.person.as_ref().is_none_or(is_known)
+        });
     }
 
     pub fn session(&self, cookie: &str) -> Option<&Session> {
@@ -76,21 +108,22 @@ impl Roster {
         Self {
             people: self.people.clone(),
             sessions: self.sessions.iter().filter(|session| session.person.is_some()).cloned().collect(),
+            removed: Vec::new(),
         }
     }
 
-    /// Adds the people of another roster that are not known here, with their sessions.
+    /// Adds the people of another roster that were never known here, with their sessions.
     pub fn adopt(&mut self, mut other: Self) {
-        self.people.iter().for_each(|known| {
-            other.remove(&known.name);
-        });
+        for name in self.people.iter().map(|known| &known.name).chain(&self.removed) {
+            other.remove(name);
+        }
         self.people.append(&mut other.people);
         self.sessions.append(&mut other.sessions);
     }
 
-    /// Signs all browsers out; how many there were.
-    pub fn sign_all_out(&mut self) -> usize {
-        std::mem::take(&mut self.sessions).len()
+    /// Signs all browsers out, or all but this computer's own; how many.
+    pub fn sign_all_out(&mut self, keep_local: bool) -> usize {
+        self.sessions.extract_if(.., |session| !keep_local || session.person.is_some()).count()
     }
 
     pub fn sign_out(&mut self, cookie: &str) {
@@ -123,7 +156,7 @@ impl People {
         Arc::clone(&*self.roster.lock().await)
     }
 
-    /// Changes the roster durably, or not at all.
+    /// Changes the roster durably, or not at all. What leaves it is recorded as withdrawn.
     pub async fn change(
         &self,
         change: impl FnOnce(&mut Roster) -> Result<(), Failure>,
@@ -131,7 +164,11 @@ impl People {
         let (mut held, store) = (Arc::clone(&self.roster).lock_owned().await, Arc::clone(&self.store));
         let mut changed = Roster::clone(&held);
         change(&mut changed)?;
-        Ok(blocking(move || store.keep_document(KEY, &changed).map(|()| *held = Arc::new(changed))).await?)
+        let keep = move || {
+            withdrawn::record(&store, &held.marks() - &changed.marks())?;
+            store.keep_document(KEY, &changed).map(|()| *held = Arc::new(changed))
+        };
+        Ok(blocking(keep).await?)
     }
 
     /// Signs a browser in. On a full disk that holds until the next start, so that people can see what is wrong.

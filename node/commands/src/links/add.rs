@@ -107,6 +107,8 @@ impl Action for LinkAdd {
             cover,
             leave: self.leave,
             is_left: false,
+            left_as: None,
+            is_stale: false,
         };
         let stored = link.clone();
         with_store(app, move |store| {

@@ -4,6 +4,7 @@
 //! under the same name: the next `001.jpg` may be another client's.
 
 mod add;
+pub mod recall;
 pub mod sent;
 
 use std::cmp::Reverse;
@@ -13,23 +14,25 @@ use safelight_common::units::{self, rfc3339};
 use safelight_common::{Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, wall_millis};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
-use safelight_engine::settings::web::{GATEWAY, GATEWAY_ROOM};
+use safelight_engine::settings::web::{GATEWAY, GATEWAY_ROOM, WebSettings};
 use safelight_library::Library;
 use safelight_library::browse::index;
 use safelight_library::shoots::{shoot_called, title};
 use safelight_library::store::with_store;
-use safelight_store::Store;
 use safelight_store::db::links::Link;
+use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
 pub use self::add::{LinkAdd, MAX_MESSAGE_CHARS};
+use self::recall::Recall;
 use self::sent::Sent;
 use crate::action::Action;
 use crate::app::App;
 use crate::web_server::CannotLeave;
 use crate::web_server::WayDoc;
+use crate::withdrawn::{self, Mark, Withdrawn};
 
 /// Lists the links of this computer that work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -81,6 +84,9 @@ pub struct ClientLinkDoc {
 pub struct ClientLinksDoc {
     /// The newest first.
     pub links: Vec<ClientLinkDoc>,
+    /// What is still open at a gateway, or known to a thief.
+    #[serde(default)]
+    pub warnings: Vec<Advice>,
 }
 
 impl Action for LinkList {
@@ -93,7 +99,7 @@ impl Action for LinkList {
             // A link has to be listed, so that it can be ended, also while its shoot cannot be.
             links.push(document(app, &measured(&app.library, &link).await.unwrap_or(link)));
         }
-        Ok(Outcome::done(ClientLinksDoc { links }))
+        Ok(Outcome::done(ClientLinksDoc { links, warnings: warnings(app).await }))
     }
 }
 
@@ -102,11 +108,15 @@ impl Action for LinkEnd {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
-        let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
-        with_store(app, move |store| store.remove_links(|link| link.id == self.id || has_expired(link)))
-            .await?;
-        if link.leave && !app.web.withdraw(&link.id).await && link.is_left {
-            return Err(LinkError::StillAtGateway { until: rfc3339(link.expires_ms) }.into());
+        let recalled = || Recall::all(&app.store).into_iter().find(|recall| recall.link == self.id);
+        match find(app, &self.id).await? {
+            Some(link) => with_store(app, move |store| end(store, &[link])).await?,
+            None if recalled().is_some() => {}
+            None => return Err(LinkError::NoLink { id: self.id.clone() }.into()),
+        }
+        recall::tell_gateways(app).await?;
+        if let Some(recall) = recalled() {
+            return Err(LinkError::StillAtGateway { until: rfc3339(recall.expires_ms) }.into());
         }
         LinkList {}.perform(app, reporter).await
     }
@@ -115,7 +125,7 @@ impl Action for LinkEnd {
 impl Action for LinkUpdate {
     type Document = ClientLinkDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
         let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
         let latest = Sent::of(&app.library, &link).await?.as_ref().map(Sent::latest);
         let renew = |link: &mut Link| {
@@ -124,11 +134,42 @@ impl Action for LinkUpdate {
             true
         };
         with_store(app, move |store| store.change_link_with(&self.id, latest.as_deref(), renew)).await?;
+        recall::follow_change(app, reporter).await?;
         Ok(Outcome::done(document(
             app,
             &measured(&app.library, &Link { measured_at: String::new(), ..link }).await?,
         )))
     }
+}
+
+/// Ends links of this computer for good. Blocks.
+pub(crate) fn end(store: &Store, links: &[Link]) -> Result<(), StoreError> {
+    let gateway = WebSettings::of(store).gateway;
+    withdrawn::record(store, links.iter().map(|link| Mark::of(&link.id)))?;
+    recall::record(store, links.iter().filter_map(|link| Recall::of(link, gateway)))?;
+    store.remove_links(|link| links.iter().any(|ended| ended.id == link.id))
+}
+
+/// Where somebody can get photos against the owner's will.
+pub(crate) async fn warnings(engine: &Engine) -> Vec<Advice> {
+    let found = async {
+        let mut warnings = recall::still_open(engine).await?;
+        let Some(theft_ms) = Withdrawn::here(&engine.store).stolen.into_values().max() else {
+            return Ok(warnings);
+        };
+        let known = working(engine).await?.iter().filter(|link| link.made_ms < theft_ms).count();
+        warnings.extend((known > 0).then(|| {
+            advice!(
+                "A studio that was removed or stolen may know {}. If somebody else has that computer: `{}`",
+                units::counted(known as u64, "client link that still works", "client links that still work"),
+                Step::Lockout
+            )
+        }));
+        Ok::<_, Failure>(warnings)
+    };
+    found.await.unwrap_or_else(|failure| {
+        vec![format!("Your client links cannot be checked: {}", failure.message).into()]
+    })
 }
 
 /// The link of this id, if it works.
@@ -222,8 +263,8 @@ pub enum LinkError {
     #[error("these files take {}, and the gateway has room for {}; no link was made", units::bytes(*bytes), units::bytes(*free_bytes))]
     GatewayFull { bytes: u64, free_bytes: u64 },
     #[error(
-        "the link has ended here, but the gateway does not answer. Your client can open it there until this computer \
-         reaches the gateway again, and at most until {}",
+        "the link has ended here, but is still open at the gateway, which does not answer. Your client can open it there \
+         until this computer reaches the gateway again, and at most until {}",
         units::moment(until)
     )]
     StillAtGateway { until: String },

@@ -31,7 +31,7 @@ pub struct Sent {
     /// The numbers of the link's files in it.
     pub numbers: Vec<usize>,
     /// The other files. They may come back from the trash.
-    absent: Vec<SentFile>,
+    pub(crate) absent: Vec<SentFile>,
 }
 
 impl Sent {
@@ -40,10 +40,20 @@ impl Sent {
     pub async fn of(library: &Arc<Library>, link: &Link) -> Result<Option<Self>, Failure> {
         let id = link.id.clone();
         let files = with_store(library, move |store| store.link_files(&id)).await?;
-        if let Some(sent) = Self::within(library, &link.shoot, files.clone(), true).await? {
-            if files.iter().any(|file| file.version.is_none()) {
-                sent.note_ids(library, link, &files).await;
-            }
+        let sent = Self::among(library, &link.shoot, files.clone()).await?;
+        if let Some(sent) = sent.as_ref().filter(|_| files.iter().any(|file| file.version.is_none())) {
+            sent.note_ids(library, link, &files).await;
+        }
+        Ok(sent)
+    }
+
+    /// The same for these `files` of a link to `shoot`.
+    pub(crate) async fn among(
+        library: &Arc<Library>,
+        shoot: &str,
+        files: Vec<SentFile>,
+    ) -> Result<Option<Self>, Failure> {
+        if let Some(sent) = Self::within(library, shoot, files.clone(), true).await? {
             return Ok(Some(sent));
         }
         catch_up(&library.engine).await?;
@@ -109,6 +119,14 @@ impl Sent {
             sent_file(self.album.file(&file.file_name).filter(|_| file.is_earlier).unwrap_or(file))
         };
         self.files().map(latest).chain(self.absent.iter().copied()).collect()
+    }
+
+    /// Changes when a file leaves or joins, and not with names.
+    pub fn fingerprint(&self) -> [u8; 16] {
+        let mut hashes: Vec<_> = self.files().map(|file| file.entry.hash.0).collect();
+        hashes.sort_unstable();
+        let hash = blake3::hash(hashes.as_flattened());
+        std::array::from_fn(|at| hash.as_bytes()[at])
     }
 
     pub fn is_same(&self, other: &Self) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use safelight_common::{Failure, Verdict, units};
+use safelight_common::{Failure, Step, Verdict, units};
 use safelight_core::event::Confirmed;
 use safelight_core::node::Node;
 use safelight_engine::resolve::NameError;
@@ -170,6 +170,10 @@ fn plainly(role: Role, shards: u64, bytes: u64) -> (Vec<String>, Vec<String>) {
                  it, and nothing takes that back"
             ),
             "read other drives of yours that they get hold of, such as a vault's".into(),
+            format!(
+                "use the client links and sign-ins of all your studios, until you end them with `{}`",
+                Step::Lockout
+            ),
         ],
     };
     let mut cannot = vec![

@@ -12,6 +12,7 @@ use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::resolve::{LostSubject, NameError, resolve_nodes};
 use safelight_engine::rights::studio_only;
+use safelight_engine::settings::web::WebSettings;
 use safelight_library::shoots::all_shoots;
 use safelight_proto::id::{NodeId, Prefix};
 use safelight_proto::vocabulary::Role;
@@ -23,11 +24,13 @@ use self::document::{FallenShootDoc, RemovalDoc};
 use self::error::RemoveError;
 use crate::action::Action;
 use crate::app::App;
+use crate::links::{self, recall};
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
 use crate::phrase::phrase_of;
 use crate::status::Shoots;
 use crate::status::snapshot;
+use crate::takeover::others::give_up;
 
 /// Ends a node's membership for good.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -51,7 +54,7 @@ pub struct Remove {
 impl Action for Remove {
     type Document = RemovalDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RemovalDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RemovalDoc>, Failure> {
         let Self { node: text, phrase, preview, strangers, keep_deleted } = self;
         studio_only(app, "remove another computer")?;
         let id = node_to_remove(&app.engine, &text).await?;
@@ -76,10 +79,16 @@ impl Action for Remove {
         let (mut document, confirmed) = described.await??;
         document.preview = preview;
         document.needs_phrase = needs_phrase || !delegate;
+        if has_deliveries(app, id).await {
+            document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
+        }
         if !preview {
             app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
             document.removed.addresses.clear();
+            if role == Role::Studio {
+                end_its_links(app, id, reporter).await;
+            }
         }
         let after = snapshot(app, Shoots::All).await?;
         document.verdict = after.verdict;
@@ -87,6 +96,20 @@ impl Action for Remove {
         let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name.clone(), verdict: shoot.verdict });
         document.shoots = fallen.collect();
         Ok(Outcome::done(document))
+    }
+}
+
+async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {
+    recall::Recall::all(&engine.store).iter().any(|recall| recall.gateway == gateway.0)
+        || (WebSettings::of(&engine.store).gateway == Some(gateway)
+            && links::working(engine).await.is_ok_and(|links| links.iter().any(|link| link.leave)))
+}
+
+/// The studio is removed whatever comes of this, so a failure is only told.
+async fn end_its_links(app: &App, studio: NodeId, reporter: &Reporter) {
+    let ended = give_up(&app.engine, studio).await;
+    if let Err(failure) = recall::follow_change(app, reporter).await.and(ended) {
+        reporter.notice(format!("Its deliveries may be still open at the gateway: {}", failure.message));
     }
 }
 

@@ -1,10 +1,11 @@
 //! Puts each part of another studio's set-up to work here, and says what came of it.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::units::{counted, plain};
-use safelight_common::{Failure, Step, advice, blocking, wall_millis};
+use safelight_common::units::plain;
+use safelight_common::{Failure, Step, advice, blocking};
 use safelight_engine::settings::list::{KEEP_LOCAL, Kind, NONE, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::{check, web, working_folder};
 use safelight_library::landing::folders::{self, Folder};
@@ -12,82 +13,49 @@ use safelight_library::store::with_store;
 use safelight_library::watches::{self, CardWatch, WatchSettings, WatchedFolder};
 use safelight_library::working::staging::is_marked;
 use safelight_library::{Library, naming};
-use safelight_store::db::links::{Link, SentFile};
-use safelight_store::sealed::{AUTHORITY, AUTHORITY_FOUNDER, Sealed};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use zeroize::Zeroizing;
 
-use super::copy::{CERTIFICATE_AUTHORITY, LINK, LINK_FILES, PEOPLE, Parts, WAYS};
+use super::copy::{Parts, WAYS};
 use super::{Heir, TakeoverDoc};
-use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 
-pub async fn all(
-    heir: Heir<'_>,
-    parts: Parts,
-    is_stolen: bool,
+/// The folders and alerts of a studio that were put to work here. Each is taken over once: if it is gone since, the owner removed it.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Taken(BTreeSet<(String, String)>);
+
+impl Taken {
+    /// Whether a part is to work here, which is also told. It is known by its `kind` and `name`.
+    fn admit(
+        &mut self,
+        (kind, name): (&str, &str),
+        is_here: bool,
+        told: String,
+        done: &mut TakeoverDoc,
+    ) -> bool {
+        let is_admitted = self.0.insert((kind.to_owned(), name.to_owned())) || is_here;
+        match is_admitted {
+            true => done.taken.push(told),
+            false => done.to_do.push(format!("{told}, which you have removed here").into()),
+        }
+        is_admitted
+    }
+}
+
+/// All that holds no secret.
+pub async fn settings(
+    library: &Library,
+    parts: &Parts,
+    taken: &mut Taken,
     done: &mut TakeoverDoc,
 ) -> Result<(), Failure> {
-    let library = heir.library;
     if set_unless_set(library, naming::KEY, parts.text(naming::KEY)).await? {
         done.taken.push("your naming rules".into());
     }
-    working(library, &parts, done).await?;
-    watched(library, &parts, done).await?;
-    landings(library, &parts, done).await?;
-    pages(library, &parts, done).await?;
-    let links = parts.0.keys().filter(|key| key.starts_with(LINK)).filter_map(|key| parts.get::<Link>(key));
-    let links: Vec<Link> = links.filter(|link| link.expires_ms > wall_millis()).collect();
-    let (roster, ways): (Roster, Vec<Way>) =
-        (parts.get(PEOPLE).unwrap_or_default(), parts.get(WAYS).unwrap_or_default());
-    if is_stolen {
-        let ended = [
-            (
-                links.len(),
-                advice!(
-                    "{} ended, since a thief may know them. Send new ones",
-                    counted(links.len() as u64, "client link has", "client links have")
-                ),
-            ),
-            (
-                roster.people.len(),
-                advice!(
-                    "{} cannot sign in any more. Give them new passwords: `{}`",
-                    names(&roster),
-                    Step::People
-                ),
-            ),
-            (
-                ways.len(),
-                advice!(
-                    "alerts are off. Change the passwords and topics that they used, then set them up again: `{}`",
-                    Step::AddAlert
-                ),
-            ),
-            (
-                usize::from(parts.0.contains_key(CERTIFICATE_AUTHORITY)),
-                "remove the old Safelight certificate from every phone, and install this computer's".into(),
-            ),
-        ];
-        done.to_do.extend(ended.into_iter().filter(|(count, _)| *count > 0).map(|(_, advice)| advice));
-        return Ok(());
-    }
-    if !roster.people.is_empty() {
-        done.taken.push(format!("people who can sign in: {}", names(&roster)));
-        heir.people
-            .change(|own| {
-                own.adopt(roster);
-                Ok(())
-            })
-            .await?;
-    }
-    alerts(heir, ways, done).await;
-    secrets(library, parts, links, done).await
-}
-
-fn names(roster: &Roster) -> String {
-    plain(&roster.people.iter().map(|person| person.name.as_str()).collect::<Vec<_>>().join(", "))
+    working(library, parts, done).await?;
+    watched(library, parts, taken, done).await?;
+    landings(library, parts, taken, done).await?;
+    pages(library, parts, done).await
 }
 
 /// Whether the setting has this value now.
@@ -135,7 +103,12 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
     Ok(())
 }
 
-async fn watched(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Result<(), Failure> {
+async fn watched(
+    library: &Library,
+    parts: &Parts,
+    taken: &mut Taken,
+    done: &mut TakeoverDoc,
+) -> Result<(), Failure> {
     /// A path of another system is none here, and must not cost the rest.
     #[derive(Deserialize)]
     struct Theirs {
@@ -143,18 +116,23 @@ async fn watched(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
         cards: Option<CardWatch>,
     }
     let Some(Theirs { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
+    let own: WatchSettings = library.store.document(watches::KEY);
     let mut found = Vec::new();
     for folder in folders {
         let text = |key: &str| folder[key].as_str().unwrap_or_default().to_owned();
         match WatchedFolder::deserialize(&folder) {
             Ok(folder) if exists(folder.path.as_path(), Path::is_dir).await => {
-                done.taken.push(format!("the watched folder {}", plain(&folder.path.as_path().display().to_string())));
-                found.push(folder);
+                let path = folder.path.as_path().display().to_string();
+                let is_here = own.folders.iter().any(|known| known.path == folder.path);
+                if taken.admit(("watched", &path), is_here, format!("the watched folder {}", plain(&path)), done) {
+                    found.push(folder);
+                }
             }
             _ => done.to_do.push(advice!("the watched folder {} is not on this computer. `{}` lists it among the folders that can come back; then watch it again with `{}`", plain(&text("path")), Step::History, Step::WatchFolder { shoot: text("shoot") })),
         }
     }
-    done.taken.extend(cards.as_ref().map(|_| "taking in cards when they are plugged in".to_owned()));
+    let told = "taking in cards when they are plugged in";
+    let cards = cards.filter(|_| taken.admit(("cards", ""), own.cards.is_some(), told.into(), done));
     WatchSettings::change(&library.watches, &library.store, |own| {
         found.retain(|folder| own.folders.iter().all(|known| known.path != folder.path));
         own.folders.append(&mut found);
@@ -164,10 +142,23 @@ async fn watched(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
     .await
 }
 
-async fn landings(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Result<(), Failure> {
+async fn landings(
+    library: &Library,
+    parts: &Parts,
+    taken: &mut Taken,
+    done: &mut TakeoverDoc,
+) -> Result<(), Failure> {
     let Some(mut theirs) = parts.get::<Vec<Folder>>(folders::KEY) else { return Ok(()) };
-    done.taken
-        .extend(theirs.iter().map(|folder| format!("the landing folder {} for phones", plain(&folder.name))));
+    let own: Vec<Folder> = library.store.document(folders::KEY);
+    theirs.retain(|Folder { name, .. }| {
+        let is_here = own.iter().any(|known| known.name == *name);
+        taken.admit(
+            ("landing", name),
+            is_here,
+            format!("the landing folder {} for phones", plain(name)),
+            done,
+        )
+    });
     library
         .landing
         .change_folders(move |own| {
@@ -205,50 +196,31 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
     Ok(())
 }
 
-async fn alerts(heir: Heir<'_>, ways: Vec<Way>, done: &mut TakeoverDoc) {
-    for Way { name, how, .. } in ways {
-        let (notifier, engine, shown) =
-            (Arc::clone(heir.notifier), Arc::clone(&heir.library.engine), plain(&name));
-        let added = blocking(move || {
-            let target = how.target(&engine.library_id, &engine.me);
-            notifier.ways().iter().any(|way| way.how == how) || notifier.add(Some(&name), how, target).is_ok()
+/// Without `taken` it is not known which of them the owner has removed here, so none is added.
+pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>, done: &mut TakeoverDoc) {
+    for Way { name, how, .. } in parts.get::<Vec<Way>>(WAYS).unwrap_or_default() {
+        let shown = plain(&name);
+        let key = ("alerts".to_owned(), name.clone());
+        let is_new = taken.as_ref().is_some_and(|taken| !taken.0.contains(&key));
+        let notifier = Arc::clone(heir.notifier);
+        let target = how.target(&heir.library.library_id, &heir.library.me);
+        let works = blocking(move || {
+            notifier.ways().iter().any(|way| way.how == how)
+                || (is_new && notifier.add(Some(&name), how, target).is_ok())
         });
-        match added.await {
-            true => done.taken.push(format!("alerts by {shown}")),
-            false => {
-                done.to_do.push(advice!("alerts by {} could not be added here: `{}`", shown, Step::AddAlert))
+        if works.await {
+            done.taken.push(format!("alerts by {shown}"));
+            if let Some(taken) = &mut taken {
+                taken.0.insert(key);
             }
+        } else if is_new {
+            done.to_do.push(advice!("alerts by {} could not be added here: `{}`", shown, Step::AddAlert));
+        } else {
+            done.to_do.push(advice!(
+                "alerts by {} stay off. To have them again: `{}`",
+                shown,
+                Step::AddAlert
+            ));
         }
     }
-}
-
-async fn secrets(
-    library: &Library,
-    parts: Parts,
-    links: Vec<Link>,
-    done: &mut TakeoverDoc,
-) -> Result<(), Failure> {
-    done.taken
-        .extend((!links.is_empty()).then(|| counted(links.len() as u64, "client link", "client links")));
-    let authority = parts
-        .get::<(String, String)>(CERTIFICATE_AUTHORITY)
-        .map(|(founder, pem)| (founder, Zeroizing::new(pem)));
-    done.taken.extend(authority.as_ref().map(|_| "the certificate that your phones trust".to_owned()));
-    let store = Arc::clone(&library.store);
-    with_store(library, move |_| {
-        for link in links {
-            let files = parts
-                .0
-                .get(&format!("{LINK_FILES}{}", link.id))
-                .map(|bytes| SentFile::decode(bytes))
-                .unwrap_or_default();
-            if store.link(&link.id)?.is_none() {
-                store.add_link(&link, &files)?;
-            }
-        }
-        let Some((founder, pem)) = authority else { return Ok(()) };
-        store.set(AUTHORITY_FOUNDER, &founder)?;
-        Sealed::open(&store)?.put(AUTHORITY, "", &pem)
-    })
-    .await
 }

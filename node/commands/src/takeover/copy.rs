@@ -1,10 +1,10 @@
 //! Keeps this computer's set-up in the journal: each part under a key of its own, sealed once more with the studios' key.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::Failure;
+use safelight_common::{Failure, wall_millis};
 use safelight_core::files::history::{Tree, changes};
 use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::web;
@@ -13,7 +13,7 @@ use safelight_library::store::with_store;
 use safelight_library::{landing, naming, watches};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Item;
-use safelight_store::db::links::SentFile;
+use safelight_store::db::links::{Link, SentFile};
 use safelight_store::sealed::{AUTHORITY, Sealed};
 use safelight_store::{Store, StoreError};
 use serde::Serialize;
@@ -23,17 +23,26 @@ use zeroize::Zeroizing;
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
-use crate::links::{self, sent::Sent};
+use crate::links::{self, recall, sent::Sent};
+use crate::withdrawn::{self, Mark};
 
 /// Keys beside those of the settings. A link has its id behind the last two.
-pub const PEOPLE: &str = "people";
+const PEOPLE: &str = "people";
 pub const WAYS: &str = "alerts";
-pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
-pub const LINK: &str = "link ";
+const CERTIFICATE_AUTHORITY: &str = "certificate authority";
+const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
 /// Documents among the settings that belong to the set-up.
-const DOCUMENTS: [&str; 6] =
-    [naming::KEY, watches::KEY, landing::folders::KEY, PREDECESSORS, web::WELCOME, web::SENDER];
+const DOCUMENTS: [&str; 8] = [
+    naming::KEY,
+    watches::KEY,
+    landing::folders::KEY,
+    PREDECESSORS,
+    web::WELCOME,
+    web::SENDER,
+    withdrawn::KEY,
+    recall::KEY,
+];
 
 /// Between two looks for changes: this, or so many times as long as writing took. After a failure it is the last.
 const ROUND: Duration = Duration::from_millis(500);
@@ -84,6 +93,44 @@ impl Parts {
 
     pub fn text(&self, key: &str) -> Option<&str> {
         str::from_utf8(self.0.get(key)?).ok()
+    }
+
+    /// Those that have not expired.
+    pub fn links(&self) -> Vec<Link> {
+        let links = self.0.keys().filter(|key| key.starts_with(LINK)).filter_map(|key| self.get::<Link>(key));
+        links.filter(|link| link.expires_ms > wall_millis()).collect()
+    }
+
+    pub fn link_files(&self, id: &str) -> Vec<SentFile> {
+        self.0.get(&format!("{LINK_FILES}{id}")).map(|bytes| SentFile::decode(bytes)).unwrap_or_default()
+    }
+
+    pub fn roster(&self) -> Roster {
+        self.get(PEOPLE).unwrap_or_default()
+    }
+
+    /// The id of its founder, and its PEM.
+    pub fn authority(&self) -> Option<(String, Zeroizing<String>)> {
+        self.get::<(String, String)>(CERTIFICATE_AUTHORITY)
+            .map(|(founder, pem)| (founder, Zeroizing::new(pem)))
+    }
+
+    pub fn gateway(&self) -> Option<NodeId> {
+        self.text(web::GATEWAY)?.parse().ok()
+    }
+
+    /// The marks of what works without a password: links, sessions and the certificate authority.
+    pub fn token_marks(&self) -> BTreeSet<Mark> {
+        let links = self.links().into_iter().map(|link| Mark::of(&link.id));
+        links
+            .chain(self.roster().session_marks())
+            .chain(self.authority().map(|(_, pem)| Mark::of(&pem)))
+            .collect()
+    }
+
+    /// Those, and the marks of the passwords.
+    pub fn marks(&self) -> BTreeSet<Mark> {
+        &self.token_marks() | &self.roster().marks()
     }
 
     fn seal(&self, store: &Store) -> Result<Tree, StoreError> {

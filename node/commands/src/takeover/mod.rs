@@ -2,10 +2,12 @@
 //!
 //! What is set here already stays. Nothing is watched at a path that does not exist here: people are asked for it.
 
+mod access;
 mod apply;
 pub(crate) mod copy;
+pub(crate) mod others;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice, wall_millis};
@@ -16,7 +18,7 @@ use safelight_engine::settings::apply as apply_settings;
 use safelight_library::Library;
 use safelight_library::folders::Studios;
 use safelight_library::folders::refill::Goal;
-use safelight_library::journal::{PREDECESSORS, histories, succeed};
+use safelight_library::journal::{PREDECESSORS, histories, lineage, succeed};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
 use safelight_proto::id::NodeId;
@@ -25,14 +27,19 @@ use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::apply::Taken;
 use self::copy::Parts;
 use crate::accounts::People;
 use crate::action::Action;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
+use crate::links::recall;
+use crate::withdrawn::{Withdrawn, change_document};
 
 /// Under which the store has what came of the last takeover.
 const KEY: &str = "takeover";
+/// Under which it has what was [`Taken`] of each studio, by its id.
+const TAKEN: &str = "taken-over";
 /// Pages show that for 30 days.
 const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
 
@@ -81,13 +88,14 @@ impl TakeoverDoc {
 impl Action for Takeover {
     type Document = TakeoverDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TakeoverDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<TakeoverDoc>, Failure> {
         studio_only(app, "take over a studio")?;
         let done =
             self.run(Heir { library: &app.library, people: &app.people, notifier: &app.notifier }).await?;
         apply_settings(app).await;
         Arc::clone(&app.web).reload().await;
         app.watches.bell.notify_one();
+        recall::follow_change(app, reporter).await?;
         Ok(Outcome::done(done))
     }
 }
@@ -122,9 +130,8 @@ impl Takeover {
         if let Some((history, mark)) = working {
             Goal::keep(heir.library, Some(Goal::new(history.id, mark.number, true))).await?;
         }
-        let was_removed =
-            engine.core.ask(move |node| node.manifest().members().removed_by(&studio).is_some()).await?;
-        apply::all(heir, parts, self.stolen || was_removed, &mut done).await?;
+        let latest = setup_of(engine, &all, studio, None).await?;
+        self.apply(heir, studio, parts, &latest, &mut done).await?;
         let steps = done.to_do.iter().map(|advice| advice.steps.clone()).collect();
         let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps };
         with_store(engine, move |store| {
@@ -132,6 +139,44 @@ impl Takeover {
         })
         .await?;
         Ok(done)
+    }
+
+    /// Puts `parts` to work, which may be from before the studio's `latest` set-up.
+    async fn apply(
+        &self,
+        heir: Heir<'_>,
+        studio: NodeId,
+        parts: Parts,
+        latest: &Parts,
+        done: &mut TakeoverDoc,
+    ) -> Result<(), Failure> {
+        let engine = &heir.library.engine;
+        if self.stolen {
+            others::give_up(engine, studio).await?;
+        }
+        let mut withdrawn = with_store(engine, others::withdrawn_anywhere).await?;
+        let is_stolen = Withdrawn::here(&engine.store).stolen.contains_key(&studio.to_string())
+            || engine.core.ask(move |node| node.manifest().members().is_removed(&studio)).await?;
+        let is_repeated = lineage(&engine.store, engine.me).contains(&studio);
+        if !is_repeated {
+            access::take_recalls(heir, latest).await?;
+        }
+        let before = engine.store.document::<BTreeMap<String, Taken>>(TAKEN).remove(&studio.to_string());
+        // Versions before 0.5.0 recorded no withdrawals. There, what is gone counts as withdrawn.
+        let is_recorded = before.is_some() || !is_repeated;
+        withdrawn.extend(if is_recorded { &parts.marks() - &latest.marks() } else { parts.marks() });
+        let mut taken = before.unwrap_or_default();
+        apply::settings(heir.library, &parts, &mut taken, done).await?;
+        if is_stolen {
+            done.to_do.extend(access::after_theft(heir, &parts).await?);
+        } else {
+            apply::alerts(heir, &parts, is_recorded.then_some(&mut taken), done).await;
+            access::take(heir, parts, withdrawn, done).await?;
+        }
+        let note = move |all: &mut BTreeMap<String, Taken>| {
+            all.extend(is_recorded.then(|| (studio.to_string(), taken)))
+        };
+        with_store(engine, move |store| change_document(store, TAKEN, note)).await
     }
 
     /// The studio that was named. Else the one that is silent and that no other has replaced; of several the one at this place.

@@ -13,7 +13,7 @@ use safelight_library::catalogs::{self, local_catalogs, wait_for_catalogs};
 use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::listing::{Listing, shown};
 use safelight_library::shoots::{self, ShootView};
-use safelight_proto::id::RollId;
+use safelight_proto::id::{Hash, RollId};
 use safelight_proto::record::Body;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,8 @@ use super::choose::{Chosen, choose, pieces_of_deleted};
 use super::document::DeletionDoc;
 use crate::action::Action;
 use crate::app::App;
+use crate::links::recall;
+use crate::takeover::others::recall_deleted;
 
 /// Puts a shoot, or some of its files, into the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -39,7 +41,7 @@ impl Action for Delete {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DeletionDoc>, Failure> {
         let engine = &app.engine;
         rights::studio_only(engine, "delete photos")?;
-        let _one = CHANGE_LOCK.lock().await;
+        let one = CHANGE_LOCK.lock().await;
         catalogs::measure_deleted(engine).await?;
         let found = shoots::shoot_of(engine, self.shoot).await?;
         let (bodies, files, bytes, all_found, only) = match self.paths.is_empty() {
@@ -69,11 +71,12 @@ impl Action for Delete {
         let lines = lists.iter().flat_map(|(roll, list)| {
             (0..).zip(&list.entries).map(move |(place, entry)| (roll, place, entry))
         });
-        let contents = lines
+        let contents: Vec<Content> = lines
             .filter(|(roll, place, _)| is_going(roll, *place))
             .map(|(.., entry)| Content::of(entry))
             .collect();
         let document = discard(engine, found, bodies, (files, bytes)).await?;
+        let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
             reporter.notice(format!(
                 "These files may also be in the history of a folder. That could not be checked: {}",
@@ -86,7 +89,20 @@ impl Action for Delete {
 counted(files, "of these files is", "of these files are")
 ));
         }
+        drop(one);
+        withdraw_from_clients(app, &deleted, reporter).await;
         Ok(Outcome::judged(all_found, document))
+    }
+}
+
+/// The files are deleted whatever comes of this, so a failure is only told.
+async fn withdraw_from_clients(app: &App, deleted: &BTreeSet<Hash>, reporter: &Reporter) {
+    let of_others = recall_deleted(app, deleted).await;
+    if let Err(failure) = recall::follow_change(app, reporter).await.and(of_others) {
+        reporter.notice(format!(
+            "If you left these files for a client, they may be still open at the gateway. That could not be checked: {}",
+            failure.message
+        ));
     }
 }
 

@@ -105,6 +105,21 @@ pub struct Link {
     /// The gateway serves it, and counts its downloads.
     #[serde(default)]
     pub is_left: bool,
+    /// The fingerprint of the files that the gateway may serve.
+    #[serde(default)]
+    pub left_as: Option<[u8; 16]>,
+    /// The link shows other files than those by now.
+    #[serde(default)]
+    pub is_stale: bool,
+}
+
+impl Link {
+    /// Notes that the gateway serves the files with this fingerprint, or none.
+    pub fn set_left(&mut self, fingerprint: Option<[u8; 16]>) {
+        self.is_left = fingerprint.is_some();
+        self.left_as = fingerprint;
+        self.is_stale = false;
+    }
 }
 
 impl Store {

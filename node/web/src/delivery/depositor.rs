@@ -6,8 +6,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::TryStreamExt;
+use safelight_commands::links::recall;
 use safelight_commands::{LeftDoc, WebServer, links};
 use safelight_common::{Failure, blocking};
+use safelight_engine::settings::web::WebSettings;
 use safelight_library::journal::lineage;
 use safelight_library::store::with_store;
 use safelight_store::db::links::Link;
@@ -56,10 +58,17 @@ impl From<io::Error> for Obstacle {
 pub async fn run(delivery: &Delivery) {
     let look = async {
         let mut last = None;
+        let mut marked = None;
         loop {
             let app = &delivery.app;
             let version = app.core.ask(|node| node.manifest().version()).await.ok();
             let now = (app.store.changes(), version, app.names.version(), app.web.gateway_room());
+            if marked != Some(now) {
+                marked = recall::mark_stale(app).await.is_ok().then_some(now);
+            }
+            if let Err(failure) = recall::tell_gateways(app).await {
+                tracing::debug!(%failure, "the gateway is told again later");
+            }
             if last.is_none_or(|(then, at): (_, Instant)| then != now || at.elapsed() > LOOK_PAUSE) {
                 last = delivery.look().await.is_ok().then(|| (now, Instant::now()));
             }
@@ -88,34 +97,48 @@ pub async fn run(delivery: &Delivery) {
 impl Delivery {
     /// Removes the deposits of links that have ended, and checks those that are served.
     async fn look(&self) -> Result<(), Obstacle> {
-        let has_gateway = self.network.state().welcome().is_some();
+        let state = self.network.state();
+        // At the start the settings are not at work yet, which says nothing of what the gateway has.
+        if state.behind.as_ref().map(|behind| behind.gateway) != WebSettings::of(&self.app.store).gateway {
+            return Ok(());
+        }
+        let has_gateway = state.welcome().is_some();
+        if !has_gateway {
+            for link in links::working(&self.app).await?.iter().filter(|link| link.is_left) {
+                self.change(link, |link| link.is_left = false).await?;
+            }
+        }
+        if state.behind.is_none() {
+            return Ok(());
+        }
         // First, so that a link which is made meanwhile is among those that work.
-        let listed = if has_gateway { Some(self.ask(Request::List, &[]).await?) } else { None };
+        let Reply::Listed { deposits } = self.ask(Request::List, &[]).await? else { return Ok(()) };
         let _handing_over = self.handing_over.lock().await;
         let links = links::working(&self.app).await?;
         self.network.left.lock().retain(|id, _| links.iter().any(|link| link.id == *id));
-        if let Some(Reply::Listed { deposits }) = listed {
-            let own: BTreeSet<String> =
-                lineage(&self.app.store, self.app.me).iter().map(ToString::to_string).collect();
-            for (id, _) in deposits
-                .into_iter()
-                .filter(|(id, studio)| own.contains(studio) && links.iter().all(|link| link.id != *id))
-            {
-                self.ask(Request::Remove { id }, &[]).await?;
+        let own: BTreeSet<String> =
+            lineage(&self.app.store, self.app.me).iter().map(ToString::to_string).collect();
+        for (id, studio) in &deposits {
+            if own.contains(studio) && links.iter().all(|link| link.id != *id) {
+                self.ask(Request::Remove { id: id.clone() }, &[]).await?;
             }
         }
-        for link in links.iter().filter(|link| link.is_left) {
-            let is_whole = match self.galleries.of(&self.app, link).await {
-                _ if !has_gateway => false,
-                Ok(Some(gallery)) => {
-                    matches!(self.begin(link, &gallery).await?, Reply::Held { is_whole: true, .. })
-                }
-                Ok(None) => self.ask(Request::Remove { id: link.id.clone() }, &[]).await.map(|_| false)?,
+        // The gateway's list counts, too: this computer may have forgotten what it left there.
+        let is_there = |link: &&Link| {
+            link.is_left || link.left_as.is_some() || deposits.iter().any(|(id, _)| *id == link.id)
+        };
+        for link in links.iter().filter(is_there) {
+            let served = match self.galleries.of(&self.app, link).await {
+                Ok(Some(gallery)) => match self.begin(link, &gallery).await? {
+                    Reply::Held { is_whole: true, .. } => gallery.fingerprint(),
+                    _ => None,
+                },
+                Ok(None) => self.ask(Request::Remove { id: link.id.clone() }, &[]).await.map(|_| None)?,
                 // The gateway goes on serving while the shoot cannot be listed here.
-                Err(_) => true,
+                Err(_) => continue,
             };
-            if !is_whole {
-                self.change(link, |link| link.is_left = false).await?;
+            if link.left_as != served || (link.is_left && served.is_none()) {
+                self.change(link, move |link| link.set_left(served)).await?;
             }
         }
         Ok(())
@@ -146,8 +169,9 @@ impl Delivery {
         let Reply::Held { zip_bytes, is_whole, .. } = self.begin(link, &gallery).await? else {
             return Err(no_room());
         };
+        let fingerprint = gallery.fingerprint();
         if is_whole {
-            return self.change(link, |link| link.is_left = true).await;
+            return self.change(link, move |link| link.set_left(fingerprint)).await;
         }
         let version = version(link, &gallery);
         let seal = Arc::new(Seal::new(&link.secret, version.clone()));
@@ -168,9 +192,17 @@ impl Delivery {
         indexing.finish().await?;
         // Counting ends here before it begins there.
         let _handing_over = self.handing_over.lock().await;
-        self.change(link, |link| link.is_left = true).await?;
-        let now = links::find(&self.app, &link.id).await?.ok_or(Obstacle("the link has ended".into()))?;
-        self.ask(Request::Finish { version, tally: Tally::of(&now) }, &[]).await.map(drop)
+        let shown = self.galleries.of(&self.app, &self.current(link).await?).await?;
+        if shown.and_then(|gallery| gallery.fingerprint()) != fingerprint {
+            return Err(Obstacle("its files have changed".into()));
+        }
+        self.change(link, move |link| link.set_left(fingerprint)).await?;
+        let tally = Tally::of(&self.current(link).await?);
+        self.ask(Request::Finish { version, tally }, &[]).await.map(drop)
+    }
+
+    async fn current(&self, link: &Link) -> Result<Link, Obstacle> {
+        links::find(&self.app, &link.id).await?.ok_or(Obstacle("the link has ended".into()))
     }
 
     async fn copy_zip(&self, link: &Link, gallery: &Gallery, mut writer: Writer<'_>) -> Result<(), Obstacle> {

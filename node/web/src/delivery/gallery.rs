@@ -133,6 +133,14 @@ pub fn is_secret_of(link: &Link, secret: &str) -> bool {
 }
 
 impl Gallery {
+    /// That of its files in the library; a deposit has none.
+    pub fn fingerprint(&self) -> Option<[u8; 16]> {
+        match &self.source {
+            Source::Library { sent, .. } => Some(sent.fingerprint()),
+            Source::Deposit { .. } => None,
+        }
+    }
+
     fn new(listing: Listing, source: Source) -> Self {
         let by_id = listing.files.iter().enumerate().map(|(at, file)| (file.id.clone(), at)).collect();
         Self { listing, by_id, source, pages: Default::default() }

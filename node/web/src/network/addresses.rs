@@ -5,12 +5,12 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use safelight_commands::{CannotLeave, GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer};
 use safelight_common::Advice;
+use safelight_proto::id::NodeId;
 use safelight_store::db::links::Link;
 
 use super::error::Trouble;
 use super::state::State;
 use super::{Network, deposits, probe, studio};
-use crate::deposit::{Reply, Request};
 
 impl WebServer for Network {
     fn addresses(&self) -> WebDoc {
@@ -80,9 +80,8 @@ impl WebServer for Network {
         }
     }
 
-    fn withdraw<'a>(&'a self, id: &'a str) -> BoxFuture<'a, bool> {
-        let request = Request::Remove { id: id.to_owned() };
-        Box::pin(async { matches!(deposits::request(self, request, &[]).await, Ok(Reply::Done)) })
+    fn withdraw<'a>(&'a self, gateway: NodeId, id: &'a str) -> BoxFuture<'a, bool> {
+        Box::pin(deposits::withdraw(self, gateway, id))
     }
 
     fn find_gateways(&self) -> BoxFuture<'_, ()> {

@@ -21,6 +21,28 @@ const SPARE_DISK: u64 = 2 << 30;
 /// Asks this studio's gateway. `sealed` follows the request, no faster than the limits for uploads allow.
 pub async fn request(network: &Network, request: Request, sealed: &[u8]) -> io::Result<Reply> {
     let gateway = network.state().behind.as_ref().ok_or(io::ErrorKind::NotConnected)?.gateway;
+    request_at(network, gateway, request, sealed).await
+}
+
+/// Has a gateway remove a deposit; whether it confirmed that. This computer may be the gateway of another studio.
+pub async fn withdraw(network: &Network, gateway: NodeId, id: &str) -> bool {
+    let request = Request::Remove { id: id.to_owned() };
+    let reply = if gateway == network.engine.me {
+        let shelf = Arc::clone(&network.shelf);
+        let limit = limit(network);
+        blocking(move || shelf.handle(gateway, request, &[], limit)).await
+    } else {
+        request_at(network, gateway, request, &[]).await
+    };
+    matches!(reply, Ok(Reply::Done))
+}
+
+async fn request_at(
+    network: &Network,
+    gateway: NodeId,
+    request: Request,
+    sealed: &[u8],
+) -> io::Result<Reply> {
     let asked = ask(network, gateway, Question::Deposit { request }).await.map_err(io::Error::other)?;
     let (Answer::Yes, mut passage) = asked else { return Err(io::ErrorKind::Unsupported.into()) };
     let pace = &network.engine.pace;

@@ -16,8 +16,8 @@ const IP: &str = "127.0.0.1";
 const TIME: &str = "2026:06:13 14:30:05";
 
 /// A studio with the shoot "Smith", behind the gateway "friend".
-struct Scene {
-    cluster: Cluster,
+pub struct Scene {
+    pub cluster: Cluster,
     port: Port,
     root: Root,
 }
@@ -38,7 +38,7 @@ struct Answer {
 }
 
 impl Scene {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let (cluster, _) = studio_and_friend();
         shoot(&cluster.place("card"), "IMG_1", "Z8", TIME);
         write(&cluster.place("card"), "Vows.mp4", &noise(3, 0, 13_000_000));
@@ -71,7 +71,7 @@ impl Scene {
     }
 
     #[track_caller]
-    fn until_left(&self) {
+    pub fn until_left(&self) {
         until("it is left, and was opened there", || {
             let link = listed(&self.cluster);
             (link["left"]["state"] == "done" && link["opened"] == true).then_some(())

@@ -7,8 +7,10 @@ mod deposits;
 mod expiry;
 mod gateway;
 mod proxy;
+mod recalls;
 mod setup;
 mod takeover;
+mod withdrawals;
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};

@@ -98,6 +98,21 @@ fn after_a_fire_the_link_and_the_phone_work_again_until_a_lockout() {
     assert!(Http::of(&cluster, "new").get("/recover/photos").text().contains("Taken over from studio"));
 
     assert_eq!(cluster.ask("new", &words!["lockout"]).done()["links"], 1);
+    for removal in [
+        words!["people", "remove", "Ada"],
+        words!["notify", "remove", "webhook"],
+        words!["landing", "remove", "pocket"],
+        words!["watch", "remove", cluster.place("goes")],
+    ] {
+        cluster.ask("new", &removal).done();
+    }
+    let again = cluster.ask("new", &words!["takeover", "studio"]).done();
+    for part in ["Ada", "webhook", "pocket", "goes", "client link"] {
+        assert!(
+            again["to_do"].to_string().contains(part) && !again["taken"].to_string().contains(part),
+            "{again}"
+        );
+    }
     assert_ne!(client.get("/zip").status, 200);
     assert_ne!(web(&cluster, "new")["fingerprint"], fingerprint);
 }
@@ -114,6 +129,8 @@ fn after_a_theft_no_secret_is_taken_over_and_a_missing_path_is_named() {
     {
         assert!(to_do.contains(part), "{part}: {to_do}");
     }
+    // The theft is remembered.
+    cluster.ask("new", &words!["takeover", "studio"]).done();
     assert_eq!(client_of_new(&cluster, &link).1, 404);
     assert_eq!(cluster.ask("new", &words!["people"]).done()["people"].to_string(), "[]");
     cluster.ask("new", &words!["watch", "remove", cluster.place("goes")]).done();

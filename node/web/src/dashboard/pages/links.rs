@@ -5,11 +5,14 @@ use axum::routing::get;
 use maud::{Markup, html};
 use percent_encoding::percent_decode_str;
 use safelight_commands::config::ConfigSet;
-use safelight_commands::links::{ClientLinkDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate, MAX_MESSAGE_CHARS};
+use safelight_commands::links::{
+    ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate, MAX_MESSAGE_CHARS,
+};
 use safelight_commands::{GATEWAY_SEES, LeftDoc, Reach, WayDoc};
 use safelight_common::units::{bytes, counted, moment};
 use safelight_engine::settings::web::{GATEWAY, SENDER};
 
+use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
@@ -37,7 +40,7 @@ pub fn routes() -> Routes {
 }
 
 async fn links(page: Page) -> Shown {
-    let links = page.ask(LinkList {}).await?.links;
+    let ClientLinksDoc { links, warnings } = page.ask(LinkList {}).await?;
     page.app().web.find_gateways().await;
     let about = match links.is_empty() {
         true => "There is none. Open a shoot and choose “Send to client”.",
@@ -46,6 +49,7 @@ async fn links(page: Page) -> Shown {
     let body = html! {
         (heading("Client links", about))
         div #links .parts data-live {
+            @for warning in &warnings { section.card.stack.risk { (advised(warning, page.may_decide(), false)) } }
             (way_in(&page, links.iter().any(|link| link.way.reach != Reach::Anywhere)))
             @for link in &links {
                 section.card.stack {

@@ -130,6 +130,13 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
             (badge(verdict_words(removal.verdict)))
         }))
         @if removal.removed.role == "studio" { p { "A vault that only it had let in is shut out too, and needs a new invite." } }
+        @if removal.removed.role == "studio" && !removal.preview {
+            section.card.stack.risk {
+                h2 { "One step is left" }
+                p { "It knows the client links and sign-ins of all your studios, and they still work." }
+                a.button.main href="/settings/lockout" { "End all links and sign-ins" }
+            }
+        }
         (list("Whoever has it can still", &removal.can, line))
         (list("It can no longer", &removal.cannot, line))
         (list("It had set these rules, and they stand", &removal.rules, |set| item(&set.rule, set.name.as_deref().unwrap_or("The library"))))

@@ -56,6 +56,7 @@ async fn access(page: Page) -> Shown {
         }
         (way_in(&page, false))
         section.card { (beyond(&page, &config, &web)) }
+        @if !page.is_vault() { p.soft { "Was a studio stolen? " a href="/settings/lockout" { "End all links and sign-ins" } "." } }
     };
     page.show("People and devices", body)
 }

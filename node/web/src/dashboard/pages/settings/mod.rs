@@ -4,6 +4,7 @@ mod access;
 pub(crate) mod alerts;
 mod control;
 mod folders;
+mod lockout;
 mod phrase;
 
 use axum::http::header::CONTENT_DISPOSITION;
@@ -51,6 +52,7 @@ pub fn routes() -> Routes {
         .route("/settings/rule", get(rule).merge(act(set_rule)))
         .route("/settings/support", get(support))
         .merge(access::routes())
+        .merge(lockout::routes())
         .merge(alerts::routes())
         .merge(folders::routes())
         .merge(phrase::routes())

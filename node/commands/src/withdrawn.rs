@@ -1,0 +1,74 @@
+//! What the owner has withdrawn on this computer: links, passwords, sessions, certificate authorities, and trust in a studio.
+//!
+//! The record is written before the thing itself is removed, and travels with the set-up. So no copy of an earlier set-up brings it back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use parking_lot::Mutex;
+use safelight_common::wall_millis;
+use safelight_proto::id::NodeId;
+use safelight_store::{Store, StoreError};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+pub const KEY: &str = "withdrawn";
+/// Beyond so many marks the oldest are forgotten.
+const MAX_MARKS: usize = 20_000;
+
+/// Held from reading a document until it is written.
+static CHANGING: Mutex<()> = Mutex::new(());
+
+/// Stands for something that lets somebody in, and tells nothing of it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Mark(String);
+
+impl Mark {
+    /// `unique` is a link's id, the salted hash of a password, the hash of a cookie, or an authority's PEM.
+    pub fn of(unique: &str) -> Self {
+        Self(blake3::hash(unique.as_bytes()).to_hex()[..16].to_owned())
+    }
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Withdrawn {
+    /// The oldest first.
+    pub marks: Vec<Mark>,
+    /// The ids of studios that were stolen or removed, each with when that was said.
+    pub stolen: BTreeMap<String, u64>,
+}
+
+impl Withdrawn {
+    pub fn here(store: &Store) -> Self {
+        store.document(KEY)
+    }
+}
+
+/// Records marks durably. Blocks.
+pub fn record(store: &Store, marks: impl IntoIterator<Item = Mark>) -> Result<(), StoreError> {
+    change_document(store, KEY, |all: &mut Withdrawn| {
+        let mut known: BTreeSet<Mark> = all.marks.iter().cloned().collect();
+        all.marks.extend(marks.into_iter().filter(|mark| known.insert(mark.clone())));
+        all.marks.drain(..all.marks.len().saturating_sub(MAX_MARKS));
+    })
+}
+
+/// Records durably that somebody else may have a studio. Blocks.
+pub fn record_theft(store: &Store, studio: NodeId) -> Result<(), StoreError> {
+    change_document(store, KEY, |all: &mut Withdrawn| {
+        all.stolen.entry(studio.to_string()).or_insert_with(wall_millis);
+    })
+}
+
+/// Changes a document durably, and writes nothing if it stays the same. Blocks.
+pub fn change_document<T: Clone + Default + PartialEq + Serialize + DeserializeOwned>(
+    store: &Store,
+    key: &str,
+    change: impl FnOnce(&mut T),
+) -> Result<(), StoreError> {
+    let _alone = CHANGING.lock();
+    let before: T = store.document(key);
+    let mut after = before.clone();
+    change(&mut after);
+    if after == before { Ok(()) } else { store.keep_document(key, &after) }
+}

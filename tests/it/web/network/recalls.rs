@@ -1,0 +1,73 @@
+//! What was withdrawn leaves the gateway, and until it has, the owner reads that.
+
+use std::ffi::OsString;
+
+use serde_json::Value;
+
+use super::super::client::send;
+use super::deposits::Scene;
+use super::until;
+use super::withdrawals::{add_laptop, restart, until_heard};
+use crate::support::http::Http;
+use crate::support::warns;
+use crate::words;
+
+const STILL_OPEN: &str = "still open at the gateway";
+
+fn leave(scene: &Scene, file: &str) -> String {
+    let link: Value = send(&scene.cluster, &["Smith", file, "--leave"]);
+    scene.until_left();
+    link["id"].as_str().expect("an id").to_owned()
+}
+
+fn is_there(scene: &Scene, id: &str) -> bool {
+    scene.cluster.home("friend").join("deposits").join(id).exists()
+}
+
+/// Gives a command while the gateway is off, on a studio that has started without it.
+fn withdraw_out_of_touch(scene: &mut Scene, id: &str, command: &[OsString]) {
+    let cluster = &mut scene.cluster;
+    cluster.stop("friend");
+    cluster.stop("studio");
+    cluster.start("studio");
+    assert!(!warns(&cluster.status("studio"), STILL_OPEN));
+    let said = cluster.ask("studio", command);
+    assert!(said.out.contains(STILL_OPEN) || said.err.contains(STILL_OPEN), "{said:?}");
+    cluster.kill("studio");
+    cluster.start("studio");
+    assert!(warns(&cluster.status("studio"), STILL_OPEN), "{command:?}");
+    assert!(Http::of(cluster, "studio").get("/links").text().contains(STILL_OPEN));
+    restart(cluster, "friend", "studio");
+    cluster.until("studio", "the gateway has confirmed", |status| !warns(status, STILL_OPEN));
+    assert!(!is_there(scene, id), "{command:?}");
+}
+
+#[test]
+fn every_withdrawal_out_of_touch_is_told_until_the_gateway_confirms_it() {
+    let mut scene = Scene::new();
+    let ended = leave(&scene, "*.JPG");
+    let emptied = leave(&scene, "*.NEF");
+    let last = leave(&scene, "*.JPG");
+    withdraw_out_of_touch(&mut scene, &ended, &words!["links", "end", &ended]);
+    withdraw_out_of_touch(&mut scene, &emptied, &words!["delete", "Smith", "*.NEF"]);
+    assert!(is_there(&scene, &last));
+    withdraw_out_of_touch(&mut scene, &last, &words!["lockout"]);
+    let moved = leave(&scene, "*.JPG");
+    withdraw_out_of_touch(&mut scene, &moved, &words!["config", "web.gateway", "none"]);
+}
+
+#[test]
+fn another_studio_withdraws_deliveries_while_theirs_is_off() {
+    let mut scene = Scene::new();
+    add_laptop(&mut scene.cluster);
+    let emptied = leave(&scene, "*.NEF");
+    let other = leave(&scene, "*.JPG");
+    until_heard(&scene.cluster);
+    scene.cluster.stop("studio");
+    scene.cluster.until_away("laptop", "studio");
+    scene.cluster.ask("laptop", &words!["delete", "Smith", "*.NEF"]).done();
+    until("the deleted photo is withdrawn", || (!is_there(&scene, &emptied)).then_some(()));
+    assert!(is_there(&scene, &other));
+    scene.cluster.ask("laptop", &words!["lockout"]).done();
+    until("the rest is withdrawn", || (!is_there(&scene, &other)).then_some(()));
+}
