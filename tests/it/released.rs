@@ -1,6 +1,7 @@
 //! What was released keeps working: a library that a release left behind opens whole, and every command, flag, exit code,
 //! key and HTTP request of it is still there. `tests/testdata/released/freeze` makes the files that this is held against.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{Read, Write};
@@ -12,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::buckets::server::Server;
 use crate::support::cluster::DEADLINE;
 use crate::support::photos::{noise, write};
 use crate::support::process::{Job, command};
@@ -143,47 +145,60 @@ type Known = BTreeMap<&'static str, String>;
 
 #[test]
 fn a_release_and_this_version_answer_alike() {
-    for release in releases() {
-        let kept = answers_of(&release);
-        let mut cluster = Cluster::new();
-        let here = cluster.place("here");
-        for (number, (path, bytes)) in kept["files"].as_object().expect("files").iter().enumerate() {
-            let bytes = bytes.as_u64().expect("a length") as usize;
-            write(&here, path, &noise(70, number as u64, bytes));
+    // Side by side, since they mostly wait.
+    thread::scope(|scope| {
+        for release in releases() {
+            scope.spawn(move || answers_like(&release));
         }
-        let mut known = Known::from([("$here", here.display().to_string())]);
-        let (mut running, mut wrong) = (0, Vec::new());
-        for step in list(&kept["answers"]) {
-            let node = text(&step["node"]);
-            let filled = |word| {
-                known.iter().fold(text(word).to_owned(), |word, (name, value)| word.replace(name, value))
-            };
-            let said: Vec<String> = list(&step["words"]).iter().map(filled).collect();
-            match said[0].as_str() {
-                "damage" => disk::flip(&disk::shards(Path::new(&said[1]))[0]),
-                "write" => write(&here, &said[1], said[2].as_bytes()),
-                "stop" => cluster.kill(node),
-                "run" => {
-                    cluster.start(node);
-                    running += 1;
-                    cluster.until_online("studio", running);
+    });
+}
+
+fn answers_like(release: &Path) {
+    let kept = answers_of(release);
+    let server = LazyCell::new(Server::start);
+    let mut cluster = Cluster::new();
+    let here = cluster.place("here");
+    for (number, (path, bytes)) in kept["files"].as_object().expect("files").iter().enumerate() {
+        let bytes = bytes.as_u64().expect("a length") as usize;
+        write(&here, path, &noise(70, number as u64, bytes));
+    }
+    let mut known = Known::from([("$here", here.display().to_string())]);
+    let (mut running, mut wrong) = (0, Vec::new());
+    for step in list(&kept["answers"]) {
+        let node = text(&step["node"]);
+        let filled =
+            |word| known.iter().fold(text(word).to_owned(), |word, (name, value)| word.replace(name, value));
+        let said: Vec<String> = list(&step["words"]).iter().map(filled).collect();
+        match said[0].as_str() {
+            "damage" => disk::flip(&disk::shards(Path::new(&said[1]))[0]),
+            "write" => write(&here, &said[1], said[2].as_bytes()),
+            "s3" => {
+                let Some(server) = &*server else { break };
+                known.insert("$bucket", server.address("photos"));
+                known.insert("$keys", server.file("keys.txt").display().to_string());
+            }
+            "start" => cluster.start(node),
+            "stop" => cluster.kill(node),
+            "run" => {
+                cluster.start(node);
+                running += 1;
+                cluster.until_online("studio", running);
+            }
+            _ => {
+                let (ends, document) = answer(&cluster, node, &said, step["until"].as_str());
+                learn(&mut known, node, &said[0], &document);
+                if document["error"].is_object() && is_corrected(step) {
+                    continue;
                 }
-                _ => {
-                    let (ends, document) = answer(&cluster, node, &said, step["until"].as_str());
-                    learn(&mut known, node, &said[0], &document);
-                    if document["error"].is_object() && is_corrected(step) {
-                        continue;
-                    }
-                    let said = said.join(" ");
-                    if step["ends"] != ends {
-                        wrong.push(format!("{said}: ends with {ends}, not {}: {document}", step["ends"]));
-                    }
-                    wrong.extend(lacks(&step["document"], &document, &format!("{said}: ")));
+                let said = said.join(" ");
+                if step["ends"] != ends {
+                    wrong.push(format!("{said}: ends with {ends}, not {}: {document}", step["ends"]));
                 }
+                wrong.extend(lacks(&step["document"], &document, &format!("{said}: ")));
             }
         }
-        assert!(wrong.is_empty(), "not as in {}:\n{}", release.display(), wrong.join("\n"));
     }
+    assert!(wrong.is_empty(), "not as in {}:\n{}", release.display(), wrong.join("\n"));
 }
 
 /// Whether the release answered it wrongly.

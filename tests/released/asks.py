@@ -5,8 +5,10 @@ import re
 import shlex
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 
+import s3
 from nodes import PATIENCE, Nodes, api_of, http, must, run, words_of_help
 
 COMMANDS = Path(__file__).parent.parent / "testdata" / "released" / "commands"
@@ -58,7 +60,7 @@ def answers(program, folder, asked, files, client):
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_bytes(bytes([number + 1]) * length)
     known, given = {"$here": str(folder)}, []
-    with Nodes() as nodes:
+    with ExitStack() as servers, Nodes() as nodes:
         for step in asked:
             step = {key: step[key] for key in ("node", "words", "until")}
             said = [replace(word, known) for word in step["words"]]
@@ -69,6 +71,10 @@ def answers(program, folder, asked, files, client):
             elif said[0] == "write":
                 (folder / said[1]).parent.mkdir(parents=True, exist_ok=True)
                 (folder / said[1]).write_text(said[2])
+            elif said[0] == "s3":
+                known |= {"$bucket": servers.enter_context(s3.new_bucket(folder)), "$keys": str(folder / "keys.txt")}
+            elif said[0] == "start":
+                node.start()
             elif said[0] == "stop":
                 node.kill()
             elif said[0] == "run":
@@ -105,7 +111,7 @@ def damage(volume):
 def request(home, method, path, body=""):
     """Status of an answer of a node's HTTP API, and its last line."""
     reply, content = http(home, method, path, body.encode(), {"Authorization": f"Bearer {api_of(home)['token']}"})
-    last = content.decode().strip().splitlines()[-1]
+    last = content.decode().strip().rpartition("\n")[2]
     return reply.status, json.loads(last) if last.startswith("{") else last
 
 
