@@ -4,7 +4,7 @@ mod adding;
 mod contract;
 mod faults;
 mod places;
-mod proxy;
+pub mod proxy;
 pub mod server;
 mod story;
 

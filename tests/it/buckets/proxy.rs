@@ -10,6 +10,8 @@ pub enum Fault {
     Refuse(u16, &'static str, &'static str),
     /// Closes the connection in the middle of the request's body, or else of the answer's.
     Cut,
+    /// Passes nothing on and never answers, like a line that is too slow.
+    Stall,
     /// The server does it, and its answer is lost.
     Silence,
     /// Changes the last byte of the answer.
@@ -116,6 +118,9 @@ fn pass(mut client: TcpStream, server: SocketAddr, state: &Mutex<State>) -> io::
     let fault = state.lock().unwrap().rule.as_mut().and_then(|rule| rule(line));
     let mut body = vec![0; if matches!(fault, Some(Fault::Cut)) { length / 2 } else { length }];
     reader.read_exact(&mut body)?;
+    if let Some(Fault::Stall) = fault {
+        return io::copy(&mut reader, &mut io::sink()).map(drop);
+    }
     if let Some(Fault::Refuse(status, code, message)) = fault {
         let error = format!("  <Error><Code>{code}</Code><Message>{message}</Message></Error>");
         return write(&mut client, &format!("HTTP/1.1 {status} No"), error.len(), error.as_bytes());

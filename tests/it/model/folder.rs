@@ -93,8 +93,7 @@ fn free_and_bring_back(cluster: &mut Cluster, work: &Path, seed: u64) {
 
 #[test]
 fn a_folder_comes_back_as_it_was_at_every_moment() {
-    let seeds = std::env::var_os("SAFELIGHT_MODEL_SEEDS").map_or(vec![5], |_| super::seeds());
-    for seed in seeds {
+    for seed in super::seeds("5") {
         let (mut cluster, work) = studio_and_friend();
         let moments = days(&cluster, &work, seed);
         cluster.ask("studio", &words!["shoot", "rename", "Smith", "Smith wedding"]).done();

@@ -12,6 +12,7 @@
 //! timing, so a fault may take several runs to show again.
 
 mod folder;
+mod pictures;
 mod play;
 mod story;
 mod told;
@@ -26,8 +27,8 @@ const KEPT_SEEDS: &str = "11,76,218,5,3";
 /// Stories that are played side by side; they mostly wait.
 const AT_ONCE: usize = 5;
 
-fn seeds() -> Vec<u64> {
-    let text = env::var("SAFELIGHT_MODEL_SEEDS").unwrap_or_else(|_| KEPT_SEEDS.into());
+fn seeds(kept: &str) -> Vec<u64> {
+    let text = env::var("SAFELIGHT_MODEL_SEEDS").unwrap_or_else(|_| kept.into());
     let number = |text: &str| text.trim().parse::<u64>().expect("seeds such as 7,12 or 100..160");
     let range = |part: &str| match part.split_once("..") {
         Some((first, end)) => number(first)..number(end),
@@ -38,20 +39,26 @@ fn seeds() -> Vec<u64> {
 
 #[test]
 fn what_was_called_safe_and_nobody_deleted_survives_the_loss_of_any_place() {
-    let left = Mutex::new(seeds().into_iter());
+    let due = play_all(KEPT_SEEDS, play::play);
+    assert!(due.iter().any(|files| *files > 0), "no file had to come back, so nothing was tested");
+}
+
+/// Plays the seeds that were asked for, or else the `kept` ones. None may fail.
+fn play_all<T: Send>(kept: &str, story: fn(u64) -> T) -> Vec<T> {
+    let left = Mutex::new(seeds(kept).into_iter());
     let next = || left.lock().expect("no panic").next();
-    let play = |seed| (seed, panic::catch_unwind(|| play::play(seed)).ok());
+    let play = |seed| (seed, panic::catch_unwind(|| story(seed)).ok());
     let played: Vec<_> = thread::scope(|scope| {
         let players =
             [(); AT_ONCE].map(|()| scope.spawn(|| std::iter::from_fn(next).map(play).collect::<Vec<_>>()));
         players.into_iter().flat_map(|player| player.join().expect("panics are caught")).collect()
     });
     let failed: Vec<_> =
-        played.iter().filter(|(_, due)| due.is_none()).map(|(seed, _)| seed.to_string()).collect();
+        played.iter().filter(|(_, outcome)| outcome.is_none()).map(|(seed, _)| seed.to_string()).collect();
     assert!(
         failed.is_empty(),
         "the stories stand above; play them again with SAFELIGHT_MODEL_SEEDS={}",
         failed.join(",")
     );
-    assert!(played.iter().any(|(_, due)| *due > Some(0)), "no file had to come back, so nothing was tested");
+    played.into_iter().filter_map(|(_, outcome)| outcome).collect()
 }
