@@ -120,6 +120,8 @@ mod thief;
 #[cfg(target_os = "linux")]
 mod tidy;
 #[cfg(target_os = "linux")]
+mod unreadable;
+#[cfg(target_os = "linux")]
 mod verdicts;
 #[cfg(target_os = "linux")]
 mod web;

@@ -57,6 +57,7 @@ pub mod takeover;
 mod tests;
 pub mod thin;
 pub mod trash;
+mod unreadable;
 pub mod verify;
 pub mod volume;
 pub mod volumes;

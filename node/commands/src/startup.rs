@@ -18,6 +18,7 @@ use crate::alerting;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
+use crate::unreadable;
 use crate::web_server::WebServer;
 
 /// A node that runs, with all its layers.
@@ -43,6 +44,7 @@ impl RunningApp {
         let (sender, store) = (Arc::clone(&notifier), Arc::clone(&running.engine.store));
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
+        unreadable::find_and_mend(&library).await;
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
         let tending = Tending::start(&running.engine, home).await;
         running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());

@@ -16,6 +16,7 @@ use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::{buckets, home, journal, library, warnings};
+use crate::unreadable;
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -77,6 +78,11 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(document.certificate_trouble.clone());
     document.phrase = phrase_quiz::state(&app.engine).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
+    document.unreadable = unreadable::all(app);
+    if let Some(warning) = unreadable::warning(&document.unreadable) {
+        document.verdict = document.verdict.max(Verdict::AtRisk);
+        document.warnings.insert(0, warning);
+    }
     Ok(document)
 }
 

@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::unreadable;
 
 /// Watches a folder, or has its files go to another shoot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -76,11 +77,16 @@ impl Action for WatchCards {
 }
 
 /// Says that the changes which raised an alarm were meant, so that they are taken in.
+///
+/// Without a folder, and while `status` has something `unreadable`, it accepts the loss of that instead.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchAccept {
     /// The folder; null for all.
     #[serde(default)]
     pub folder: Option<String>,
+    /// Accepts only what is unreadable, and no alarm even if there is nothing.
+    #[serde(default)]
+    pub unreadable: bool,
 }
 
 /// `watch accept`.
@@ -88,12 +94,21 @@ pub struct WatchAccept {
 pub struct AcceptedDoc {
     /// The folders whose changes are taken in again.
     pub folders: Vec<String>,
+    /// What could not be read, and counts no more.
+    #[serde(default)]
+    pub unreadable: Vec<String>,
 }
 
 impl Action for WatchAccept {
     type Document = AcceptedDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<AcceptedDoc>, Failure> {
+        let unreadable = unreadable::all(app);
+        // Never both at once: who goes on without a setting has not said that damaged photos were meant.
+        if self.unreadable || (self.folder.is_none() && !unreadable.is_empty()) {
+            unreadable::accept(app).await?;
+            return Ok(Outcome::done(AcceptedDoc { folders: Vec::new(), unreadable }));
+        }
         let all = Alarm::all(&app.store).into_iter().map(|alarm| alarm.folder);
         let folders: Vec<String> = all
             .filter(|path| self.folder.as_ref().is_none_or(|meant| Path::new(path) == Path::new(meant)))
@@ -103,7 +118,7 @@ impl Action for WatchAccept {
             all.iter_mut().for_each(|alarm| alarm.is_accepted |= accepted.contains(&alarm.folder))
         })
         .await?;
-        Ok(Outcome::done(AcceptedDoc { folders }))
+        Ok(Outcome::done(AcceptedDoc { folders, unreadable: Vec::new() }))
     }
 }
 

@@ -28,7 +28,7 @@ use crate::context::{Engine, Tended};
 use crate::startup::{End, Loaded, Running};
 use crate::workers::bucket;
 
-const SETUPS: &str = "sealed.buckets";
+pub const SETUPS: &str = "sealed.buckets";
 const ROUND: Duration = Duration::from_secs(1);
 /// Each has a copy of the manifest in memory.
 pub const MAX_BUCKETS: usize = 8;
@@ -41,10 +41,9 @@ struct Setup {
 
 /// Blocks.
 fn setups(store: &Store) -> Result<Vec<Setup>, StoreError> {
-    let Some(text) = store.setting(SETUPS) else { return Ok(Vec::new()) };
-    let opened =
-        store.studio_key()?.open(SETUPS.as_bytes(), &BASE64.decode(text.as_bytes()).unwrap_or_default());
-    opened.and_then(|json| serde_json::from_slice(&json).ok()).ok_or(StoreError::Damaged("list of buckets"))
+    let key = store.studio_key()?;
+    let open = |text: &str| key.open(SETUPS.as_bytes(), &BASE64.decode(text.as_bytes()).ok()?);
+    Ok(store.parsed(SETUPS, |text| serde_json::from_slice(&open(text)?).ok()).unwrap_or_default())
 }
 
 pub struct Tending {
@@ -129,8 +128,7 @@ impl Tending {
     ) -> Result<(), StoreError> {
         let store = Arc::clone(&self.engine.store);
         blocking(move || {
-            let kept =
-                setups(&store).unwrap_or_default().into_iter().filter(|setup| !is_replaced(&setup.marker));
+            let kept = setups(&store)?.into_iter().filter(|setup| !is_replaced(&setup.marker));
             let json =
                 Zeroizing::new(serde_json::to_vec(&kept.chain(new).collect::<Vec<_>>()).expect("plain JSON"));
             store.set(SETUPS, &BASE64.encode(&store.studio_key()?.seal(SETUPS.as_bytes(), &json)))

@@ -56,6 +56,9 @@ pub enum WatchVerb {
         paths: Vec<PathBuf>,
     },
     /// After an alarm about damaged photos: say that you meant the changes, so that they are taken in
+    #[command(
+        after_help = "While `status` names settings or history that cannot be read, it goes on without those instead."
+    )]
     Accept {
         /// The folder [default: all with an alarm]
         #[arg(value_name = "FOLDER", value_hint = ValueHint::DirPath)]
@@ -76,7 +79,11 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
         WatchVerb::Accept { folder } => {
             let folder =
                 folder.as_deref().map(absolute).transpose()?.map(|path| path.as_path().display().to_string());
-            global.ask(WatchAccept { folder }, |done: &AcceptedDoc| match done.folders.is_empty() {
+            global.ask(WatchAccept { folder, unreadable: false }, |done: &AcceptedDoc| match done.folders.is_empty() {
+                true if !done.unreadable.is_empty() => format!(
+                    "What could not be read is set aside, and Safelight goes on: {}.\nNo alarm about photos was answered by this.\n",
+                    plain(&done.unreadable.join("; "))
+                ),
                 true => "There is no alarm to answer.\n".into(),
                 false => {
                     paths("Changes are taken in again, and the last good moment is kept, in", &done.folders)

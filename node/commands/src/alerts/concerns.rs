@@ -60,6 +60,7 @@ impl Picture<'_> {
         all.extend((self.status.not_backed_up.files > 0).then(|| one(Kind::FilesNotBackedUp, self.me)));
         all.extend(self.status.damaged_folders.first().map(|_| one(Kind::FolderDamaged, self.me)));
         all.extend(self.status.certificate_trouble.as_ref().map(|_| one(Kind::CertificateFailing, self.me)));
+        all.extend(self.status.unreadable.first().map(|_| one(Kind::RecordsUnreadable, self.me)));
         if self.is_studio {
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
@@ -136,6 +137,12 @@ impl Picture<'_> {
                 Some(alarm) => (String::new(), sentence(&alarm.advice())),
                 None => {
                     (String::new(), format!("Changes in your folders are backed up again. {}", self.photos()))
+                }
+            },
+            Kind::RecordsUnreadable => match crate::unreadable::warning(&self.status.unreadable) {
+                Some(warning) => (String::new(), sentence(&warning)),
+                None => {
+                    (String::new(), format!("Settings and history are in order again. {}", self.photos()))
                 }
             },
             Kind::CertificateFailing => match &self.status.certificate_trouble {

@@ -32,6 +32,8 @@ pub enum Kind {
     FolderDamaged,
     /// The certificate that clients are shown has run out, or is not renewed.
     CertificateFailing,
+    /// A computer cannot read some of its settings, or a part of the history.
+    RecordsUnreadable,
 }
 
 impl Kind {
@@ -44,7 +46,11 @@ impl Kind {
     pub fn is_shared(self) -> bool {
         !matches!(
             self,
-            Self::CardSafe | Self::FilesNotBackedUp | Self::FolderDamaged | Self::CertificateFailing
+            Self::CardSafe
+                | Self::FilesNotBackedUp
+                | Self::FolderDamaged
+                | Self::CertificateFailing
+                | Self::RecordsUnreadable
         )
     }
 

@@ -101,6 +101,8 @@ fn title(line: &Line) -> &'static str {
         (Kind::DriveOld, true) => "an old drive was replaced",
         (Kind::PhraseUnchecked, false) => "do you still have your 24 words?",
         (Kind::PhraseUnchecked, true) => "you still have your 24 words",
+        (Kind::RecordsUnreadable, false) => "settings or history cannot be read",
+        (Kind::RecordsUnreadable, true) => "settings and history are in order again",
         (Kind::FolderDamaged, false) => "photos in a folder were damaged",
         (Kind::FolderDamaged, true) => "your folders are backed up again",
         (Kind::FilesNotBackedUp, false) => "files are not backed up",

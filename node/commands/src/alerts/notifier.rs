@@ -7,9 +7,10 @@ use std::{fs, io};
 
 use parking_lot::Mutex;
 use safelight_common::units::{moment, rfc3339};
-use safelight_common::{Advice, Step, Verdict, advice};
+use safelight_common::{Advice, Step, Verdict, advice, wall_millis};
 use safelight_engine::home_disk::HomeState;
 use safelight_platform::fs::durable::replace_secret;
+use safelight_platform::fs::file;
 use safelight_proto::id::NodeId;
 use safelight_proto::record;
 use safelight_store::home::{NOTES, WAYS};
@@ -40,6 +41,7 @@ struct Notes {
 #[derive(Default)]
 struct Papers {
     ways: Vec<Way>,
+    has_unreadable_ways: bool,
     notes: Notes,
     /// The notes as they were last written to the disk.
     kept: Vec<u8>,
@@ -78,10 +80,14 @@ pub struct WayState {
 impl Notifier {
     /// What the home in `dir` has of it. Blocks.
     pub fn open(dir: &Path, marker: Marker) -> Self {
-        let (ways, notes): (Vec<Way>, Notes) = (read(&dir.join(WAYS)), read(&dir.join(NOTES)));
+        let ways: Option<Vec<Way>> = read(&dir.join(WAYS));
+        let has_unreadable_ways = ways.is_none();
+        let ways = ways.unwrap_or_default();
+        // Without the notes, what still lasts is told once more.
+        let notes: Notes = read(&dir.join(NOTES)).unwrap_or_default();
         // What is unchanged since is not written again; where there is none, none is made.
         let kept = serde_json::to_vec(&notes).unwrap_or_default();
-        let papers = Mutex::new(Papers { ways, notes, kept, busy: BTreeSet::new() });
+        let papers = Mutex::new(Papers { ways, has_unreadable_ways, notes, kept, busy: BTreeSet::new() });
         Self { home: dir.to_owned(), marker, papers, turn: Mutex::default(), bell: Notify::new() }
     }
 
@@ -159,7 +165,25 @@ impl Notifier {
         Ok(Some(way))
     }
 
+    /// Whether the file of the ways could not be read, and is not replaced yet.
+    pub fn has_unreadable_ways(&self) -> bool {
+        self.papers.lock().has_unreadable_ways
+    }
+
+    /// Goes on without such a file, durably. Blocks.
+    pub fn accept_unreadable_ways(&self) -> io::Result<()> {
+        let _turn = self.turn.lock();
+        if self.has_unreadable_ways() { self.keep_ways(&[]) } else { Ok(()) }
+    }
+
     fn keep_ways(&self, ways: &[Way]) -> io::Result<()> {
+        if self.has_unreadable_ways() {
+            let aside = format!("{WAYS}.set-aside-{}", wall_millis());
+            match file::rename(self.home.join(WAYS), self.home.join(aside)) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => self.papers.lock().has_unreadable_ways = false,
+            }
+        }
         replace_secret(&self.home.join(WAYS), &zeroize::Zeroizing::new(serde_json::to_vec(ways)?))
     }
 
@@ -306,13 +330,10 @@ pub fn is_all_safe(status: &StatusDoc) -> bool {
     status.verdict == Verdict::Safe && status.last_answer.is_none() && home
 }
 
-/// A file of ours; what is missing is empty, and what cannot be read is, too, which the log says.
-fn read<T: DeserializeOwned + Default>(path: &Path) -> T {
-    let read = fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&zeroize::Zeroizing::new(bytes))?));
-    read.unwrap_or_else(|error: io::Error| {
-        if error.kind() != io::ErrorKind::NotFound {
-            tracing::warn!("{} cannot be read, and is left out: {error}", path.display());
-        }
-        T::default()
-    })
+/// A file of ours. One that is missing is empty, and one that cannot be read gives nothing.
+fn read<T: DeserializeOwned + Default>(path: &Path) -> Option<T> {
+    match fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&zeroize::Zeroizing::new(bytes))?)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Some(T::default()),
+        read => read.inspect_err(|error| tracing::warn!("{} cannot be read: {error}", path.display())).ok(),
+    }
 }

@@ -78,6 +78,9 @@ pub struct StatusDoc {
     /// Folders in which many photos were damaged, and from which nothing is taken in until people decide.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub damaged_folders: Vec<Alarm>,
+    /// Settings and parts of the history that this computer could not read, in words. With any, the verdict is `at-risk` at best.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<String>,
     /// What is wrong, or soon will be, with the certificate that clients are shown. It is among the warnings, too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_trouble: Option<Advice>,

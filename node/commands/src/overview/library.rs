@@ -88,6 +88,7 @@ pub fn status(
         home: None,
         phrase: None,
         damaged_folders: Vec::new(),
+        unreadable: Vec::new(),
         certificate_trouble: None,
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
         records: node.manifest().count(),

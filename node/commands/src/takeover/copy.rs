@@ -147,5 +147,9 @@ async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let (store, me, roster, ways) =
         (Arc::clone(&app.store), app.me, app.people.now().await.portable(), app.notifier.ways());
     let now = with_store(app, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
-    Log::SETUP.record(&app.engine, None, |before| changes(before, now)).await
+    // What cannot be read here stays as the library has it.
+    let held = crate::unreadable::keys(app);
+    let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
+    let sound = move |before| changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect();
+    Log::SETUP.record(&app.engine, None, sound).await
 }

@@ -16,7 +16,7 @@ use safelight_engine::settings::apply as apply_settings;
 use safelight_library::Library;
 use safelight_library::folders::Studios;
 use safelight_library::folders::refill::Goal;
-use safelight_library::journal::{PREDECESSORS, histories, succeed};
+use safelight_library::journal::{PREDECESSORS, histories, read_new, succeed};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
 use safelight_proto::id::NodeId;
@@ -117,6 +117,7 @@ impl Takeover {
             .filter(|history| history.subject == Subject::Working && former.contains(&history.studio));
         let working = latest_at(working, AsOf::millis(self.as_of));
         let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
+        done.to_do = crate::unreadable::in_setup(&parts, read_new(engine).await?);
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
         if let Some((history, mark)) = working {

@@ -144,6 +144,7 @@ fn status() {
     let document = StatusDoc {
         buckets: vec![],
         damaged_folders: Vec::new(),
+        unreadable: Vec::new(),
         certificate_trouble: None,
         library: "11".into(),
         rule: "3-2-1".into(),

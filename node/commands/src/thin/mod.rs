@@ -138,6 +138,8 @@ pub enum ThinError {
     StudioUnheard { studios: String },
     #[error("the history of your folders has not all arrived here yet; nothing was changed")]
     HistoryIncomplete,
+    #[error("this computer cannot read some of its settings or history; nothing was changed")]
+    RecordsUnreadable,
     #[error("interrupted; nothing was changed")]
     ThinningInterrupted,
 }

@@ -27,6 +27,7 @@ pub async fn hear_all(app: &App) -> Result<(), Failure> {
         (Vec::from_iter(unheard.iter().map(|id| node.name_of(id))), node.has_synced_with_all())
     });
     match unheard.await? {
+        _ if !crate::unreadable::all(app).is_empty() => Err(ThinError::RecordsUnreadable.into()),
         (names, _) if !names.is_empty() => {
             Err(ThinError::StudioUnheard { studios: names.join(" and ") }.into())
         }

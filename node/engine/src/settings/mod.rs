@@ -26,6 +26,9 @@ use crate::context::Engine;
 /// Milliseconds of a day.
 pub const DAY_MS: u64 = 86_400_000;
 
+/// In place of a quarantine that cannot be read, which may have been longer than the default.
+const UNKNOWN_QUARANTINE_MS: u64 = 365 * DAY_MS;
+
 /// The longest span that may be set: a hundred years.
 pub const MAX_SPAN: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
@@ -58,8 +61,17 @@ pub async fn apply(engine: &Engine) {
     }
 }
 
+/// Has the store note the settings whose values make no sense.
+pub fn check_stored(store: &Store) {
+    for setting in SETTINGS {
+        store.parsed(setting.key, |value| check(setting.kind, value).ok());
+    }
+}
+
 async fn apply_to(engine: &Engine) {
-    let set = |key| engine.computer().store.setting(key);
+    let store = &engine.computer().store;
+    check_stored(store);
+    let set = |key| store.setting(key);
     let rate_of = |key| set(key).and_then(|value| parse_rate(&value).ok()).flatten();
     engine.pace.down.set(rate_of("limit.down"));
     engine.pace.up.set(rate_of("limit.up"));
@@ -72,6 +84,7 @@ async fn apply_to(engine: &Engine) {
     engine.net.announce(announced(&engine.store));
     let default = Care::default();
     let brake = set(BRAKE).and_then(|value| parse_percent(&value).ok());
+    let quarantine = if store.is_unreadable(QUARANTINE) { UNKNOWN_QUARANTINE_MS } else { default.quarantine };
     let care = Care {
         grace_node: span_of(GRACE_NODE, default.grace_node),
         grace_site: span_of(GRACE_SITE, default.grace_site),
@@ -79,7 +92,7 @@ async fn apply_to(engine: &Engine) {
         scrub_period: span_of("scrub.period", default.scrub_period),
         audit_period: span_of("audit.period", default.audit_period),
         drill_period: span_of("drill.period", default.drill_period),
-        quarantine: span_of(QUARANTINE, default.quarantine),
+        quarantine: span_of(QUARANTINE, quarantine),
         brake_percent: brake.unwrap_or(default.brake_percent),
         within_hours,
         longest_gap: default.longest_gap,

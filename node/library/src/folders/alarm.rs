@@ -24,7 +24,7 @@ use crate::listing::kind::Kind;
 use crate::store::with_store;
 use crate::working::as_path;
 
-const KEY: &str = "damaged-folders";
+pub const KEY: &str = "damaged-folders";
 /// So many damaged photos raise the alarm: half of a folder's, within these bounds.
 const FEW_PHOTOS: usize = 5;
 const MANY_PHOTOS: usize = 20;

@@ -31,7 +31,7 @@ use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::journal::{histories, lineage};
+use crate::journal::{histories, lineage, read_new};
 use crate::listing::as_of::AsOf;
 use crate::store::with_store;
 use crate::thinning::Chosen;
@@ -65,6 +65,8 @@ pub struct FolderAt {
 pub struct Studios {
     pub names: BTreeMap<NodeId, String>,
     pub own: Vec<NodeId>,
+    /// Some of their pages are missing or unreadable. A history shows no gap where these are its last.
+    pub has_unread_pages: bool,
 }
 
 impl Studios {
@@ -72,7 +74,7 @@ impl Studios {
         let ids: Vec<NodeId> = histories.iter().map(|history| history.studio).collect();
         let names =
             engine.core.ask(move |node| ids.into_iter().map(|id| (id, node.name_of(&id))).collect()).await?;
-        Ok(Self { names, own: lineage(&engine.store, engine.me) })
+        Ok(Self { names, own: lineage(&engine.store, engine.me), has_unread_pages: false })
     }
 
     pub fn name(&self, studio: NodeId) -> String {
@@ -95,7 +97,7 @@ pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failur
     let chosen = Chosen::of(&engine.store);
     all.iter_mut().for_each(|history| chosen.merge_thinned(history));
     let studios = Studios::of(engine, &all).await?;
-    Ok((all, studios))
+    Ok((all, Studios { has_unread_pages: !read_new(engine).await?, ..studios }))
 }
 
 impl FolderChoice {
@@ -161,9 +163,9 @@ impl FolderAt {
     pub fn announce(&self, studios: &Studios, reporter: &Reporter) {
         let (studio, time) = (studios.name(self.history.studio), AsOf(self.mark.time_ms).local());
         reporter.notice(format!("{} on {studio}, as it was on {time}.", self.path()));
-        if self.history.has_gaps(self.mark) {
+        if self.history.has_gaps(self.mark) || studios.has_unread_pages {
             reporter.notice(format!(
-                "A part of this folder's history is missing here, so files may be left out or lie at older paths. `{}` brings back every photo.",
+                "A part of the history is missing here, so files may be left out or lie at older paths. `{}` brings back every photo.",
                 Step::RestoreAll
             ));
         }

@@ -8,8 +8,10 @@
 //! one page costs no later moment.
 
 pub mod names;
+pub mod unreadable;
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use safelight_common::{Failure, Verdict, wall_millis};
@@ -21,10 +23,11 @@ use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::journal::{Change, HISTORY_SHOOT, Moment, Page, SETUP_SHOOT, Subject};
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Role;
+use safelight_store::catalogs::CatalogError;
 use safelight_store::{Store, StoreError};
 use tokio::sync::Mutex;
 
-use crate::catalogs::{local_catalogs, local_catalogs_by_id};
+use crate::catalogs::local_catalogs_by_id;
 use crate::ingest::{Shoot, find_or_name, new_rng};
 use crate::rewrite::store_list;
 use crate::store::with_store;
@@ -70,7 +73,7 @@ pub async fn histories(
     with_store(engine, move |store| store.histories(wanted, usize::MAX)).await
 }
 
-/// Indexes the pages that have arrived. Returns whether none is missing.
+/// Indexes the pages that have arrived. Returns whether none is missing or [`unreadable`].
 pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
     if engine.reading_key.is_none() {
         return Ok(true);
@@ -87,6 +90,7 @@ pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
         with_store(engine, move |store| store.forget_pages(&forgotten)).await?;
     }
     let (mut is_whole, mut has_names) = (true, false);
+    let mut damaged = Vec::new();
     while !new.is_empty() {
         let mut bytes = 0;
         let count = new
@@ -96,48 +100,66 @@ pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
                 bytes <= INDEXED_AT_ONCE
             })
             .count();
-        let (rolls, authors): (Vec<Roll>, Vec<NodeId>) = new.drain(..count.max(1)).unzip();
-        let authors: std::collections::BTreeMap<RollId, NodeId> =
-            rolls.iter().map(|roll| roll.roll).zip(authors).collect();
-        let catalogs = local_catalogs(engine, &rolls).await?;
-        is_whole &= catalogs.len() == rolls.len();
-        let joining = joining(&rolls);
-        has_names |= with_store(engine, move |store| {
-            let page = |(roll, catalog): (RollId, Catalog)| {
-                (roll, Page::decode(&catalog.journal).ok().filter(|page| page.studio == authors[&roll]))
-            };
-            let pages: Vec<_> = catalogs.into_iter().map(page).collect();
-            if !pages.is_empty() {
-                index(store, &pages, &joining)?;
-            }
-            Ok(pages
-                .iter()
-                .flat_map(|(_, page)| page)
-                .flat_map(|page| &page.moments)
-                .any(|moment| moment.subject == Subject::Names))
-        })
-        .await?;
+        let batch = read_pages(engine, new.drain(..count.max(1)).collect()).await?;
+        is_whole &= !batch.has_missing;
+        has_names |= batch.has_names;
+        damaged.extend(batch.unreadable);
     }
+    unreadable::note(engine, &damaged).await?;
     if has_names {
         names::follow(engine).await?;
     }
-    Ok(is_whole)
+    Ok(is_whole && unreadable::are_accepted(&engine.store, &damaged))
 }
 
-fn joining(rolls: &[Roll]) -> BTreeSet<RollId> {
-    rolls.iter().filter(|roll| !roll.joins.is_empty()).map(|roll| roll.roll).collect()
+/// What came of reading some pages.
+#[derive(Default)]
+struct Batch {
+    /// Some have not arrived yet.
+    has_missing: bool,
+    has_names: bool,
+    unreadable: Vec<RollId>,
 }
 
-/// Adds pages to the index. Those that are `joining` others take their moments over. Blocks.
-fn index(
-    store: &Store,
-    pages: &[(RollId, Option<Page>)],
-    joining: &BTreeSet<RollId>,
-) -> Result<(), StoreError> {
-    for (roll, page) in pages.iter().filter(|(roll, _)| joining.contains(roll)) {
-        page.iter().try_for_each(|page| store.move_moments(*roll, page))?;
-    }
-    store.index_pages(pages)
+/// Indexes the pages of these rolls by these authors, as far as they can be read.
+async fn read_pages(engine: &Arc<Engine>, rolls: Vec<(Roll, NodeId)>) -> Result<Batch, Failure> {
+    let worker = Arc::clone(engine);
+    with_store(engine, move |store| {
+        let mut batch = Batch::default();
+        let mut pages = Vec::new();
+        let Some(key) = &worker.reading_key else { return Ok(batch) };
+        for (roll, author) in rolls {
+            match worker
+                .catalogs
+                .catalog(worker.library_id, &roll, key)
+                .map(|list| Page::decode(&list.journal))
+            {
+                Ok(Ok(page)) if page.studio == author => {
+                    if !roll.joins.is_empty() {
+                        store.move_moments(roll.roll, &page)?;
+                    }
+                    batch.has_names |= page.moments.iter().any(|moment| moment.subject == Subject::Names);
+                    pages.push((roll.roll, Some(page)));
+                }
+                Ok(Ok(_)) => {
+                    tracing::warn!(
+                        "the page {} does not count: it is in another studio's name",
+                        roll.roll.short()
+                    );
+                    pages.push((roll.roll, None));
+                }
+                Err(CatalogError::Io(error)) if error.kind() == ErrorKind::NotFound => {
+                    batch.has_missing = true
+                }
+                Ok(Err(_)) | Err(_) => batch.unreadable.push(roll.roll),
+            }
+        }
+        if !pages.is_empty() {
+            store.index_pages(&pages)?;
+        }
+        Ok(batch)
+    })
+    .await
 }
 
 /// The rolls of the journal that studios have signed and that are not `known`, with their authors.
@@ -211,13 +233,7 @@ impl Log {
         let known = with_store(engine, Store::indexed_pages).await?;
         let mut own = engine.core.ask(move |node| unread(node, &known)).await?;
         own.retain(|(_, author)| *author == me);
-        let own: Vec<Roll> = own.into_iter().map(|(roll, _)| roll).collect();
-        let pages = local_catalogs(engine, &own).await?;
-        if !pages.is_empty() {
-            let pages: Vec<_> =
-                pages.into_iter().map(|(roll, list)| (roll, Page::decode(&list.journal).ok())).collect();
-            with_store(engine, move |store| index(store, &pages, &joining(&own))).await?;
-        }
+        read_pages(engine, own).await?;
         self.history(engine).await
     }
 

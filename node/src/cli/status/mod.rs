@@ -81,6 +81,9 @@ fn sentence(document: &StatusDoc) -> String {
     let what = format!("{}, {}", counted(files, "file", "files"), bytes(size));
     let shoots = counted(all, "shoot", "shoots");
     match (all, lost, risk) {
+        (_, 0, 0) if !document.unreadable.is_empty() => format!(
+            "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
+        ),
         (0, _, _) => "No photos yet. Take some in: safelight ingest CARD --shoot NAME".into(),
         _ if safe == all && document.not_backed_up.files > 0 => {
             format!("What the library has is protected ({shoots}, {what}).")

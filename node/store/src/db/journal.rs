@@ -10,7 +10,7 @@ use safelight_proto::journal::{Item, Moment, Page};
 
 use super::{Result, Store, StoreError, collect, optional};
 
-/// Rolls that were read, also those without a usable page.
+/// Rolls that were read, also those whose page does not count.
 const PAGES: TableDefinition<&[u8; 32], ()> = TableDefinition::new("journal pages");
 /// For each history a page with one of its moments, without the changes.
 const HISTORIES: TableDefinition<&[u8; 16], &[u8]> = TableDefinition::new("journal histories");

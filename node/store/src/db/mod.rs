@@ -12,6 +12,7 @@ pub mod links;
 mod objects;
 mod rows;
 pub mod scrubs;
+mod settings;
 #[cfg(test)]
 mod tests;
 mod trash;
@@ -22,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use redb::{
     Key, ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableDefinition, TableError,
     Value, WriteTransaction,
@@ -37,6 +38,7 @@ use safelight_proto::record::{Record, RecordError};
 use self::database::{Database, WORTH_SHRINKING};
 use self::identity::Identity;
 use self::rows::{InviteRow, ShardRow};
+use self::settings::{SETTINGS, Settings};
 use crate::keys::KeysError;
 use crate::sealed::SecretKey;
 
@@ -46,7 +48,6 @@ const ROOM_AGAIN: u64 = 4 << 20;
 const VERSION: u8 = 2;
 
 const META: TableDefinition<&str, &[u8]> = TableDefinition::new("meta");
-const SETTINGS: TableDefinition<&str, &str> = TableDefinition::new("settings");
 const RECORDS: TableDefinition<&[u8; 32], &[u8]> = TableDefinition::new("records");
 const LEDGER: TableDefinition<(&[u8; 16], &[u8; 32]), &[u8]> = TableDefinition::new("ledger");
 const INVITES: TableDefinition<&[u8; 32], &[u8]> = TableDefinition::new("invites");
@@ -123,8 +124,9 @@ pub struct Store {
     db: Database,
     home: PathBuf,
     reserve: Arc<Reserve>,
-    /// As they are on the disk: whoever needs one does not wait for it.
-    settings: RwLock<BTreeMap<String, String>>,
+    settings: RwLock<Settings>,
+    /// Keeps their writes in order.
+    changing_settings: Mutex<()>,
     /// Counts the changes of settings and links.
     changes: AtomicU64,
     pub(crate) studio_key: OnceLock<SecretKey>,
@@ -177,14 +179,13 @@ impl Store {
     pub fn open(path: &Path) -> Result<Self> {
         let reserve = Arc::new(Reserve::of(path));
         let db = Database::open(path, Arc::clone(&reserve))?;
-        let settings = db.read(|read| {
-            collect(&read.open_table(SETTINGS)?, |key, value| Ok((key.to_owned(), value.to_owned())))
-        })?;
+        let settings = db.read(Settings::load)?;
         let store = Self {
             db,
             home: home_of(path).to_owned(),
             reserve,
             settings: RwLock::new(settings),
+            changing_settings: Mutex::default(),
             changes: AtomicU64::new(0),
             studio_key: OnceLock::new(),
         };
@@ -286,22 +287,6 @@ impl Store {
         })
     }
 
-    /// One of the node's settings, as it was set. Never blocks.
-    pub fn setting(&self, key: &str) -> Option<String> {
-        self.settings.read().get(key).cloned()
-    }
-
-    /// Changes a setting, durably.
-    pub fn set(&self, key: &str, value: &str) -> Result<()> {
-        self.db.write(|write| {
-            write.open_table(SETTINGS)?.insert(key, value)?;
-            Ok(())
-        })?;
-        self.settings.write().insert(key.to_owned(), value.to_owned());
-        self.note_change();
-        Ok(())
-    }
-
     /// Grows whenever a setting or a link has changed.
     pub fn changes(&self) -> u64 {
         self.changes.load(Ordering::Acquire)
@@ -309,16 +294,6 @@ impl Store {
 
     fn note_change(&self) {
         self.changes.fetch_add(1, Ordering::Release);
-    }
-
-    /// A setting that has parts; the default where it was never made.
-    pub fn document<T: serde::de::DeserializeOwned + Default>(&self, key: &str) -> T {
-        self.setting(key).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
-    }
-
-    /// Changes such a setting, durably.
-    pub fn keep_document(&self, key: &str, value: &impl serde::Serialize) -> Result<()> {
-        self.set(key, &serde_json::to_string(value).expect("settings are plain JSON"))
     }
 
     /// Makes the writes of steps durable, in their order, in one transaction; gives the key to the effects of each. After a

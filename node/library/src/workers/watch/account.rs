@@ -19,7 +19,8 @@ use crate::working::as_path;
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
-const HELD: &str = "many photos here were damaged, so no change in this folder is taken in until you decide";
+const HELD: &str =
+    "many photos here may be damaged, so no change in this folder is taken in until you decide";
 const QUEUED: &str = "new files in this folder are still being taken in";
 
 pub struct Account<'a> {

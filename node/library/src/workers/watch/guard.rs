@@ -12,7 +12,7 @@ use safelight_proto::journal::Subject;
 use safelight_store::db::working::WorkingFile;
 
 use crate::context::Library;
-use crate::folders::alarm::{Alarm, damaged, threshold};
+use crate::folders::alarm::{self, Alarm, damaged, threshold};
 use crate::folders::look::{Look, Seen};
 use crate::folders::record::{log_of, record};
 use crate::folders::refill::Goal;
@@ -42,9 +42,10 @@ impl<'a> Guard<'a> {
         Self { library, folder, log: log_of(subject, folder), suspicion: None, threshold: usize::MAX }
     }
 
-    /// Whether changes are held back.
+    /// Whether changes are held back. An alarm that cannot be read may be this folder's.
     pub fn holds(&self) -> bool {
         Alarm::of(&self.library.store, self.folder).is_some_and(|alarm| !alarm.is_accepted)
+            || self.library.store.is_unreadable(alarm::KEY)
     }
 
     /// Looks at files before they are taken in, and raises the alarm if they make too many damaged photos.

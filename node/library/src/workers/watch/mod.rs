@@ -17,6 +17,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_engine::settings::{keep_local, working_folder};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
@@ -24,7 +25,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::context::Library;
 use crate::folders::alarm::Alarm;
-use crate::watches::{CardWatch, WatchSettings, WatchTarget, WatchedFolder};
+use crate::watches::{self, CardWatch, WatchSettings, WatchTarget, WatchedFolder};
 
 /// One task, with all that it goes by.
 #[derive(Clone, PartialEq, Eq)]
@@ -83,18 +84,9 @@ pub async fn run(library: Arc<Library>) {
             .courses
             .lock()
             .retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
-        let folders = jobs.iter().filter(|job| job.folder().is_some());
-        let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
-        library
-            .backlog
-            .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
-            .await;
-        let paths: Vec<String> = jobs.iter().filter_map(Job::folder).collect();
-        gathered::keep_only(&library, paths.clone()).await;
-        if let Err(failure) =
-            Alarm::change(&library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
-        {
-            tracing::debug!(%failure, "the alarm of a folder that is not watched any more stays for now");
+        // A folder whose setting cannot be read was not given up.
+        if ![watches::KEY, WORKING_FOLDER].iter().any(|key| library.store.is_unreadable(key)) {
+            forget_others(&library, &jobs).await;
         }
         jobs.retain(|job| running.iter().all(|(known, _)| known != job));
         let start = |job: Job| {
@@ -107,5 +99,22 @@ pub async fn run(library: Arc<Library>) {
         };
         running.extend(jobs.into_iter().map(start));
         library.watches.bell.notified().await;
+    }
+}
+
+/// Drops the backlog, gathered edits and alarms of the folders that have no job.
+async fn forget_others(library: &Arc<Library>, jobs: &[Job]) {
+    let folders = jobs.iter().filter(|job| job.folder().is_some());
+    let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
+    library
+        .backlog
+        .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
+        .await;
+    let paths: Vec<String> = jobs.iter().filter_map(Job::folder).collect();
+    gathered::keep_only(library, paths.clone()).await;
+    if let Err(failure) =
+        Alarm::change(library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
+    {
+        tracing::debug!(%failure, "the alarm of a folder that is not watched any more stays for now");
     }
 }

@@ -16,6 +16,7 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
 use safelight_library::folders::refill::Goal;
 
+use super::to_do::{ACCEPT, unreadable};
 use super::{job, recover, working};
 use crate::advice::{buttons, worded};
 use crate::dashboard::Routes;
@@ -32,11 +33,14 @@ const HERE: &str = "/recover/history";
 const BACK: &str = "/recover/history/back";
 const REFILL: &str = "/recover/history/refill";
 const RESTORE: &str = "/recover/history/restore";
-const ACCEPT: &str = "/recover/history/accept";
 
 pub fn routes() -> Routes {
     let accept = act(|fields| {
-        Ok(Task::new("Accepting the changes", "/", WatchAccept { folder: fields.text("folder") }))
+        Ok(Task::new(
+            "Accepting the changes",
+            "/",
+            WatchAccept { folder: fields.text("folder"), unreadable: fields.has("unreadable") },
+        ))
     });
     Router::new()
         .route(HERE, get(folders))
@@ -48,8 +52,9 @@ pub fn routes() -> Routes {
 
 async fn folders(page: Page) -> Shown {
     let all = page.ask(FolderHistory::default()).await?.folders;
-    let (alarms, working) =
-        (page.glance().await?.status.damaged_folders.clone(), page.ask(Working { first: None }).await.ok());
+    let glance = page.glance().await?;
+    let alarms = &glance.status.damaged_folders;
+    let working = page.ask(Working { first: None }).await.ok();
     let about = match all.is_empty() {
         true => {
             "No folder has a history yet. The working folder, watched folders and imported archives get one by themselves."
@@ -59,7 +64,8 @@ async fn folders(page: Page) -> Shown {
     let body = html! {
         (heading("Go back to…", about))
         (job::running(&page))
-        @for one in &alarms { (alarm(&page, one, working.is_some())) }
+        (unreadable(&page, &glance.status.unreadable))
+        @for one in alarms { (alarm(&page, one, working.is_some())) }
         @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
             section.card.stack.hint {
                 p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }

@@ -35,7 +35,8 @@ pub async fn overview(page: Page) -> Shown {
         true => of_vault(&page, &glance.status),
         false => with_uploads(&page, of_library(&glance)),
     };
-    let Sentence { tone, lead, answer, about } = with_backlog(&glance.status, sentence);
+    let Sentence { tone, lead, answer, about } =
+        with_backlog(&glance.status, with_unreadable(&glance.status, sentence));
     let latest: Vec<&Shoot> =
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
@@ -114,6 +115,14 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
     };
     let (tone, answer) = verdict_words(worst);
     Sentence { tone, lead, answer, about: format!("{all}, {size}. {more}") }
+}
+
+fn with_unreadable(status: &StatusDoc, sentence: Sentence) -> Sentence {
+    if status.unreadable.is_empty() || sentence.tone == Tone::Risk {
+        return sentence;
+    }
+    let about = "It cannot read some of its settings or history. Stored photos are not harmed.".into();
+    Sentence { tone: Tone::Risk, lead: "This computer".into(), answer: "needs you", about }
 }
 
 /// Files that are not in the library come first, unless what is in it is in danger.

@@ -23,6 +23,7 @@ const MAX_REMEDIES: usize = 5;
 /// Files and folders that are named as not backed up.
 const MAX_GAPS: usize = 10;
 
+pub const ACCEPT: &str = "/recover/history/accept";
 pub const LEAVE_OUT: &str = "/settings/folders/leave-out";
 
 pub fn to_do(page: &Page, glance: &Glance) -> Markup {
@@ -36,6 +37,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
     let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
     html! {
+        (unreadable(page, &status.unreadable))
         (not_backed_up(page, &status.not_backed_up))
         @for alike in troubled.values().take(MAX_REMEDIES) {
             section.card.stack.risk {
@@ -59,6 +61,18 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
         (list("Needs your attention", &status.warnings, |warning| html! {
             p { (with_code(&worded(warning, page.may_decide()))) } (buttons(warning, page.may_decide(), false))
         }))
+    }
+}
+
+pub fn unreadable(page: &Page, all: &[String]) -> Markup {
+    html! {
+        @if !all.is_empty() {
+            section.card.stack.risk {
+                h2 { "Could not be read" }
+                ul.list { @for what in all { li { (sentence(what)) } } }
+                @if page.is_owner() { (page.button("I have checked the settings: go on", ACCEPT, &[("unreadable", "on")])) }
+            }
+        }
     }
 }
 
