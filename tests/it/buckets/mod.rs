@@ -5,7 +5,7 @@ mod contract;
 mod faults;
 mod merging;
 mod places;
-mod proxy;
+pub mod proxy;
 pub mod server;
 mod story;
 

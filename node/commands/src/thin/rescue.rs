@@ -20,7 +20,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::trash::undelete::{Undelete, can_come_back};
 
-const KEY: &str = "thinning-rescue";
+pub const KEY: &str = "thinning-rescue";
 const TOLD_FOR_MS: u64 = 14 * 86_400_000;
 const MAX_NAMED_SHOOTS: usize = 5;
 

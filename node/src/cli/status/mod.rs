@@ -84,6 +84,9 @@ fn sentence(document: &StatusDoc) -> String {
         (_, 0, 0) if document.has_unknown_work() => {
             "AT RISK: a bucket holds work that your library does not have.".into()
         }
+        (_, 0, 0) if !document.unreadable.is_empty() => format!(
+            "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
+        ),
         (0, _, _) => "No photos yet. Take some in: safelight ingest CARD --shoot NAME".into(),
         _ if safe == all && document.not_backed_up.files > 0 => {
             format!("What the library has is protected ({shoots}, {what}).")
