@@ -18,8 +18,10 @@ use safelight_library::{Library, landing, naming};
 use serde::de::IgnoredAny;
 
 use crate::app::App;
+use crate::links::recall::{self, Recall};
 use crate::takeover::copy::{CERTIFICATE_AUTHORITY, LINK, PEOPLE, Parts, WAYS};
 use crate::thin::{ages, rescue};
+use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
 const DISPOSABLE: [&str; 6] =
@@ -34,6 +36,8 @@ fn describe(key: &str) -> String {
         thinning::KEY => "the choice of old versions to keep",
         tending::SETUPS => "the list of buckets",
         PREDECESSORS => "the list of replaced computers",
+        withdrawn::KEY => "the list of links and sign-ins that you have ended",
+        recall::KEY => "the list of deliveries to take back from the gateway",
         PEOPLE => "the list of people who can sign in",
         WAYS => "the list of alerts",
         _ if key.starts_with(LINK) => "a client link",
@@ -50,6 +54,8 @@ fn read_all(library: &Library) {
     Alarm::all(store);
     Chosen::of(store);
     Goal::of(store);
+    Withdrawn::here(store);
+    Recall::all(store);
     PendingMove::all(store);
     naming::Rules::of(store, None);
     journal::lineage(store, library.me);

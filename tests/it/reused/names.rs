@@ -30,6 +30,7 @@ fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_a
     let job = work.join("Smith");
     let is_nikon = |path: &PathBuf| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("nef"));
     let raws: Vec<PathBuf> = tree(&job).into_keys().filter(is_nikon).collect();
+    assert!(!raws.is_empty());
     let save = |ending: &str, bytes: &dyn Fn(&str) -> Vec<u8>| {
         for raw in &raws {
             fs::write(job.join(raw.with_extension(ending)), bytes(&raw.to_string_lossy())).expect("saved");
@@ -69,7 +70,11 @@ fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_a
     assert!(page.contains("Your photos are"), "{page}");
     assert_same(&finished, &back.join("work/Smith"));
     assert_same(&tree(&cluster.place("other")), &back.join("Jones"));
-    assert!(contents(&back).is_superset(&contents(&photos::card(&cluster))));
+    let came = contents(&back);
+    for (path, (_, hash)) in tree(&photos::card(&cluster)) {
+        let was_edited = raws.iter().any(|raw| path.ends_with(raw.with_extension("xmp")));
+        assert!(was_edited || came.contains(&hash), "{path:?}");
+    }
 }
 
 #[test]

@@ -27,10 +27,10 @@ use crate::links::{self, recall, sent::Sent};
 use crate::withdrawn::{self, Mark};
 
 /// Keys beside those of the settings. A link has its id behind the last two.
-const PEOPLE: &str = "people";
+pub const PEOPLE: &str = "people";
 pub const WAYS: &str = "alerts";
-const CERTIFICATE_AUTHORITY: &str = "certificate authority";
-const LINK: &str = "link ";
+pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
+pub const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
 /// Documents among the settings that belong to the set-up.
 const DOCUMENTS: [&str; 8] = [
