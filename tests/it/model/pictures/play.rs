@@ -1,5 +1,6 @@
 //! Plays such a story with the real program. It goes on after a breach of the law, and names them all at the end.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -191,7 +192,8 @@ impl Player {
         let name = |frame| format!("DSC_{frame}.jpg");
         for frame in FRAMES {
             self.picture(&job, &name(frame), "Z8", &taken(1, frame));
-            self.truth.folder.remove(&Path::new(JOB).join(name(frame)));
+            let before = self.truth.folder.remove(&Path::new(JOB).join(name(frame)));
+            self.truth.overwritten.extend(before);
         }
         if is_sorted {
             self.until_safe();
@@ -307,7 +309,9 @@ impl Player {
             let words =
                 command.split(' ').map(OsString::from).chain(words!["--timeout", "3s", "--to", to.path()]);
             self.cluster.ask(node, &words.collect::<Vec<_>>());
-            self.truth.lacking(&folder(to.path()), only_latest || self.has_thinned)
+            let mut back: BTreeSet<_> = folder(to.path()).into_values().collect();
+            back.extend(self.truth.overwritten.iter().filter(|_| only_latest));
+            self.truth.lacking(&back, only_latest || self.has_thinned)
         });
         let names = lacking.iter().map(|content| self.truth.name(content).to_owned()).collect();
         self.breach(&format!("`{command}` lacks"), names);

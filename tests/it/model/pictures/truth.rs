@@ -13,6 +13,8 @@ pub struct Truth {
     names: BTreeMap<Content, String>,
     /// The save that may stand in for a content.
     edits: BTreeMap<Content, Content>,
+    /// Exports that she has saved others over.
+    pub overwritten: BTreeSet<Content>,
     /// Made since all was last called safe.
     pending: BTreeSet<Content>,
     safe: BTreeSet<Content>,
@@ -51,8 +53,7 @@ impl Truth {
     }
 
     /// What is due and not among the files that came `back`.
-    pub fn lacking(&self, back: &Folder, edits_stand_in: bool) -> Vec<Content> {
-        let back: BTreeSet<Content> = back.values().copied().collect();
+    pub fn lacking(&self, back: &BTreeSet<Content>, edits_stand_in: bool) -> Vec<Content> {
         let most = if edits_stand_in { usize::MAX } else { 1 };
         let is_back = |due: Content| self.with_edits(due).take(most).any(|one| back.contains(&one));
         self.safe.iter().copied().filter(|due| !is_back(*due)).collect()
