@@ -202,6 +202,7 @@ fn a_computer_that_is_still_needed_is_not_retired_and_no_card_rests_on_it() {
     cluster.until("studio", "it is missed", |status| {
         friend(status)["state"] == "away" && status["silent"][0]["name"] == "friend"
     });
+    cluster.start("friend");
     cluster.join("cloud", &["cloud"]);
     cluster.until("studio", "it can go", |status| friend(status)["state"] == "retired");
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);

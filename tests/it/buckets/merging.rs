@@ -48,7 +48,8 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
     cluster.start("vm");
     cluster.ask("vm", &server.add_words("photos", &["--invite", &cluster.invite("laptop")])).done();
     cluster.ask("vm", &words!["bucket", "check"]).exit(3);
-    cluster.ask("laptop", &words!["nodes", "address", "vm", cluster.address("vm")]).done();
+    let port = cluster.address("vm").split('/').nth(4).expect("a port").to_owned();
+    cluster.ask("laptop", &words!["nodes", "address", "vm", format!("127.0.0.1:{port}")]).done();
     cluster.until("laptop", "it is told", |status| warns(status, "Do not delete the bucket"));
 
     assert_eq!(

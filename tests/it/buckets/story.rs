@@ -88,6 +88,7 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     let mut cluster = first_evening(&server, &["--lock"]);
     let card = wedding(&cluster);
     assert!(text(&cluster, &words!["status"]).contains("It cannot be erased before"));
+    let upload = format!("PUT {}", server.list("shards/")[0].key);
     let theft = rfc3339(wall_millis());
     thread::sleep(Duration::from_secs(2));
     for (key, value) in [("quarantine", "1s"), ("brake", "0%")] {
@@ -116,7 +117,7 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     cluster.ask("new", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
     cluster.until_safe("new", "Wedding");
     cluster.until("new", "it is locked again", |status| status["buckets"][0]["locked_until"].is_string());
-    assert_eq!(server.proxy.asked("PUT .shard") - server.proxy.asked("PUT .shard retention"), 1);
+    assert_eq!(server.proxy.asked(&upload) - server.proxy.asked(&format!("{upload} retention")), 1);
 }
 
 #[test]
