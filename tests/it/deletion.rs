@@ -285,3 +285,38 @@ fn the_brake_of_every_holder_stops_a_mass_and_each_owner_releases_his_own() {
     let config = cluster.ask("cloud", &words!["config", "brake"]).done();
     assert_eq!(config["settings"][0]["value"], "5%", "a release is no setting: {config}");
 }
+
+#[test]
+fn an_import_out_of_touch_undoes_no_delete_and_one_on_purpose_does() {
+    let mut cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    ["kept.jpg", "withdrawn.jpg"]
+        .iter()
+        .for_each(|name| crate::support::photos::write(&card, name, name.as_bytes()));
+    cluster.ingest("studio", &card, "Smith");
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    let until_listed = |cluster: &Cluster, wanted: &[&str]| {
+        cluster.until("laptop", "these files are listed", |_| {
+            let listed = cluster.ask("laptop", &words!["files", "Smith"]);
+            listed.code == Some(0) && crate::support::column(&listed.json()["files"], "path") == wanted
+        });
+    };
+    until_listed(&cluster, &["kept.jpg", "withdrawn.jpg"]);
+    cluster.stop("laptop");
+    cluster.ask("studio", &words!["delete", "Smith", "withdrawn.jpg"]).done();
+    cluster.stop("studio");
+    cluster.start("laptop");
+    assert_eq!(cluster.ingest("laptop", &card, "Smith")["files_new"], 2);
+    cluster.start("studio");
+    let port = cluster.address("studio").split('/').nth(4).expect("a port").to_owned();
+    cluster.ask("laptop", &words!["nodes", "address", "studio", format!("127.0.0.1:{port}")]).done();
+    until_listed(&cluster, &["kept.jpg"]);
+
+    cluster.ingest("laptop", &card, "Smith");
+    cluster.ask("laptop", &words!["delete", "Smith", "kept.jpg"]).done();
+    cluster.stop("laptop");
+    cluster.start("laptop");
+    cluster.until_online("laptop", 2);
+    until_listed(&cluster, &["withdrawn.jpg"]);
+}

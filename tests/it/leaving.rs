@@ -235,3 +235,21 @@ fn leaving_drives_do_not_stand_in_for_each_other_and_take_nothing_new() {
     });
     assert_eq!(shards(), before);
 }
+
+#[test]
+fn a_studio_that_is_away_is_not_retired_before_it_has_answered() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until("studio", "its drive is known", |status| status["volumes"][1].is_object());
+    cluster.stop("laptop");
+    cluster.until_away("studio", "laptop");
+    cluster.ask("studio", &words!["retire", "laptop"]).done();
+    let is_retired =
+        |status: &Value| status["nodes"].as_array().unwrap().iter().any(|node| node["state"] == "retired");
+    assert!(!is_retired(&cluster.status("studio")), "it may have taken in a card");
+    cluster.start("laptop");
+    cluster.until("studio", "it has nothing, and can go", is_retired);
+    cluster.stop("laptop");
+    assert!(is_retired(&cluster.status("studio")));
+}

@@ -43,7 +43,7 @@ const ROWS: [(&str, &str); 13] = [
     ),
     (
         "buckets",
-        "Bucket.address Bucket.tender Bucket.whole Bucket.lock_ms Bucket.locked_until Bucket.problem BucketUsage.month \
+        "Bucket.address Bucket.tender Bucket.whole Bucket.lock_ms Bucket.locked_until Bucket.problem Bucket.unknown BucketUsage.month \
         BucketUsage.stored BucketUsage.downloaded BucketUsage.checked BucketUsage.budget BucketUsage.reads BucketUsage.writes",
     ),
     (

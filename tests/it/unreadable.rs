@@ -119,6 +119,8 @@ fn a_flipped_bit_in_a_setting_does_not_stop_the_node() {
     cluster.ask("studio", &words!["config", "quarantine", "4711days"]).done();
     cluster.stop("studio");
     let path = cluster.home("studio").join("node.redb");
+    // Only a database that was closed in order is opened without a look at its checksums.
+    drop(redb::Database::open(&path).unwrap());
     let mut bytes = fs::read(&path).unwrap();
     for at in 0..bytes.len() {
         if bytes[at..].starts_with(b"4711days") {

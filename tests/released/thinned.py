@@ -28,13 +28,16 @@ def check(release, today, folder):
         thinned = studio.ask("thin", "--all", "0s", "--daily", "0s", "--weekly", "0s", "--apply")
         must(thinned["versions"] == 4, f"the release thins two scans and two sidecars: {thinned}")
         studio.ask("delete", "Negatives", "dust*")
+        studio.ask("thin", "--all", "30d", "--apply")
+        studio.ask("ingest", scans / "preset.xmp", "--shoot", "Family", "--wait", "safe")
+        studio.ask("shoot", "merge", "Negatives", "--into", "Family")
         studio.stop()
 
         studio.program = today
         studio.start()
         told = "taken 2 files of Negatives back out of the trash"
         studio.until("the owner is told", lambda: told in str(studio.ask("status", exits=(0, 3))["warnings"]))
-        must(studio.ask("thin", "--apply")["versions"] == 0, "they are thinned out again")
-        studio.ask("restore", "Negatives", "--to", folder / "back")
+        must(studio.ask("thin", "--all", "0s", "--apply")["versions"] == 0, "they are thinned out again")
+        studio.ask("restore", "--all", "--to", folder / "back")
         back = files_in(folder / "back")
         must(set(back.values()) == wanted, f"other files came back: {sorted(back)}")

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter, blocking};
+use safelight_common::{Failure, Outcome, Reporter, Verdict, blocking};
 use safelight_engine::resolve::sites;
 use safelight_engine::settings;
 use safelight_library::drill::document::DrillDoc;
@@ -19,6 +19,7 @@ use safelight_library::restore::{Restore, restore};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::overview::buckets;
 
 impl Action for Ingest {
     type Document = IngestDoc;
@@ -82,7 +83,10 @@ impl Action for Drill {
         let _busy = app.scrubs.busy();
         let without = sites(&[self.without])?.remove(0);
         let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
-        let document = rehearse(&app.engine, terms, reporter).await?;
+        let mut document = rehearse(&app.engine, terms, reporter).await?;
+        if buckets::all(app).await?.iter().any(|bucket| bucket.unknown_bytes > 0) {
+            document.verdict = document.verdict.max(Verdict::AtRisk);
+        }
         Ok(Outcome::judged(document.passed, document))
     }
 }

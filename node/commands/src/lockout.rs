@@ -18,7 +18,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::links::{self, recall};
 use crate::takeover::copy::WAYS;
-use crate::takeover::others::{Other, withdrawn_anywhere};
+use crate::takeover::others::{Other, share_recalls, withdrawn_anywhere};
 use crate::withdrawn::{self, Mark, Withdrawn};
 
 /// Between two looks for news of other studios.
@@ -151,8 +151,10 @@ pub(crate) async fn follow(app: Arc<App>) {
 
 async fn enforce(app: &App) -> Result<(), Failure> {
     let store = Arc::clone(&app.store);
+    let me = app.me;
     let marks = with_store(app, move |_| {
         let marks = withdrawn_anywhere(&store)?;
+        share_recalls(&store, me, &marks)?;
         let mut ended = store.links()?;
         ended.retain(|link| marks.contains(&Mark::of(&link.id)));
         if !ended.is_empty() {

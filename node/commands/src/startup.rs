@@ -19,7 +19,7 @@ use crate::alerting;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
-use crate::unreadable;
+use crate::trash;
 use crate::web_server::WebServer;
 
 /// A node that runs, with all its layers.
@@ -45,7 +45,7 @@ impl RunningApp {
         let (sender, store) = (Arc::clone(&notifier), Arc::clone(&running.engine.store));
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
-        unreadable::find_and_mend(&library).await;
+        takeover::damage::find_and_mend(&library).await;
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
         let tending = Tending::start(&running.engine, home).await;
         running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
@@ -62,6 +62,7 @@ impl RunningApp {
         workers::spawn(&mut running.tasks, &app.library);
         running.tasks.spawn("counting the ages of versions", thin::ages::count(Arc::clone(&app)));
         running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
+        running.tasks.spawn("deleting doubles of deleted files", trash::doubles::run(Arc::clone(&app)));
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
         running.tasks.spawn("ending what other studios have withdrawn", lockout::follow(Arc::clone(&app)));

@@ -16,7 +16,7 @@ use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::{buckets, home, journal, library, warnings};
-use crate::unreadable;
+use crate::{links, thin, unreadable};
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,14 +74,14 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
-    document.warnings.extend(crate::thin::rescue::notice(&app.store));
-    document.warnings.extend(crate::links::warnings(app).await);
+    document.warnings.extend(thin::rescue::notice(&app.store));
+    document.warnings.extend(links::warnings(app).await);
     document.certificate_trouble = app.web.certificate_trouble();
     document.warnings.extend(document.certificate_trouble.clone());
     document.phrase = phrase_quiz::state(&app.engine).await?;
     document.warnings.extend(document.phrase.as_ref().and_then(PhraseDoc::warning));
     document.unreadable = unreadable::all(app);
-    if let Some(warning) = unreadable::warning(&document.unreadable) {
+    if let Some(warning) = warnings::unreadable(&document.unreadable) {
         document.verdict = document.verdict.max(Verdict::AtRisk);
         document.warnings.insert(0, warning);
     }

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The catalogs of these rolls that are here.
-pub(crate) async fn local_catalogs_by_id(
+pub async fn local_catalogs_by_id(
     engine: &Arc<Engine>,
     ids: BTreeSet<RollId>,
 ) -> Result<BTreeMap<RollId, Catalog>, Failure> {

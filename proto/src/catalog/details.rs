@@ -43,6 +43,8 @@ pub struct Details {
     pub is_edit: bool,
     /// The same for versions that were saved over each other. Nothing where nobody saw how the file came to be.
     pub line: Option<u64>,
+    /// Its shoot showed this very version already, as when the pieces of that were out of reach.
+    pub is_double: bool,
     /// Stands for the card or folder that it came from. Nothing where a version before 0.3.0 wrote the entry.
     pub source: Option<u64>,
     /// Nothing where such a version or a vault wrote it.
@@ -151,7 +153,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 264;
+    const NUMBERS_BYTES: usize = 267;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
@@ -192,6 +194,7 @@ impl Details {
             moved_from_roll: self.moved_from.map_or_else(Vec::new, |(roll, _)| roll.0.to_vec()),
             is_edit: self.is_edit,
             line: self.line,
+            is_double: self.is_double,
             source: self.source,
             ingested_ms: self.ingested_ms,
             marks: self.marks.as_deref().map(Marks::to_message),
@@ -233,6 +236,7 @@ impl Details {
             card: bounded(&told.card),
             is_edit: told.is_edit,
             line: told.line,
+            is_double: told.is_double,
             source: told.source,
             ingested_ms: told.ingested_ms,
             marks: told
@@ -287,6 +291,7 @@ mod tests {
             card: text,
             is_edit: true,
             line: Some(u64::MAX),
+            is_double: true,
             source: Some(u64::MAX),
             identity: Some(Identity {
                 file: FileId([3; 16]),

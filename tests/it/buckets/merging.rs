@@ -102,3 +102,16 @@ fn records_that_were_unreadable_at_the_takeover_are_merged_by_a_later_survey() {
     cluster.ask("laptop", &words!["bucket", "check"]).done();
     assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
 }
+
+#[test]
+fn a_laptop_that_was_given_up_takes_the_bucket_and_is_not_lost_to_itself() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    switch_off(&mut cluster, "laptop");
+    cluster.ask("studio", &words!["lost", "laptop"]).done();
+    wedding_and_fire(&mut cluster);
+    assert!(warns(&cluster.status("laptop"), "do not delete it"));
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    cluster.ask("laptop", &words!["lost", "studio"]).done();
+    cluster.until_safe("laptop", "Wedding");
+}

@@ -45,6 +45,9 @@ fn what_was_called_safe_and_nobody_deleted_survives_the_loss_of_any_place() {
 
 /// Plays the seeds that were asked for, or else the `kept` ones. None may fail.
 fn play_all<T: Send>(kept: &str, story: fn(u64) -> T) -> Vec<T> {
+    // Each kind of story has a dozen nodes or more, and other tests need their share of the processor.
+    static ONE_KIND: Mutex<()> = Mutex::new(());
+    let _alone = ONE_KIND.lock();
     let left = Mutex::new(seeds(kept).into_iter());
     let next = || left.lock().expect("no panic").next();
     let play = |seed| (seed, panic::catch_unwind(|| story(seed)).ok());

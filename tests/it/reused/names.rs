@@ -8,7 +8,7 @@ use super::{contents, recorded, thin_all, work_in};
 use crate::skip::skip;
 use crate::support::camera::{jpeg, shoot};
 use crate::support::http::Http;
-use crate::support::moments::{fire, studio_and_friend};
+use crate::support::moments::{fire, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, assert_same, eventually, tree};
@@ -88,6 +88,8 @@ fn scans_with_the_same_numbers_all_stay_with_their_sidecars() {
         write(&scans, "scan1.tif", &[noise(0, 0, 100_000), noise(1, film, 100_000)].concat());
         write(&scans, "scan1.xmp", format!("film {film}").as_bytes());
         write(&scans, "contact sheet.pdf", &noise(2, film, 1_000));
+        write(&scans, "CaptureOne/Settings/scan1.cos", &noise(3, film, 1_000));
+        write(&scans, "Session.cosessiondb", &noise(4, film, 1_000));
         all.extend(contents(&scans));
         cluster.ingest("studio", &scans, "Negatives");
     }
@@ -99,6 +101,23 @@ fn scans_with_the_same_numbers_all_stay_with_their_sidecars() {
     assert_eq!(contents(&cluster.restore_all("studio", "latest", &["--latest"])), all);
     cluster.ask("studio", &words!["working", "restore", "Negatives"]).done();
     assert_eq!(contents(&work.join("Negatives")), all);
+}
+
+#[test]
+fn covers_from_one_template_that_pass_through_a_watched_folder_are_different_files() {
+    let cluster = Cluster::easily_safe();
+    let exports = cluster.place("exports");
+    write(&exports, "notes.txt", b"stays");
+    cluster.ask("studio", &words!["watch", "add", exports, "--shoot", "Covers"]).done();
+    let mut all = BTreeSet::new();
+    for client in ["Smith", "Jones"] {
+        write(&exports, "cover.tif", &[noise(5, 0, 1_000_000), client.into()].concat());
+        all.extend(contents(&exports));
+        recorded(&cluster, &exports);
+        fs::remove_file(exports.join("cover.tif")).expect("cleared");
+        recorded(&cluster, &exports);
+    }
+    assert_eq!(contents(&cluster.restore_all("studio", "latest", &["--latest"])), all);
 }
 
 #[test]
@@ -119,7 +138,11 @@ fn a_copy_on_another_studio_is_replaced_only_by_what_was_saved_over_it() {
         });
     };
     write(&desk, "Smith/IMG_1.tif", &export("colour"));
+    write(&desk, "Smith/cover.jpg", &export("approved"));
     follow();
+    fs::rename(road.join("Smith/cover.jpg"), road.join("Smith/approved.jpg")).expect("renamed");
+    until_moment(&cluster, "laptop", &road, &state(&road));
+    write(&desk, "Smith/cover.jpg", &export("changed later"));
     let whole = fs::read(desk.join("Smith/IMG_1.NEF")).expect("there");
     fs::rename(desk.join("Smith/IMG_1.tif"), desk.join("Smith/colour.tif")).expect("renamed");
     recorded(&cluster, &desk);
@@ -132,6 +155,7 @@ fn a_copy_on_another_studio_is_replaced_only_by_what_was_saved_over_it() {
         ("IMG_1.JPG", export("retouched")),
         ("IMG_1.xmp", b"brighter".to_vec()),
         ("IMG_1.NEF", whole),
+        ("approved.jpg", export("approved")),
         ("IMG_1.tif", export("colour")),
         ("IMG_1 (other 2).tif", export("mono")),
     ] {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::{contents, recorded, work_in};
+use super::{contents, recorded, thin_all, work_in};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, disk};
 use crate::words;
@@ -22,9 +22,25 @@ fn saved_twice() -> (Cluster, PathBuf, String, PathBuf) {
     let first = recorded(&cluster, &work);
     write(&work, "Job/cover.psd", &noise(1, 0, LARGE_BYTES));
     recorded(&cluster, &work);
-    let is_large = |shard: &PathBuf| shard.metadata().is_ok_and(|shard| shard.len() > LARGE_BYTES as u64);
-    let shard = disk::shards(&cluster.volume("studio", "hdd")).into_iter().find(is_large).expect("stored");
+    let shard = large_shard(&cluster);
     (cluster, work, first, shard)
+}
+
+fn large_shard(cluster: &Cluster) -> PathBuf {
+    let is_large = |shard: &PathBuf| shard.metadata().is_ok_and(|shard| shard.len() > LARGE_BYTES as u64);
+    disk::shards(&cluster.volume("studio", "hdd")).into_iter().find(is_large).expect("stored")
+}
+
+#[test]
+fn a_version_stays_while_the_pieces_of_its_edit_are_bad() {
+    let cluster = Cluster::easily_safe();
+    for bytes in [10, 20, LARGE_BYTES] {
+        write(&cluster.place("job"), "IMG_1.xmp", &noise(2, 0, bytes));
+        cluster.ingest("studio", &cluster.place("job"), "Job");
+    }
+    disk::flip(&large_shard(&cluster));
+    let thinned = thin_all(&cluster);
+    assert_eq!([&thinned["versions"], &thinned["versions_later"]], [0, 1]);
 }
 
 #[test]

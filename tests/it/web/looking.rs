@@ -112,9 +112,10 @@ fn a_client_gets_no_master_and_only_what_the_form_named() {
     add(&["DCIM/A.psd", "DCIM/A.tif", "DCIM/E.PSB", "Masters/B-Edit.psd", "Print.tif"]);
     assert_eq!(submit(&outdated), 400);
     // A mistake in the form does not widen the choice.
-    let browser = http.with("referer", &format!("{}{shoot}/send", http.base));
-    let refused = browser.post(&format!("{shoot}/do/send"), &[("photo", "DCIM%2FA.JPG"), ("days", "many")]);
-    let ticked = http.get(refused.header("location")).text();
+    let mistaken = [("photo", "DCIM%2FA.JPG"), ("days", "many")];
+    let owner = super::access::signed_in(&cluster, "owner");
+    let (_, ticked) =
+        super::forms::send(&owner, &format!("{shoot}/send"), &format!("{shoot}/do/send"), &mistaken);
     assert_eq!(between(&ticked, "Your client gets ", "</p>"), "1 JPG file (A.JPG).");
 
     let form = http.get(&format!("{shoot}/send")).text();

@@ -13,7 +13,8 @@ use crate::support::{Cluster, camera};
 use crate::words;
 
 /// Forms that are not sent, since they would end the visit or take the library apart.
-const DRASTIC: [&str; 7] = ["/sign-out", "delete", "remove", "retire", "lost", "stolen", "/upload"];
+const DRASTIC: [&str; 8] =
+    ["lockout", "/sign-out", "delete", "remove", "retire", "lost", "stolen", "/upload"];
 
 /// The keys that are no ordinary words.
 pub fn setting_keys() -> Vec<&'static str> {

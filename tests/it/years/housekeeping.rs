@@ -115,7 +115,7 @@ fn a_pinned_moment_outlasts_thinning() {
 fn thinning_leaves_the_brake_quiet_and_is_no_vault_s_to_choose() {
     let (cluster, _) = studio_and_friend();
     let take_in = |number| {
-        write(&cluster.place("job"), "catalog.db", &noise(3, number, 100_000));
+        write(&cluster.place("job"), "cover.xmp", &noise(3, number, 100_000));
         let ingest =
             words!["ingest", cluster.place("job"), "--shoot", "Job", "--no-working-copy", "--wait", "safe"];
         cluster.ask("studio", &ingest).done();

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::withdrawn::{self, Mark};
 
-const KEY: &str = "people";
+pub(crate) const KEY: &str = "people";
 /// A browser stays signed in for so long.
 pub const SESSION_SECONDS: u64 = 30 * 24 * 3600;
 /// Browsers of one person; with one more the oldest is signed out.

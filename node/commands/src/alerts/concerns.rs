@@ -20,6 +20,7 @@ use crate::overview::buckets::BucketDoc;
 use crate::overview::document::{SilentKind, StatusDoc};
 use crate::overview::nodes::NodeState;
 use crate::overview::volumes::{VolumeDoc, VolumeState};
+use crate::overview::warnings;
 
 /// What a node knows at a moment.
 pub struct Picture<'a> {
@@ -141,7 +142,7 @@ impl Picture<'_> {
                     (String::new(), format!("Changes in your folders are backed up again. {}", self.photos()))
                 }
             },
-            Kind::RecordsUnreadable => match crate::unreadable::warning(&self.status.unreadable) {
+            Kind::RecordsUnreadable => match warnings::unreadable(&self.status.unreadable) {
                 Some(warning) => (String::new(), sentence(&warning)),
                 None => {
                     (String::new(), format!("Settings and history are in order again. {}", self.photos()))

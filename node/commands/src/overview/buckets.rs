@@ -132,7 +132,8 @@ impl BucketDoc {
             _ if !self.tender_answers && !self.tended_here => {
                 let locks = if self.lock_overdue { ", and ITS LOCKS ARE RUNNING OUT" } else { "" };
                 Some(advice!(
-                    "The bucket {name} is out of reach while {tender} does not answer{locks}. To look after it from this computer: {}",
+                    "The bucket {name} is out of reach while {tender} does not answer{locks}. It may hold work that this computer has \
+                     not heard of, so do not delete it. To look after it from this computer: {}",
                     take
                 ))
             }

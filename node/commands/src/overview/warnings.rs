@@ -28,6 +28,7 @@ pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
         .collect();
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
+    warnings.extend(given_up(node));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
@@ -67,6 +68,27 @@ fn stranger(node: &Node) -> Option<Advice> {
         advice!("THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was removed. What is \
          on its drives is still there. To belong again, it needs a new data folder and a new invite; then add its \
          drives: {}", Step::AddVolume)
+    })
+}
+
+/// What the owner is told of the settings and history that cannot be read.
+pub fn unreadable(unreadable: &[String]) -> Option<Advice> {
+    (!unreadable.is_empty()).then(|| {
+        advice!(
+            "this computer could not read {}. Stored photos are not harmed, and no old version is thinned out for now. Check its \
+             disk, look over its settings and set again what is missing. Then go on with `{}`",
+            unreadable.join("; "),
+            Step::AcceptChanges
+        )
+    })
+}
+
+/// What the owner of a computer has to know that was given up, and runs.
+fn given_up(node: &Node) -> Option<Advice> {
+    (node.belongs() && node.manifest().is_lost(&node.id())).then(|| {
+        "This computer was reported lost, so its drives do not count. They count again once another studio of yours reaches it. If none \
+         is left, recover the library into a new data folder, and name these drives"
+            .into()
     })
 }
 

@@ -82,6 +82,9 @@ impl Action for Remove {
         if has_deliveries(app, id).await {
             document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
         }
+        if app.core.ask(move |node| may_hold_unknown_work(node, id)).await? {
+            reporter.notice("Do not delete this bucket: it may hold work that your library does not have. Add it on this computer first.");
+        }
         if !preview {
             app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
@@ -97,6 +100,14 @@ impl Action for Remove {
         document.shoots = fallen.collect();
         Ok(Outcome::done(document))
     }
+}
+
+/// Whether a member is a bucket that has such work, or that nobody within reach has looked into.
+fn may_hold_unknown_work(node: &Node, member: NodeId) -> bool {
+    let volumes = node.manifest().volumes();
+    let mut buckets =
+        volumes.values().filter(|(host, _)| *host == member).filter_map(|(_, info)| info.bucket.as_ref());
+    buckets.any(|bucket| bucket.unknown_bytes > 0 || !node.is_near(&member))
 }
 
 async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {

@@ -24,11 +24,12 @@ use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
 use crate::links::{self, recall, sent::Sent};
+use crate::unreadable;
 use crate::withdrawn::{self, Mark};
 
 /// Keys beside those of the settings. A link has its id behind the last two.
 pub const PEOPLE: &str = "people";
-pub const WAYS: &str = "alerts";
+pub const WAYS: &str = unreadable::WAYS;
 pub const CERTIFICATE_AUTHORITY: &str = "certificate authority";
 pub const LINK: &str = "link ";
 pub const LINK_FILES: &str = "files of link ";
@@ -195,7 +196,7 @@ async fn write(app: &Arc<App>) -> Result<(), Failure> {
         (Arc::clone(&app.store), app.me, app.people.now().await.portable(), app.notifier.ways());
     let now = with_store(app, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
     // What cannot be read here stays as the library has it.
-    let held = crate::unreadable::keys(app);
+    let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
     let sound = move |before| changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect();
     Log::SETUP.record(&app.engine, None, sound).await

@@ -5,6 +5,7 @@
 mod access;
 mod apply;
 pub(crate) mod copy;
+pub(crate) mod damage;
 pub(crate) mod others;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,7 +126,7 @@ impl Takeover {
             .filter(|history| history.subject == Subject::Working && former.contains(&history.studio));
         let working = latest_at(working, AsOf::millis(self.as_of));
         let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
-        done.to_do = crate::unreadable::in_setup(&parts, read_new(engine).await?);
+        done.to_do = damage::in_setup(&parts, read_new(engine).await?);
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
         if let Some((history, mark)) = working {

@@ -37,6 +37,22 @@ pub fn withdrawn_anywhere(store: &Store) -> Result<BTreeSet<Mark>, StoreError> {
     Ok(marks)
 }
 
+/// Takes on the recalls of `ended` links that other studios still owe their gateways: they may never come back. Blocks.
+pub fn share_recalls(store: &Store, me: NodeId, ended: &BTreeSet<Mark>) -> Result<(), StoreError> {
+    for history in store.histories(|history| history.subject == Subject::Setup && history.studio != me, 1)? {
+        let parts = Parts::open(store, store.items(history.id, &[recall::KEY.into()])?)?;
+        let mut theirs: Vec<Recall> = parts.get(recall::KEY).unwrap_or_default();
+        // Each is taken on once: from then on the link counts as ended here.
+        let own = BTreeSet::from_iter(Withdrawn::here(store).marks);
+        theirs.retain(|recall| {
+            ended.contains(&Mark::of(&recall.link)) && !own.contains(&Mark::of(&recall.link))
+        });
+        recall::record(store, theirs.iter().cloned())?;
+        withdrawn::record(store, theirs.iter().map(|recall| Mark::of(&recall.link)))?;
+    }
+    Ok(())
+}
+
 /// Another studio, with its latest set-up.
 pub struct Other {
     pub studio: NodeId,

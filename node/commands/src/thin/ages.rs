@@ -13,7 +13,7 @@ use safelight_store::Store;
 
 use crate::app::App;
 
-pub const KEY: &str = "arrivals";
+const KEY: &str = "arrivals";
 /// Ticks are counted and not measured, so sleep and a jumping clock add nothing.
 const TICK_MS: u64 = 5_000;
 /// What a restart forgets only makes versions look younger.

@@ -94,7 +94,7 @@ async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) ->
         ThinDoc { keep, is_on: Chosen::of(&app.store).keep.is_some(), applied, ..ThinDoc::default() };
     for mut plan in plans {
         if applied {
-            document.versions_later += plan.apply(app).await?;
+            document.versions_later += plan.apply(app, reporter).await?;
         }
         document.versions += plan.versions();
         document.bytes += plan.bytes();

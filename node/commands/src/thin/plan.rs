@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Failure, Progress, Reporter, blocking};
+use safelight_common::{Content, Failure, Progress, Reporter, blocking};
 use safelight_core::event::Event;
 use safelight_core::files::thinning::Outdated;
 use safelight_core::manifest::trash_whole_roll;
@@ -11,7 +11,10 @@ use safelight_core::node::Node;
 use safelight_core::place::Verdict;
 use safelight_library::deletions::CHANGE_LOCK;
 use safelight_library::extents::{covered_bytes, extents_of};
+use safelight_library::folders::contents::rebuildable;
 use safelight_library::listing::{Lists, shown};
+use safelight_library::restore::target::Target;
+use safelight_library::restore::work::Work;
 use safelight_library::shoots::{ShootView, list_shoots};
 use safelight_library::thinning::Keep;
 use safelight_proto::catalog::{Entry, Extent};
@@ -38,6 +41,7 @@ struct Version {
     ingested_ms: u64,
     /// See [`Outdated::judged_ms`].
     judged_ms: u64,
+    last_edit: Content,
     places: Vec<(RollId, u32)>,
     extents: Vec<Extent>,
 }
@@ -100,7 +104,7 @@ impl Plan {
             ages_ms.get(&lists[list].0).copied().filter(|_| is_shown(&lists[list].0, place))
         });
         let mut going = Vec::new();
-        for Outdated { hash, mut places, judged_ms } in outdated {
+        for Outdated { hash, mut places, judged_ms, last_edit } in outdated {
             places.retain(|(list, place)| is_shown(&lists[*list].0, *place));
             let entries: Vec<Entry> = places.iter().copied().map(entry).collect();
             if !entries.is_empty() && !entries.iter().any(|entry| linked.has(entry)) {
@@ -112,6 +116,7 @@ impl Plan {
                     hash,
                     ingested_ms,
                     judged_ms,
+                    last_edit: Content::of(&entry(last_edit)),
                     extents,
                     places: places.into_iter().map(|(list, place)| (lists[list].0, place)).collect(),
                 });
@@ -149,12 +154,19 @@ impl Plan {
     }
 
     /// Deletes as many as may go now, and keeps these in the plan. Gives the number of the others.
-    pub async fn apply(&mut self, app: &App) -> Result<u64, Failure> {
+    pub async fn apply(&mut self, app: &App, reporter: &Reporter) -> Result<u64, Failure> {
+        // An earlier version is all that is left if the pieces of its edit have gone bad.
+        let mut work =
+            Work::new(&app.engine, Target::Nowhere, Vec::new(), reporter, "checking the versions that stay");
+        let edits = self.going.iter().map(|version| version.last_edit).collect();
+        let sound = rebuildable(&app.engine, &mut work, edits).await?;
+        let mut later: Vec<Version> =
+            self.going.extract_if(.., |version| !sound.contains(&version.last_edit.hash)).collect();
         let _one = CHANGE_LOCK.lock().await;
         let (shoot, going) = (self.shoot.clone(), self.going.clone());
         let (count, words) = app.core.ask(move |node| deletions(node, &shoot, &going)).await?;
         app.core.settle(Event::Say(words)).await?;
-        let later = self.going.split_off(count);
+        later.extend(self.going.split_off(count));
         self.staying.extend(later.iter().flat_map(|version| &version.extents));
         Ok(later.len() as u64)
     }

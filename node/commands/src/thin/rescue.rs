@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use safelight_common::units::counted;
 use safelight_common::{Advice, Failure, Reporter, blocking, wall_millis};
-use safelight_library::listing::Lists;
-use safelight_library::shoots::{ShootView, list_shoots, title};
+use safelight_core::files::{FileList, Shelf};
+use safelight_library::listing::{Lists, clock_of};
+use safelight_library::shoots::{ShootView, shoots_of, title};
 use safelight_library::store::with_store;
 use safelight_library::thinning::{self, Chosen, Keep};
 use safelight_proto::id::RollId;
@@ -18,11 +19,15 @@ use super::ThinError;
 use super::needed::Linked;
 use crate::action::Action;
 use crate::app::App;
+use crate::trash::moved::moved;
 use crate::trash::undelete::{Undelete, can_come_back};
 
-pub const KEY: &str = "thinning-rescue";
+const KEY: &str = "thinning-rescue";
 const TOLD_FOR_MS: u64 = 14 * 86_400_000;
 const MAX_NAMED_SHOOTS: usize = 5;
+
+/// By roll, the places of the files that another shoot has now.
+type Moved = BTreeMap<RollId, BTreeSet<u32>>;
 
 #[derive(Default, Serialize, Deserialize)]
 struct Rescued {
@@ -43,8 +48,11 @@ pub(super) async fn rescue(app: &Arc<App>) -> Result<(), Failure> {
     }
     let linked = Arc::new(Linked::of(app).await?);
     let (reporter, _reports) = Reporter::new(Duration::ZERO);
-    for shoot in list_shoots(&app.engine).await? {
-        let (paths, erased) = thinned(app, &shoot, last, Arc::clone(&linked)).await?;
+    let moved = Arc::new(moved(&app.engine).await?);
+    let engine = Arc::clone(&app.engine);
+    // A shoot that was merged into another shows nothing, and still has its trash.
+    for shoot in app.core.ask(move |node| shoots_of(node, &engine.names, |_| true)).await? {
+        let (paths, erased) = thinned(app, &shoot, last, Arc::clone(&linked), Arc::clone(&moved)).await?;
         let back = paths.len() as u64;
         if back + erased == 0 {
             continue;
@@ -68,6 +76,7 @@ async fn thinned(
     shoot: &ShootView,
     (keep, last_ms): (Keep, u64),
     linked: Arc<Linked>,
+    moved: Arc<Moved>,
 ) -> Result<(Vec<String>, u64), Failure> {
     let lists = Lists::of(&app.engine, shoot, Vec::new()).await?;
     let rolls: Vec<RollId> = lists.lists.iter().map(|(roll, _)| *roll).collect();
@@ -87,8 +96,13 @@ async fn thinned(
     let trash = asked.await?;
     Ok(blocking(move || {
         let of = |roll: &RollId, at: u32| trash.get(roll).filter(|trash| trash.places.contains(&at));
+        let file_lists = lists.file_lists();
         let deleted_ms = |(list, at): (usize, u32)| Some(of(&lists.lists[list].0, at)?.at_ms);
-        let places = lists.shelf().thinned_without_proof(&lists.file_lists(), &keep.at(last_ms), deleted_ms);
+        let places = shelf_with_moved(&file_lists, &moved).thinned_without_proof(
+            &file_lists,
+            &keep.at(last_ms),
+            deleted_ms,
+        );
         let places: HashSet<_> = places.into_iter().map(|(list, at)| (lists.lists[list].0, at)).collect();
         let listing = lists.listing();
         // Thinning never took the files of links.
@@ -100,6 +114,15 @@ async fn thinned(
         (whole.into_iter().map(|file| file.name).collect(), erased.len() as u64)
     })
     .await)
+}
+
+/// The shelf as if no file had been moved away.
+fn shelf_with_moved(lists: &[FileList<'_>], moved: &Moved) -> Shelf {
+    let none = BTreeSet::new();
+    let hidden = |list: &FileList<'_>| list.hidden.unwrap_or(&none) - moved.get(&list.roll).unwrap_or(&none);
+    let hidden: Vec<BTreeSet<u32>> = lists.iter().map(hidden).collect();
+    let lists = lists.iter().zip(&hidden).map(|(list, hidden)| FileList { hidden: Some(hidden), ..*list });
+    Shelf::of(&lists.collect::<Vec<_>>(), &clock_of)
 }
 
 /// What is deleted of one roll.

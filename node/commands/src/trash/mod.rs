@@ -5,6 +5,7 @@ pub(crate) mod choose;
 mod contents;
 pub mod delete;
 pub mod document;
+pub(crate) mod doubles;
 pub mod error;
 pub(crate) mod moved;
 pub mod undelete;

@@ -18,6 +18,7 @@ struct Decision {
     file: usize,
     counts: Counts,
     displaces: bool,
+    is_double: bool,
 }
 
 /// The state of one ingest.
@@ -45,14 +46,18 @@ impl Shelf {
             }
         }
         let mut decided = self.decide_all(&arrivals, writer, evidence);
-        let line = |(at, arrival)| self.files[decided.get(&at)?.file].line_for(arrival, evidence);
-        let lines: Vec<Option<u64>> = arrivals.iter().enumerate().map(line).collect();
+        let origin = |(at, arrival)| {
+            decided.get(&at).map(|one| (self.files[one.file].line_for(arrival, evidence), one.is_double))
+        };
+        let origins: Vec<_> = arrivals.iter().enumerate().map(origin).collect();
         let identity = |(at, arrival): (usize, &Arrival<'_>)| {
-            let Decision { file, counts, displaces } = decided.remove(&at)?;
+            let Decision { file, counts, displaces, .. } = decided.remove(&at)?;
             Some(self.identity(file, arrival.path, counts, displaces))
         };
         let identities: Vec<Option<Identity>> = arrivals.iter().enumerate().map(identity).collect();
-        catalog.entries.iter_mut().zip(lines).for_each(|(entry, line)| entry.details.line = line);
+        for (entry, origin) in catalog.entries.iter_mut().zip(origins) {
+            (entry.details.line, entry.details.is_double) = origin.unwrap_or_default();
+        }
         let entries = catalog.entries.iter_mut().map(|entry| &mut entry.details.identity);
         let slots = entries.chain(catalog.repeats.iter_mut().map(|repeat| &mut repeat.identity));
         slots.zip(identities).for_each(|(slot, identity)| *slot = identity);
@@ -205,9 +210,10 @@ impl Shelf {
                 None => self.add_file(arrival, name, id, None),
             };
             let counts = counts_of(&self.files[file], arrival, deciding);
+            let is_double = self.files[file].version(&arrival.hash).is_some_and(|same| !same.is_hidden);
             self.alias(id, file);
             self.add_version(file, arrival, &counts);
-            deciding.decided.insert(*at, Decision { file, counts, displaces });
+            deciding.decided.insert(*at, Decision { file, counts, displaces, is_double });
         }
     }
 
@@ -365,7 +371,7 @@ fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn 
         };
         is_same_path && ((old.taken.is_none() && new.taken.is_some()) || has_grown())
     };
-    match is_same_capture(old, new) {
+    match old.is_same_capture(new) {
         Some(false) => false,
         // The other slot of a camera may have a damaged copy.
         Some(true) => is_same_path || !is_raw(ending),
@@ -374,14 +380,6 @@ fn is_version(file: &File, arrival: &Arrival<'_>, belongs: bool, evidence: &dyn 
         None if is_film(ending) || is_among(&["wav", "nev"], ending) => new.is_edit || belongs || completes(),
         None => is_same_path || belongs,
     }
-}
-
-/// Nothing where one of them tells no date.
-fn is_same_capture(old: &Traits, new: &Traits) -> Option<bool> {
-    let (old_time, new_time) = old.taken.zip(new.taken)?;
-    let is_other_camera = !old.camera.is_empty() && !new.camera.is_empty() && old.camera != new.camera;
-    // Editors may drop parts of a second.
-    Some(old_time.clock_ms.div_euclid(1000) == new_time.clock_ms.div_euclid(1000) && !is_other_camera)
 }
 
 pub(super) fn is_frame(name: &[u8]) -> bool {

@@ -67,11 +67,8 @@ pub(super) fn is_recording(ending: &[u8]) -> bool {
     is_among(&["wav", "thm", "lrv"], ending)
 }
 
-/// Whether this is an editor's catalog, or a part of one.
 pub(super) fn is_catalog(path: &[u8]) -> bool {
-    let ending = split(database_of(path).unwrap_or(path)).1;
-    is_among(&["lrcat", "cocatalogdb", "cosessiondb", "db", "sqlite"], ending)
-        || path.split(|byte| *byte == b'/').any(|name| name.ends_with(b".lrcat-data"))
+    is_among(&["lrcat", "cocatalogdb", "cosessiondb", "db", "sqlite"], split(path).1)
 }
 
 /// Whether a file of this ending is a photo or a film.

@@ -19,6 +19,11 @@ pub trait Evidence {
         None
     }
 
+    /// Whether the file's path was seen empty before it came.
+    fn is_new(&self, _path: &[u8]) -> bool {
+        false
+    }
+
     /// Whether the file begins with all of an earlier content, as after a copy that stalled.
     fn continues(&self, _source: Option<u64>, _path: &[u8], _earlier: (u64, Hash)) -> bool {
         false

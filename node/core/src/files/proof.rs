@@ -16,6 +16,8 @@ use super::{FileList, Place};
 const MAX_LOOKAHEAD: usize = 16;
 /// A file that has this much of another's bytes was made from it. Different pictures share some: borders, a colour profile.
 const SHARED_PERCENT: u128 = 90;
+/// The same for a catalog, where small edits change pages all over.
+const CATALOG_SHARED_PERCENT: u128 = 50;
 /// A picture that a save leaves with less than this of its length may be cut short, flattened or a smaller export.
 const KEPT_PERCENT: u128 = 75;
 
@@ -79,11 +81,17 @@ impl Shelf {
             name: &file.name,
             lists,
             holds_settings: is_sidecar || is_catalog(&file.name),
-            is_ambiguous: is_sidecar && self.has_several_pictures(file, lists),
+            is_of_one_photo: is_sidecar && !self.has_several_pictures(file, lists),
         };
         let link = |(at, version): (usize, &&'a Version)| {
             let mut later = versions.iter().enumerate().skip(at + 1).take(MAX_LOOKAHEAD);
-            let next = later.find_map(|(at, later)| Some((at, judge.proof(version, later)?)));
+            // Once another file has had the name, a version without a line may be an edit of that.
+            let mut is_interrupted = false;
+            let next = later.find_map(|(at, later)| {
+                let is_other_line = later.line() != version.line();
+                is_interrupted |= is_other_line && later.traits.line.is_some();
+                if is_interrupted && is_other_line { None } else { Some((at, judge.proof(version, later)?)) }
+            });
             Link { version, next }
         };
         versions.iter().enumerate().map(link).collect()
@@ -91,15 +99,25 @@ impl Shelf {
 
     /// Whether the name of a sidecar's photo stands for different pictures, so that its versions may describe different ones.
     fn has_several_pictures(&self, sidecar: &File, lists: &[FileList<'_>]) -> bool {
-        let pictures = self.set(split(&sidecar.name).0).filter(|file| is_frame(&file.name));
-        pictures.min_by_key(|file| Rank::of(&file.name)).is_some_and(|picture| {
-            self.links(picture, lists).iter().filter(|link| link.next.is_none()).count() > 1
-        })
+        let stem = split(&sidecar.name).0;
+        let picture = |stem: &[u8]| {
+            self.set(stem).filter(|file| is_frame(&file.name)).min_by_key(|file| Rank::of(&file.name))
+        };
+        let is_several =
+            |picture| self.links(picture, lists).iter().filter(|link| link.next.is_none()).count() > 1;
+        if let Some(beside) = picture(stem) {
+            return is_several(beside);
+        }
+        // Capture One keeps its sidecars in a folder below the photos.
+        let names: Vec<&[u8]> = stem.split(|byte| *byte == b'/').collect();
+        let last = names.len() - 1;
+        let mut above = (0..last).map(|depth| [&names[..depth], &names[last..]].concat().join(&b'/'));
+        above.any(|stem| self.further.contains_key(&stem) || picture(&stem).is_some_and(is_several))
     }
 }
 
 impl File {
-    /// The line to record for a new version. An edit that was saved over nothing begins one.
+    /// The line to record for a new version. A file that is known to be saved over nothing begins one.
     pub(super) fn line_for(&self, arrival: &Arrival<'_>, evidence: &dyn Evidence) -> Option<u64> {
         let stump = || {
             let before = self.versions.iter().rfind(|version| version.hash != arrival.hash)?;
@@ -114,7 +132,9 @@ impl File {
         };
         match evidence.saved_over(arrival.path, arrival.hash).or_else(stump) {
             Some(before) => Some(self.version(&before).map_or(line_from(before), Version::line)),
-            None => arrival.traits.is_edit.then(|| line_from(arrival.hash)),
+            None => {
+                (arrival.traits.is_edit || evidence.is_new(arrival.path)).then(|| line_from(arrival.hash))
+            }
         }
     }
 }
@@ -135,19 +155,19 @@ struct Judge<'a> {
     lists: &'a [FileList<'a>],
     /// It is a sidecar or catalog, which its program writes anew with every change.
     holds_settings: bool,
-    /// It is not known which picture each version describes.
-    is_ambiguous: bool,
+    /// It is a sidecar, and all of its versions can describe only one picture.
+    is_of_one_photo: bool,
 }
 
 impl Judge<'_> {
     fn proof(&self, earlier: &Version, later: &Version) -> Option<Proof> {
         let is_saved_over = earlier.line() == later.line();
-        if !later.counts.replaces(&earlier.counts) || (later.traits.line.is_some() && !is_saved_over) {
+        if !later.counts.replaces(&earlier.counts) {
             return None;
         }
         let (old, new) = (&earlier.traits, &later.traits);
         let is_from_same_folder = !old.is_edit && old.source == new.source && old.card == new.card;
-        let is_next_state = is_saved_over || (!self.is_ambiguous && (new.is_edit || is_from_same_folder));
+        let is_next_state = is_saved_over || (self.is_of_one_photo && (new.is_edit || is_from_same_folder));
         let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
         if new.bytes == 0 || (is_frame(self.name) && !reaches(new.bytes, least_percent, old.bytes)) {
             (is_saved_over || new.is_edit).then_some(Proof::Followed)
@@ -189,9 +209,9 @@ impl Judge<'_> {
                 kept[first..].iter().take_while(|(other, kept)| *other == store && kept.start < range.end);
             overlapping.map(|(_, kept)| kept.end.min(range.end) - kept.start.max(range.start)).sum()
         };
-        let is_kept = |place: &Place| {
-            reaches(self.runs(*place).map(shared).sum(), SHARED_PERCENT, earlier.traits.bytes)
-        };
+        let least_percent = if is_catalog(self.name) { CATALOG_SHARED_PERCENT } else { SHARED_PERCENT };
+        let is_kept =
+            |place: &Place| reaches(self.runs(*place).map(shared).sum(), least_percent, earlier.traits.bytes);
         earlier.places.iter().any(is_kept)
     }
 

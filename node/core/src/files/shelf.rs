@@ -102,6 +102,17 @@ pub struct Shelf {
     pub(super) highest_number: u32,
 }
 
+impl Traits {
+    /// Nothing where one of them tells no date.
+    pub fn is_same_capture(&self, other: &Self) -> Option<bool> {
+        let (own, theirs) = self.taken.zip(other.taken)?;
+        let is_other_camera =
+            !self.camera.is_empty() && !other.camera.is_empty() && self.camera != other.camera;
+        // Editors may drop parts of a second.
+        Some(own.clock_ms.div_euclid(1000) == theirs.clock_ms.div_euclid(1000) && !is_other_camera)
+    }
+}
+
 impl<'a> Arrival<'a> {
     pub fn of_entry(entry: &'a Entry, place: Place, ingested_ms: u64, clock: Clock<'_>) -> Self {
         let details = &entry.details;

@@ -48,6 +48,8 @@ pub struct Outdated {
     pub places: Vec<Place>,
     /// The time that it was judged for: now, or earlier where less time is known to have passed.
     pub judged_ms: u64,
+    /// A place of the last edit that was made from it.
+    pub last_edit: Place,
 }
 
 impl Shelf {
@@ -68,13 +70,20 @@ impl Shelf {
                 let edit = edits_of(&links, at).find_map(|edit| {
                     Some((edit.ingested_ms, edit.places.iter().filter_map(|place| known_for(*place)).min()?))
                 });
-                let Some((edited_ms, age_ms)) = edit else { continue };
+                let Some(((edited_ms, age_ms), last_edit)) = edit.zip(edits_of(&links, at).last()) else {
+                    continue;
+                };
                 let latest = version.ingested_ms..edited_ms.max(version.ingested_ms);
                 let judged_ms = thinning.now_ms.min(latest.end.saturating_add(age_ms));
                 if !(is_original(file, &links, at)
                     || Thinning { now_ms: judged_ms, ..*thinning }.keeps(latest))
                 {
-                    outdated.push(Outdated { hash: version.hash, places: version.places.clone(), judged_ms });
+                    outdated.push(Outdated {
+                        hash: version.hash,
+                        places: version.places.clone(),
+                        judged_ms,
+                        last_edit: last_edit.places[0],
+                    });
                 }
             }
         }
@@ -82,7 +91,8 @@ impl Shelf {
     }
 
     /// The deleted versions that thinning by names alone, as in release 0.4.0, would have taken, and that have to stay. Records do not
-    /// tell thinning from a person's deletion, so only those count that were due at the time when they went.
+    /// tell thinning from a person's deletion, so all count that it can have taken. `thinning` is its last run; earlier
+    /// ones may have had any policy.
     pub fn thinned_without_proof(
         &self,
         lists: &[FileList<'_>],
@@ -98,7 +108,14 @@ impl Shelf {
                 let next = links[at + 1..].iter().find(|next| next.version.counts.replaces(&version.counts));
                 let went_ms = version.places.iter().filter_map(|place| deleted_ms(*place)).max();
                 let Some((next, went_ms)) = next.zip(went_ms) else { continue };
-                let then = Thinning { now_ms: went_ms.min(thinning.now_ms), ..*thinning };
+                let then = match went_ms < thinning.now_ms {
+                    true => Thinning {
+                        now_ms: went_ms,
+                        policy: Policy { all: 0, daily: 0, weekly: 0 },
+                        ..*thinning
+                    },
+                    false => *thinning,
+                };
                 let latest = version.ingested_ms..next.version.ingested_ms.max(version.ingested_ms);
                 let was_due =
                     latest.end <= then.now_ms && !then.keeps(latest) && !is_first_of_name(file, &links, at);

@@ -96,12 +96,18 @@ impl Manifest {
 
     /// Whether a node or volume is to be emptied, by a studio's word or its own node's, the latest.
     pub fn is_retired(&self, what: &Leaver) -> bool {
+        self.retired_at(what).is_some()
+    }
+
+    /// When that was said.
+    pub fn retired_at(&self, what: &Leaver) -> Option<Hlc> {
         let own = match what {
             Leaver::Node(node) => Some(*node),
             Leaver::Volume(volume) => self.host_of(volume),
         };
         let said = own.and_then(|own| self.latest_entry(by_anybody(|by| Key::Retired(*what, by)), own));
-        matches!(said.map(|entry| &entry.body), Some(Body::Retired(retired)) if retired.retired)
+        said.filter(|entry| matches!(&entry.body, Body::Retired(retired) if retired.retired))
+            .map(|entry| entry.hlc)
     }
 
     /// The last scrub of `volume` by the node it hangs on, with its time.

@@ -3,15 +3,16 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use safelight_common::units::counted;
 use safelight_common::{Failure, Outcome, RawPath, Reporter, Wanted, blocking};
 use safelight_core::files::history::Tree;
 use safelight_engine::Engine;
-use safelight_proto::journal::{FileItem, Item};
+use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::contents::{NOT_IN_LIBRARY, Sources};
-use super::{FolderAt, FolderChoice, TOP, all, left_out};
+use super::{FolderAt, FolderChoice, TOP, all, files, left_out};
 use crate::destination::RestoreTarget;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::restore::error::RestoringError;
@@ -48,6 +49,7 @@ pub async fn restore_folders(
         at.announce(&studios, reporter);
         exports.push(Export { tree: at.tree(engine).await?, at, below });
     }
+    exports.iter().for_each(|export| export.tell_of_freed(reporter));
     let sources = Sources::of(engine, exports.iter().flat_map(Export::items).collect()).await?;
     let (target, files, doc) = blocking(move || {
         let (mut filter, mut doc) = (Filter::new(&request.include, &request.exclude), RestoreDoc::default());
@@ -108,6 +110,17 @@ pub(crate) struct Export {
 impl Export {
     pub fn items(&self) -> impl Iterator<Item = &FileItem> {
         self.at.files(&self.tree).map(|(_, file)| file)
+    }
+
+    pub fn tell_of_freed(&self, reporter: &Reporter) {
+        let freed = files(&self.tree).filter(|(_, file)| file.presence == Presence::Freed).count() as u64;
+        if freed > 0 {
+            let files = counted(freed, "file that was", "files that were");
+            reporter.notice(format!(
+                "Left out: {files} freed in {}. Freed files come back with their shoots.",
+                self.at.path()
+            ));
+        }
     }
 
     /// The files to write. Notes those that cannot come, and what was never kept.

@@ -180,6 +180,10 @@ impl Evidence for Gathered<'_> {
         self.options.parents.get(path).copied()
     }
 
+    fn is_new(&self, path: &[u8]) -> bool {
+        self.options.new_names.contains(path)
+    }
+
     fn saved_over(&self, path: &[u8], content: Hash) -> Option<Hash> {
         self.options.saved_over.get(&(path.to_vec(), content)).copied()
     }

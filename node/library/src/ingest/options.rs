@@ -1,6 +1,6 @@
 //! What people may add to an ingest.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use safelight_common::Reporter;
@@ -38,6 +38,9 @@ pub struct Options {
     /// What lay at the very path of each until it was saved, by its name and its new content.
     #[serde(skip)]
     pub saved_over: BTreeMap<(Vec<u8>, Hash), Hash>,
+    /// The names in a watched folder that no file had at the last look.
+    #[serde(skip)]
+    pub new_names: BTreeSet<Vec<u8>>,
 }
 
 impl Options {

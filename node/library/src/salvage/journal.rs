@@ -80,6 +80,7 @@ impl Found {
                 below,
             });
         }
+        exports.iter().for_each(|export| export.tell_of_freed(reporter));
         let wanted: HashSet<Hash> = exports.iter().flat_map(Export::items).map(|file| file.hash).collect();
         let mut sources = Sources::default();
         for &roll in shoots.values().flatten() {

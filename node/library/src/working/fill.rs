@@ -165,7 +165,14 @@ impl WorkingCopy {
         let mut work = Work::new(&library.engine, target, Vec::new(), reporter, "fetching the working copy");
         (work.polite, work.urgent) = (self.is_polite, !self.is_polite);
         let engine = Arc::clone(&library.engine);
-        let mut job = Job { engine, staging, plan, unreadable: HashSet::new(), reporter: reporter.clone() };
+        let mut job = Job {
+            engine,
+            staging,
+            plan,
+            planned: HashSet::new(),
+            unreadable: HashSet::new(),
+            reporter: reporter.clone(),
+        };
         // Each further round fetches the versions before those that could not be read.
         loop {
             let lacking;
@@ -208,6 +215,8 @@ struct Job {
     engine: Arc<Engine>,
     staging: Arc<Staging>,
     plan: Plan,
+    /// The contents that the plan had before they were fetched.
+    planned: HashSet<Hash>,
     /// Contents whose pieces could not be had.
     unreadable: HashSet<Hash>,
     reporter: Reporter,
@@ -219,9 +228,10 @@ impl Job {
     }
 
     /// What has to be rebuilt.
-    fn unstaged(&self) -> Result<Vec<WantedFile>, Failure> {
+    fn unstaged(&mut self) -> Result<Vec<WantedFile>, Failure> {
         // Nothing is fetched that could not be placed.
         let (mut placings, mut hashes) = (self.placings()?, HashSet::new());
+        self.planned = placings.iter().map(|placing| placing.record.content.hash).collect();
         placings.retain(|placing| placing.needs_copy() && self.make_folders(placing).is_ok());
         let mut files = Vec::new();
         for Placing { record: WorkingFile { name, content, .. }, places, .. } in placings {
@@ -248,7 +258,9 @@ impl Job {
 
     /// Plans once more, since people went on working meanwhile, and does it.
     fn place(&self) -> Result<CopiedDoc, Failure> {
-        let (placings, mut copied, mut noted) = (self.placings()?, CopiedDoc::default(), Vec::new());
+        let (mut placings, mut copied, mut noted) = (self.placings()?, CopiedDoc::default(), Vec::new());
+        // What only seems to be lacking now was edited meanwhile.
+        placings.retain(|placing| self.planned.contains(&placing.record.content.hash));
         if placings.is_empty() {
             return Ok(copied);
         }

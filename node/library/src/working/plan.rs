@@ -13,6 +13,7 @@ use safelight_store::db::working::{Presence, WorkingFile};
 use safelight_store::{Store, StoreError};
 
 use super::as_path;
+use super::origin::last_name;
 use crate::listing::Listed;
 use crate::listing::earlier::{Earlier, Versions};
 use crate::listing::kind::Kind;
@@ -127,9 +128,11 @@ pub fn plan(
     Ok(placings)
 }
 
-/// For the last save of each file, the contents that it was saved over.
+/// For the last save of each file, the contents that it was saved over, the newest first.
 fn saved_over(files: &[Listed<'_>]) -> HashMap<(FileId, Hash), Vec<Hash>> {
     let mut all: HashMap<_, Vec<Hash>> = HashMap::new();
+    let mut files = Vec::from_iter(files);
+    files.sort_by_key(|file| std::cmp::Reverse(file.succession.map(|succession| succession.order)));
     for file in files {
         if let Some(last) = file.succession.and_then(|succession| succession.last_save) {
             all.entry((file.file, last)).or_default().push(file.entry().hash);
@@ -156,7 +159,7 @@ struct Planner<'p, 'a> {
 impl<'p, 'a> Planner<'p, 'a> {
     /// Who asks for a whole shoot also gets the files that lost their name to another without being replaced by it.
     fn is_wished(&self, file: &Listed<'_>) -> bool {
-        let is_work = || self.wish.again && file.is_earlier && !file.is_replaced(Proof::Followed);
+        let is_work = || self.wish.again && !file.is_replaced(Proof::Followed);
         (file.version_of.is_none() || is_work())
             && self.wish.only.as_ref().is_none_or(|only| only.contains(&file.entry().hash))
     }
@@ -185,7 +188,12 @@ impl<'p, 'a> Planner<'p, 'a> {
 
     /// The copy beside which the rest of a group belongs, however people have moved and renamed it.
     fn copy_in(&self, group: &NamedGroup) -> Option<&'p WorkingFile> {
-        let copies = group.files.iter().filter_map(|(at, _)| self.copy_of(&self.files[*at]));
+        let copies = group.files.iter().map(|(at, _)| &self.files[*at]).filter_map(|file| {
+            let names = [&group.stem, split(file.path).0].map(last_name);
+            let is_named =
+                |copy: &WorkingFile| names.iter().any(|name| has_stem(last_name(&copy.path), name));
+            self.copy_of(file).filter(|copy| !is_older_picture(copy, file) || is_named(copy))
+        });
         copies.min_by_key(|copy| copy.presence != Presence::There)
     }
 
@@ -220,10 +228,9 @@ impl<'p, 'a> Planner<'p, 'a> {
             let (file, beside) =
                 (Some(&self.files[*at]).filter(|file| self.is_wished(file))?, [stem, ending].concat());
             let here = self.by_path.get(&caseless(&beside)).copied();
-            let copies = here
-                .filter(|copy| self.may_replace(file, copy.content.hash))
-                .into_iter()
-                .chain(self.copy_of(file));
+            let copies = here.filter(|copy| self.may_replace(file, copy.content.hash)).into_iter().chain(
+                self.copy_of(file).filter(|copy| !is_older_picture(copy, file) || has_stem(&copy.path, stem)),
+            );
             let copy = copies.min_by_key(|copy| copy.content.hash != file.entry().hash);
             let path = copy.map_or_else(|| self.new_path(file, beside), |copy| copy.path.clone());
             if copy.is_some_and(|copy| copy.content.hash == file.entry().hash)
@@ -253,6 +260,22 @@ impl<'p, 'a> Planner<'p, 'a> {
         };
         group.files.iter().filter_map(placing).collect()
     }
+}
+
+/// Such a copy is not replaced once it was renamed or taken away from its photo: that is how people keep a look.
+fn is_older_picture(copy: &WorkingFile, file: &Listed<'_>) -> bool {
+    Kind::of(file.path).is_frame() && copy.content.hash != file.entry().hash
+}
+
+/// Whether a path has this stem, but for a mark that tells it from another file.
+fn has_stem(path: &[u8], stem: &[u8]) -> bool {
+    split(path).0.strip_prefix(stem).is_some_and(|mark| {
+        let number = mark
+            .strip_prefix(b" (other ")
+            .or(mark.strip_prefix(b" ("))
+            .and_then(|rest| rest.strip_suffix(b")"));
+        mark.is_empty() || number.is_some_and(|number| number.iter().all(u8::is_ascii_digit))
+    })
 }
 
 /// Stems that files have, by folder. A stranger's sidecar takes a stem, too: editors would apply it to the new photo.

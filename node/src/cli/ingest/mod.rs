@@ -101,6 +101,7 @@ pub fn ingest(args: IngestArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let IngestArgs { paths, shoot, shoot_per_folder, wait, report, .. } = args;
     let options = Options {
         parents: Default::default(),
+        new_names: Default::default(),
         saved_over: Default::default(),
         verify_source: args.verify_source,
         clocks: args.clock.into_iter().collect(),

@@ -59,6 +59,12 @@ pub enum StoreError {
     /// The database failed: mostly the disk below it.
     #[error("Safelight's database failed: {0}")]
     Database(#[from] Box<redb::Error>),
+    /// Its checksums do not hold.
+    #[error(
+        "Safelight's database is damaged ({0}). The photos on your drives are not harmed. Check this disk and move the data folder \
+         away; then recover the library on a studio, or join it again on any other computer, and name the same drives"
+    )]
+    Corrupt(String),
     /// A file operation beside the database failed.
     #[error("{}: {error}", path.display())]
     Io {
@@ -109,7 +115,10 @@ macro_rules! from_redb {
     ($($error:ty),*) => {$(
         impl From<$error> for StoreError {
             fn from(error: $error) -> Self {
-                Self::Database(Box::new(error.into()))
+                match error.into() {
+                    redb::Error::Corrupted(why) => Self::Corrupt(why),
+                    error => Self::Database(Box::new(error)),
+                }
             }
         }
     )*};

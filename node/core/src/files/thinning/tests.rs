@@ -88,7 +88,8 @@ fn a_picture_goes_only_if_it_is_an_edit_and_a_later_one_has_its_bytes() {
         on_shelf("a.tif", &versions, &[0, 1, 2, 4], ask)
     };
     assert_eq!(rescued(999 * 24), [(1, 0), (4, 0)]);
-    assert_eq!(rescued(24), [], "nothing was due then, so a person deleted them");
+    assert_eq!(rescued(24), [(1, 0), (4, 0)], "the policy may have been another");
+    assert_eq!(rescued(1), [], "nothing had followed them yet, so a person deleted them");
 }
 
 #[test]
@@ -103,6 +104,8 @@ fn each_proof_takes_its_evidence() {
     let cut_short = [edit(1, Some(7)), Entry { bytes: 60, ..edit(2, Some(7)) }];
     assert_eq!(proof("a.jpg", made_anew().map(dated), &[]), None);
     assert_eq!(proof("a.xmp", made_anew(), &[]), None);
+    assert_eq!(proof("a.lrcat", [scan(0, 0), scan(1, 500)], &[]), None);
+    assert_eq!(proof("a.lrcat", [scan(0, 0), scan(1, 40)], &[]), Some(Proof::Certain));
     assert_eq!(proof("a.pdf", [scan(0, 0), scan(1, 500)], &[]), None);
     assert_eq!(proof("a.jpg", [edit(1, None), edit(2, None)].map(dated), &[]), Some(Proof::Followed));
     assert_eq!(proof("a.jpg", cut_short.map(dated), &[]), Some(Proof::Followed));

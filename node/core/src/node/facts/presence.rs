@@ -35,6 +35,8 @@ pub(crate) struct Presence {
     /// When this machine last woke up, and what the clocks said since, as far as something happened.
     woke: u64,
     latest: Now,
+    /// By the wall clock.
+    fell_asleep: u64,
     save_due: u64,
 }
 
@@ -90,6 +92,7 @@ impl Presence {
         let slept = now.wall.saturating_sub(self.latest.wall) > passed.saturating_add(SLEEP_MS);
         if slept {
             self.woke = now.steady;
+            self.fell_asleep = self.latest.wall;
         }
         self.latest = now;
         self.started.replace(self.started.unwrap_or(now.steady)).is_none()
@@ -108,6 +111,12 @@ impl Presence {
             let since_waking = *met >= self.woke || last >= self.woke.saturating_add(PROVEN_ALIVE_MS);
             since_waking && now.steady.saturating_sub(last) < most
         })
+    }
+
+    /// When a peer that is or just was connected last answered, by the wall clock. A connection may have died during a sleep.
+    pub(crate) fn last_answer(&self, peer: &NodeId, now: Now) -> u64 {
+        let is_unproven = self.met.contains_key(peer) && !self.answered_within(u64::MAX, peer, now);
+        if is_unproven { self.fell_asleep } else { now.wall }
     }
 
     /// How long `peer` has been out of reach, milliseconds; only meaningful while it is.

@@ -36,7 +36,8 @@ impl Writer<'_> {
     }
 
     fn save_heard(&mut self, peer: NodeId, near: bool) {
-        self.state.persisted.set_heard(peer, near, self.state.now.wall, self.step);
+        let wall = self.state.presence.last_answer(&peer, self.state.now);
+        self.state.persisted.set_heard(peer, near, wall, self.step);
     }
 
     /// On a studio, declares connected peers not lost. Their shards count again once they are audited anew.

@@ -37,6 +37,15 @@ impl State {
             .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
     }
 
+    /// Whether a studio was retired in its absence, and has not answered since. It may have taken in cards that nobody knows of.
+    pub(super) fn is_retired_unheard(&self, node: &NodeId) -> bool {
+        let Some(retired) = self.manifest().retired_at(&Leaver::Node(*node)) else { return false };
+        let said = self.manifest().heads().find(|(member, ..)| member == node).map(|(_, at, _)| at.millis());
+        self.is_studio(node)
+            && !self.is_near(node)
+            && said.max(self.last_answer(node)) < Some(retired.millis())
+    }
+
     /// Whether this node's copy of `volume` can yield to the original on `host`, and every roll on it stays readable.
     pub fn can_yield(&self, volume: &VolumeId, host: NodeId) -> bool {
         let is_on_original = |roll: &RollId| {

@@ -84,6 +84,9 @@ impl State {
         if info.bucket.as_ref().is_some_and(|bucket| bucket.unknown_bytes > 0 || !self.is_near(&host)) {
             return true;
         }
+        if self.is_retired_unheard(&host) {
+            return true;
+        }
         // One that is away is needed no less for that.
         let with = self.topology_of(|host, info| info.volume == *volume || self.shards_count(host, info));
         let without = self.without_leaving(&with);

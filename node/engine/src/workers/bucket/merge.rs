@@ -57,6 +57,10 @@ async fn merge_records(engine: &Engine, tended: &Tended, batches: &[Listed]) -> 
     found.retain(|record| {
         !(matches!(record.body, Body::Node(_)) && [tender.me, engine.me].contains(&record.author))
     });
+    // The tender has turned up again. It could not take that word back itself, and there may be no other studio to do it.
+    found.retain(
+        |record| !matches!(&record.body, Body::Lost(lost) if [tender.me, engine.me].contains(&lost.node)),
+    );
     let manifest = tender.core.ask(|node| node.manifest().clone()).await?;
     let (standing, rest) = blocking(move || manifest.sift(found)).await;
     for chunk in standing.chunks(RECORDS_AT_ONCE) {

@@ -46,9 +46,15 @@ impl<'a> Round<'a> {
                 None => new.push(file),
             }
         }
+        let names = new.iter().map(|file| file.source.name_bytes().to_vec());
+        let new_names = names.filter(|name| record_of(self.known, name).is_none()).collect();
         let name_template = watched.name_template.clone();
-        let options =
-            Options { no_working_copy: name_template.is_none(), name_template, ..Options::default() };
+        let options = Options {
+            no_working_copy: name_template.is_none(),
+            name_template,
+            new_names,
+            ..Options::default()
+        };
         let taken =
             self.ingest(&watched.shoot, new.iter().map(|file| file.source.clone()).collect(), options).await;
         noted.extend(

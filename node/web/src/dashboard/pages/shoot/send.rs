@@ -118,7 +118,8 @@ fn named(files: &[&AlbumFile]) -> String {
 
 /// Tells whether the files are still those that a form has named.
 fn fingerprint(files: &[&AlbumFile]) -> String {
-    let names: BTreeSet<&str> = files.iter().map(|file| file.name.as_str()).collect();
+    let names: BTreeSet<String> =
+        files.iter().map(|file| format!("{} {}", file.entry.hash, file.name)).collect();
     blake3::hash(Vec::from_iter(names).join("\0").as_bytes()).to_hex()[..16].to_owned()
 }
 

@@ -1,0 +1,128 @@
+//! A studio that is out of touch stores files once more that their shoot has. A deletion that it had not heard of holds for those, too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::{Failure, Places, Reporter};
+use safelight_core::node::Node;
+use safelight_library::catalogs::local_catalogs_by_id;
+use safelight_library::listing::{Listed, Listing, Place, shown};
+use safelight_library::shoots::{ShootView, list_shoots, title};
+use safelight_proto::id::{RecordId, RollId, ShootId};
+use safelight_proto::journal::is_journal;
+use safelight_proto::vocabulary::Role;
+
+use super::choose::is_among;
+use super::delete::Delete;
+use super::moved::moved;
+use super::undelete::can_come_back;
+use crate::action::Action;
+use crate::app::App;
+
+const ROUND: Duration = Duration::from_secs(5);
+
+/// Rolls from which nothing was ever deleted or taken back, each with the deletions in its shoot.
+type Candidates = BTreeMap<RollId, Arc<Vec<RecordId>>>;
+
+/// Runs until the node stops.
+pub async fn run(app: Arc<App>) {
+    let mut seen = None;
+    let mut done = Candidates::new();
+    while app.reading_key.is_some() {
+        let asked = app.core.ask(move |node| {
+            let version = Some(node.manifest().version());
+            (version != seen && node.has_synced_with_all()).then(|| (version, candidates(node)))
+        });
+        let Ok(changed) = asked.await else { return };
+        if let Some((version, all)) = changed {
+            match review(&app, &all, &mut done).await {
+                Ok(()) => seen = version.filter(|_| done.len() == all.len()),
+                Err(failure) => tracing::debug!(%failure, "doubles of deleted files are looked for later"),
+            }
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+fn candidates(node: &Node) -> Candidates {
+    let manifest = node.manifest();
+    let mut deletions: BTreeMap<ShootId, Arc<Vec<RecordId>>> = BTreeMap::new();
+    let mut untouched = Vec::new();
+    for (roll, _) in manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot)) {
+        match manifest.deletion(&roll.roll) {
+            Some(deletion) => Arc::make_mut(deletions.entry(roll.shoot).or_default()).push(deletion.record),
+            None => untouched.push(roll),
+        }
+    }
+    untouched.retain(|roll| deletions.contains_key(&roll.shoot) && manifest.is_shown(roll));
+    untouched.iter().map(|roll| (roll.roll, Arc::clone(&deletions[&roll.shoot]))).collect()
+}
+
+/// Adds to `done` the candidates whose lists are here.
+async fn review(app: &Arc<App>, all: &Candidates, done: &mut Candidates) -> Result<(), Failure> {
+    done.retain(|roll, deletions| all.get(roll) == Some(deletions));
+    let mut read = Candidates::new();
+    let mut with_doubles = BTreeSet::new();
+    for (roll, deletions) in all.iter().filter(|(roll, _)| !done.contains_key(roll)) {
+        let Some(list) = local_catalogs_by_id(&app.engine, [*roll].into()).await?.remove(roll) else {
+            continue;
+        };
+        with_doubles.extend(list.entries.iter().any(|entry| entry.details.is_double).then_some(*roll));
+        read.insert(*roll, Arc::clone(deletions));
+    }
+    if !with_doubles.is_empty() {
+        let shoots = list_shoots(&app.engine).await?;
+        for shoot in
+            shoots.iter().filter(|shoot| shoot.rolls.iter().any(|roll| with_doubles.contains(&roll.roll)))
+        {
+            delete_doubles(app, shoot, all).await?;
+        }
+    }
+    done.append(&mut read);
+    Ok(())
+}
+
+/// Deletes the files that a shoot shows only by doubles, while the trash has what a studio first took in.
+async fn delete_doubles(app: &Arc<App>, shoot: &ShootView, untouched: &Candidates) -> Result<(), Failure> {
+    let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
+    let rolls: BTreeSet<RollId> = listing.lines().map(|line| line.roll).collect();
+    let deleted = app.core.ask(move |node| in_trash(node, &rolls)).await?;
+    let moved = moved(&app.engine).await?;
+    let is_shown = shown(shoot);
+    let is_double = |Place { roll, entry, .. }: &Place<'_>| {
+        entry.details.is_double && entry.details.moved_from.is_none() && untouched.contains_key(roll)
+    };
+    let was_deleted = |Place { roll, number, entry, .. }: &Place<'_>| {
+        !entry.details.is_double && deleted.has(roll, *number) && !is_among(&moved, roll, *number)
+    };
+    let is_undone = |file: &Listed<'_>| {
+        let (there, gone): (Vec<Place<'_>>, Vec<_>) =
+            file.places.iter().partition(|at| is_shown(&at.roll, at.number));
+        !there.is_empty() && there.iter().all(is_double) && gone.iter().any(was_deleted)
+    };
+    let paths: Vec<String> = listing.files(|_, _| true).filter(is_undone).map(|file| file.name).collect();
+    if !paths.is_empty() {
+        tracing::info!(
+            files = paths.len(),
+            "deleted files that were taken in again out of touch go to the trash, too"
+        );
+        let (reporter, _reports) = Reporter::new(Duration::ZERO);
+        Delete { shoot: title(shoot), paths }.perform(app, &reporter).await?;
+    }
+    Ok(())
+}
+
+/// What was deleted of those rolls and can be taken back. To refuse a vault's parcel says nothing of the owner's own card.
+fn in_trash(node: &Node, rolls: &BTreeSet<RollId>) -> Places {
+    let manifest = node.manifest();
+    let joined = manifest.joined_away();
+    let mut places = Places::default();
+    for (roll, author) in rolls.difference(&joined).filter_map(|id| manifest.roll(id)) {
+        let is_studio = manifest.members().get(&author).is_some_and(|member| member.role == Role::Studio);
+        if is_studio && can_come_back(node, roll) {
+            places.add(roll.roll, manifest.deleted(roll));
+        }
+    }
+    places
+}
