@@ -309,8 +309,7 @@ fn an_import_out_of_touch_undoes_no_delete_and_one_on_purpose_does() {
     cluster.start("laptop");
     assert_eq!(cluster.ingest("laptop", &card, "Smith")["files_new"], 2);
     cluster.start("studio");
-    let port = cluster.address("studio").split('/').nth(4).expect("a port").to_owned();
-    cluster.ask("laptop", &words!["nodes", "address", "studio", format!("127.0.0.1:{port}")]).done();
+    cluster.introduce("studio", "laptop");
     until_listed(&cluster, &["kept.jpg"]);
 
     cluster.ingest("laptop", &card, "Smith");

@@ -105,6 +105,9 @@ fn sleep_in_which_the_steady_clock_runs_on_makes_no_old_answer_recent() {
     kill_process(friend, Signal::STOP).unwrap();
     fs::write(cluster.place("slept"), "").unwrap();
     cluster.until_away("studio", "friend");
+    let silent = cluster.status("studio")["silent"][0].clone();
+    let answered = chrono::DateTime::parse_from_rfc3339(silent["since"].as_str().expect("a time")).unwrap();
+    assert!(answered <= chrono::Utc::now(), "its last answer is from before the sleep: {silent}");
     cluster.until_safe("studio", "Smith");
     assert_eq!(cluster.ask("studio", &ingest).json()["safe_to_format"], false);
 }

@@ -4,7 +4,7 @@ use super::proxy::{Fault, has};
 use super::server::Server;
 use super::{first_evening, until_bucket, wedding};
 use crate::support::cluster::shoot_of;
-use crate::support::{Cluster, Tree, assert_same, photos, warns};
+use crate::support::{Cluster, Tree, assert_same, column, photos, warns};
 use crate::words;
 
 /// A studio with a bucket and the shoot Spring, and a laptop that knows both.
@@ -39,6 +39,9 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
     let mut cluster = with_laptop(&server);
     cluster.join("vm", &["cloud,capacity=100KB"]);
     cluster.until_online("laptop", 4);
+    cluster.until("laptop", "it knows the name", |status| {
+        column(&status["nodes"], "name").contains(&"vm".into())
+    });
     switch_off(&mut cluster, "vm");
     switch_off(&mut cluster, "laptop");
     let card = wedding_and_fire(&mut cluster);
@@ -48,8 +51,7 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
     cluster.start("vm");
     cluster.ask("vm", &server.add_words("photos", &["--invite", &cluster.invite("laptop")])).done();
     cluster.ask("vm", &words!["bucket", "check"]).exit(3);
-    let port = cluster.address("vm").split('/').nth(4).expect("a port").to_owned();
-    cluster.ask("laptop", &words!["nodes", "address", "vm", format!("127.0.0.1:{port}")]).done();
+    cluster.introduce("vm", "laptop");
     cluster.until("laptop", "it is told", |status| warns(status, "Do not delete the bucket"));
 
     assert_eq!(

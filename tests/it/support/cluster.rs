@@ -289,6 +289,13 @@ impl Cluster {
         self.until(node, &format!("{count} nodes are online"), online);
     }
 
+    /// Tells `other` the port that `node` has since it was started again.
+    #[track_caller]
+    pub fn introduce(&self, node: &str, other: &str) {
+        let port = self.address(node).split('/').nth(4).expect("a port").to_owned();
+        self.ask(other, &words!["nodes", "address", node, format!("127.0.0.1:{port}")]).done();
+    }
+
     /// Waits until a node misses another. A connection over QUIC outlives a crash by some seconds.
     #[track_caller]
     pub fn until_away(&self, node: &str, other: &str) {

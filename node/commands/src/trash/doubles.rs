@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use safelight_common::{Failure, Places, Reporter};
 use safelight_core::node::Node;
+use safelight_engine::names::{Names, normal_name};
 use safelight_library::catalogs::local_catalogs_by_id;
 use safelight_library::listing::{Listed, Listing, Place, shown};
 use safelight_library::shoots::{ShootView, list_shoots, title};
-use safelight_proto::id::{RecordId, RollId, ShootId};
-use safelight_proto::journal::is_journal;
+use safelight_proto::id::{RecordId, RollId};
 use safelight_proto::vocabulary::Role;
 
 use super::choose::is_among;
@@ -30,9 +30,11 @@ pub async fn run(app: Arc<App>) {
     let mut seen = None;
     let mut done = Candidates::new();
     while app.reading_key.is_some() {
+        let engine = Arc::clone(&app.engine);
         let asked = app.core.ask(move |node| {
             let version = Some(node.manifest().version());
-            (version != seen && node.has_synced_with_all()).then(|| (version, candidates(node)))
+            (version != seen && node.has_synced_with_all())
+                .then(|| (version, candidates(node, &engine.names)))
         });
         let Ok(changed) = asked.await else { return };
         if let Some((version, all)) = changed {
@@ -45,18 +47,25 @@ pub async fn run(app: Arc<App>) {
     }
 }
 
-fn candidates(node: &Node) -> Candidates {
+fn candidates(node: &Node, names: &Names) -> Candidates {
     let manifest = node.manifest();
-    let mut deletions: BTreeMap<ShootId, Arc<Vec<RecordId>>> = BTreeMap::new();
+    let shoot_of = |roll| names.of(node, roll).map(|name| normal_name(&name));
+    let mut deletions: BTreeMap<String, Arc<Vec<RecordId>>> = BTreeMap::new();
     let mut untouched = Vec::new();
-    for (roll, _) in manifest.rolls().filter(|(roll, _)| !is_journal(roll.shoot)) {
-        match manifest.deletion(&roll.roll) {
-            Some(deletion) => Arc::make_mut(deletions.entry(roll.shoot).or_default()).push(deletion.record),
-            None => untouched.push(roll),
+    for (roll, _) in manifest.rolls() {
+        let Some(deletion) = manifest.deletion(&roll.roll) else {
+            untouched.push(roll);
+            continue;
+        };
+        if let Some(shoot) = shoot_of(roll) {
+            Arc::make_mut(deletions.entry(shoot).or_default()).push(deletion.record);
         }
     }
-    untouched.retain(|roll| deletions.contains_key(&roll.shoot) && manifest.is_shown(roll));
-    untouched.iter().map(|roll| (roll.roll, Arc::clone(&deletions[&roll.shoot]))).collect()
+    untouched.retain(|roll| !deletions.is_empty() && manifest.is_shown(roll));
+    untouched
+        .into_iter()
+        .filter_map(|roll| Some((roll.roll, Arc::clone(deletions.get(&shoot_of(roll)?)?))))
+        .collect()
 }
 
 /// Adds to `done` the candidates whose lists are here.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use super::super::access::{add_person, between, signed_in};
+use super::super::access::{add_person, signed_in};
 use super::super::client::{Client, send};
 use super::{set, until, web};
 use crate::support::camera::shoot;
@@ -20,8 +20,7 @@ pub fn add_laptop(cluster: &mut Cluster) {
 /// Starts `node`, and tells `other` its new port.
 pub fn restart(cluster: &mut Cluster, node: &str, other: &str) {
     cluster.start(node);
-    let address = format!("127.0.0.1:{}", between(&cluster.address(node), "/tcp/", "/"));
-    cluster.ask(other, &words!["nodes", "address", node, address]).done();
+    cluster.introduce(node, other);
 }
 
 /// Waits until the laptop has the studio's set-up. No command shows that, so a later shoot stands in for it.
