@@ -74,7 +74,7 @@ fn outdated(node: &Node, rolls: &[&Roll], thinning: &Thinning<'_>) -> Vec<RollId
     let catalog = |roll: &&Roll| {
         let details = Details { source: Some(1), is_edit: true, ..Details::default() };
 
-        let entry = Entry { details, ..Entry::new("edit.xmp", 0, Hash(roll.roll.0)) };
+        let entry = Entry { details, ..Entry::new("edit.xmp", 1, Hash(roll.roll.0)) };
         Catalog {
             shoot: roll.shoot,
             shoot_name: String::new(),
@@ -92,7 +92,8 @@ fn outdated(node: &Node, rolls: &[&Roll], thinning: &Thinning<'_>) -> Vec<RollId
         deleted: None,
         hidden: None,
     };
-    let shelf = Shelf::of(&rolls.iter().zip(&catalogs).map(list).collect::<Vec<_>>(), &|_| 0);
-    let outdated = shelf.outdated(thinning, |(list, _)| node.is_trusted(&rolls[list].roll));
-    outdated.into_iter().map(|(hash, _)| RollId(hash.0)).collect()
+    let lists: Vec<_> = rolls.iter().zip(&catalogs).map(list).collect();
+    let known_for = |(list, _): (usize, u32)| node.is_trusted(&rolls[list].roll).then_some(u64::MAX);
+    let outdated = Shelf::of(&lists, &|_| 0).outdated(&lists, thinning, known_for);
+    outdated.into_iter().map(|version| RollId(version.hash.0)).collect()
 }
