@@ -311,6 +311,8 @@ fn an_import_out_of_touch_undoes_no_delete_and_one_on_purpose_does() {
     cluster.start("studio");
     cluster.introduce("studio", "laptop");
     until_listed(&cluster, &["kept.jpg"]);
+    let is_told = |node: &&str| crate::support::warns(&cluster.status(node), "1 deleted file of Smith");
+    assert!(["studio", "laptop"].iter().any(is_told));
 
     cluster.ingest("laptop", &card, "Smith");
     cluster.ask("laptop", &words!["delete", "Smith", "kept.jpg"]).done();

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter, Verdict, blocking};
+use safelight_common::{Exit, Failure, Outcome, Reporter, Verdict, blocking};
 use safelight_engine::resolve::sites;
 use safelight_engine::settings;
 use safelight_library::drill::document::DrillDoc;
@@ -20,13 +20,28 @@ use safelight_library::restore::{Restore, restore};
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::buckets;
+use crate::trash::doubles;
+
+const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
 
 impl Action for Ingest {
     type Document = IngestDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<IngestDoc>, Failure> {
         self.options.explain(reporter);
-        ingest(&app.library, self, reporter).await
+        let mut done = ingest(&app.library, self, reporter).await?;
+        let rolls = done.document.rolls.iter().filter_map(|roll| roll.id.parse().ok()).collect();
+        if done.document.sources.iter().any(|source| source.safe_to_format)
+            && doubles::settle(app, rolls).await?
+        {
+            done.exit = Exit::Attention;
+            done.document.safe_to_format = false;
+            for source in &mut done.document.sources {
+                source.safe_to_format = false;
+                source.problem.get_or_insert_with(|| DELETED_ELSEWHERE.into());
+            }
+        }
+        Ok(done)
     }
 }
 

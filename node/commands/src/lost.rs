@@ -14,6 +14,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::status::{Shoots, snapshot};
+use crate::takeover::others::recall_stale;
 
 /// Declares a node or a site lost.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -38,6 +39,7 @@ impl Action for DeclareLost {
         }
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.core.settle(Event::Say(bodies)).await?;
+        recall_stale(&app.engine, &Vec::from_iter(found.iter().copied())).await?;
         let after = snapshot(app, Shoots::All).await?;
         let lost = after.nodes.into_iter().filter(is_found).collect();
         Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))

@@ -22,8 +22,15 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 6] =
-    ["arrivals", "thinning-rescue", "last-shrinking", "recovery-notes", "takeover", web::WELCOME];
+const DISPOSABLE: [&str; 7] = [
+    "arrivals",
+    "deleted-doubles",
+    "thinning-rescue",
+    "last-shrinking",
+    "recovery-notes",
+    "takeover",
+    web::WELCOME,
+];
 
 /// Stands for the file of the alerts, here and in the library's copy of the set-up.
 pub const WAYS: &str = "alerts";

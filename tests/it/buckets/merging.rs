@@ -117,3 +117,18 @@ fn a_laptop_that_was_given_up_takes_the_bucket_and_is_not_lost_to_itself() {
     cluster.ask("laptop", &words!["lost", "studio"]).done();
     cluster.until_safe("laptop", "Wedding");
 }
+
+#[test]
+fn a_former_tender_does_not_call_the_bucket_retired() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    cluster.stop("studio");
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    cluster.burn("laptop");
+    cluster.start("studio");
+    cluster.until("studio", "it is told", |status| warns(status, "taken the bucket over"));
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("studio", &words!["bucket", "check"]).exit(3);
+    cluster.ask("studio", &words!["retire", "photos"]).done();
+    assert_eq!(cluster.status("studio")["buckets"][0]["retired"], false);
+}

@@ -75,6 +75,13 @@ fn a_card_is_edited_exported_twice_thinned_and_freed_and_every_picture_is_back_a
         let was_edited = raws.iter().any(|raw| path.ends_with(raw.with_extension("xmp")));
         assert!(was_edited || came.contains(&hash), "{path:?}");
     }
+
+    assert!(page.contains("Make it my working folder"), "{page}");
+    let restored = back.join("work");
+    let folder = [("working", &*restored.to_string_lossy())];
+    send(&Http::of(&cluster, "new"), "/", "/settings/folders/working", &folder);
+    fs::write(restored.join("Smith").join(raws[0].with_extension("xmp")), "after the fire").expect("saved");
+    until_moment(&cluster, "new", &restored, &state(&restored));
 }
 
 #[test]
@@ -101,6 +108,19 @@ fn scans_with_the_same_numbers_all_stay_with_their_sidecars() {
     assert_eq!(contents(&cluster.restore_all("studio", "latest", &["--latest"])), all);
     cluster.ask("studio", &words!["working", "restore", "Negatives"]).done();
     assert_eq!(contents(&work.join("Negatives")), all);
+}
+
+#[test]
+fn a_scan_that_another_was_saved_over_keeps_its_sidecar() {
+    let cluster = Cluster::easily_safe();
+    let work = cluster.place("work");
+    work_in(&cluster, "studio", &work);
+    for film in 0..2 {
+        write(&work, "Negatives/scan.tif", &noise(6, film, 1_000));
+        write(&work, "Negatives/scan.xmp", format!("film {film}").as_bytes());
+        recorded(&cluster, &work);
+    }
+    assert_eq!(thin_all(&cluster)["versions"], 0);
 }
 
 #[test]

@@ -102,12 +102,8 @@ impl Action for Remove {
     }
 }
 
-/// Whether a member is a bucket that has such work, or that nobody within reach has looked into.
 fn may_hold_unknown_work(node: &Node, member: NodeId) -> bool {
-    let volumes = node.manifest().volumes();
-    let mut buckets =
-        volumes.values().filter(|(host, _)| *host == member).filter_map(|(_, info)| info.bucket.as_ref());
-    buckets.any(|bucket| bucket.unknown_bytes > 0 || !node.is_near(&member))
+    node.manifest().volumes().iter().any(|(id, (host, _))| *host == member && node.may_hold_unknown_work(id))
 }
 
 async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {

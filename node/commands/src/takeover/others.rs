@@ -110,6 +110,16 @@ pub async fn give_up(engine: &Arc<Engine>, studio: NodeId) -> Result<(), Failure
     .await
 }
 
+/// Recalls the deliveries that `lost` studios had yet to correct at their gateways.
+pub async fn recall_stale(engine: &Arc<Engine>, lost: &[NodeId]) -> Result<(), Failure> {
+    let mut recalls = Vec::new();
+    for mut other in Other::all(engine).await?.into_iter().filter(|other| lost.contains(&other.studio)) {
+        other.links.retain(|link| link.is_stale);
+        recalls.extend(other.recalls());
+    }
+    with_store(engine, move |store| recall::record(store, recalls)).await
+}
+
 /// Recalls other studios' deliveries that have files which were just `deleted`, unless those studios can see to it now.
 pub async fn recall_deleted(app: &App, deleted: &BTreeSet<Hash>) -> Result<(), Failure> {
     let mut recalls = Vec::new();

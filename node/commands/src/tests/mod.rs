@@ -433,6 +433,7 @@ fn restore_and_recover() {
     let restored = RestoreDoc {
         left_out: Vec::new(),
         earlier_versions: Vec::new(),
+        working_copy: None,
         files: 1,
         bytes: 2,
         files_failed: vec![],

@@ -4,14 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Failure, Places, Reporter};
+use safelight_common::units::counted;
+use safelight_common::{Advice, Failure, Places, Reporter, Step, advice, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::catalogs::local_catalogs_by_id;
 use safelight_library::listing::{Listed, Listing, Place, shown};
 use safelight_library::shoots::{ShootView, list_shoots, title};
+use safelight_library::store::with_store;
 use safelight_proto::id::{RecordId, RollId};
 use safelight_proto::vocabulary::Role;
+use safelight_store::Store;
 
 use super::choose::is_among;
 use super::delete::Delete;
@@ -21,6 +24,9 @@ use crate::action::Action;
 use crate::app::App;
 
 const ROUND: Duration = Duration::from_secs(5);
+/// When doubles were last deleted, how many, and in which shoot.
+const KEY: &str = "deleted-doubles";
+const TOLD_FOR_MS: u64 = 7 * 86_400_000;
 
 /// Rolls from which nothing was ever deleted or taken back, each with the deletions in its shoot.
 type Candidates = BTreeMap<RollId, Arc<Vec<RecordId>>>;
@@ -45,6 +51,28 @@ pub async fn run(app: Arc<App>) {
         }
         tokio::time::sleep(ROUND).await;
     }
+}
+
+/// Does not wait for the next round with the rolls that an ingest has just made. Whether files of them are deleted now.
+pub async fn settle(app: &Arc<App>, rolls: BTreeSet<RollId>) -> Result<bool, Failure> {
+    let engine = Arc::clone(&app.engine);
+    let mut own = app.core.ask(move |node| candidates(node, &engine.names)).await?;
+    own.retain(|roll, _| rolls.contains(roll));
+    review(app, &own, &mut Candidates::new()).await?;
+    Ok(app.core.ask(move |node| own.keys().any(|roll| node.manifest().deletion(roll).is_some())).await?)
+}
+
+/// For `status`, in the week afterwards.
+pub fn notice(store: &Store) -> Option<Advice> {
+    let (at_ms, files, shoot) = store.document::<Option<(u64, u64, String)>>(KEY)?;
+    let files = counted(files, "deleted file", "deleted files");
+    (wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| {
+        advice!(
+            "A computer that was out of touch took in {files} of {shoot} again. What you delete stays deleted, so look in the trash if \
+             you meant to keep that: `{}`",
+            Step::Trash
+        )
+    })
 }
 
 fn candidates(node: &Node, names: &Names) -> Candidates {
@@ -112,10 +140,8 @@ async fn delete_doubles(app: &Arc<App>, shoot: &ShootView, untouched: &Candidate
     };
     let paths: Vec<String> = listing.files(|_, _| true).filter(is_undone).map(|file| file.name).collect();
     if !paths.is_empty() {
-        tracing::info!(
-            files = paths.len(),
-            "deleted files that were taken in again out of touch go to the trash, too"
-        );
+        let told = (wall_millis(), paths.len(), title(shoot));
+        with_store(app, move |store| store.keep_document(KEY, &told)).await?;
         let (reporter, _reports) = Reporter::new(Duration::ZERO);
         Delete { shoot: title(shoot), paths }.perform(app, &reporter).await?;
     }

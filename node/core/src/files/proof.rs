@@ -80,7 +80,6 @@ impl Shelf {
         let judge = Judge {
             name: &file.name,
             lists,
-            holds_settings: is_sidecar || is_catalog(&file.name),
             is_of_one_photo: is_sidecar && !self.has_several_pictures(file, lists),
         };
         let link = |(at, version): (usize, &&'a Version)| {
@@ -103,8 +102,11 @@ impl Shelf {
         let picture = |stem: &[u8]| {
             self.set(stem).filter(|file| is_frame(&file.name)).min_by_key(|file| Rank::of(&file.name))
         };
-        let is_several =
-            |picture| self.links(picture, lists).iter().filter(|link| link.next.is_none()).count() > 1;
+        // Another scan may be saved over one. Another capture would be a file of its own.
+        let is_last = |link: &&Link<'_>| {
+            link.next.is_none_or(|(_, proof)| proof < Proof::Edited && link.version.traits.taken.is_none())
+        };
+        let is_several = |picture| self.links(picture, lists).iter().filter(is_last).count() > 1;
         if let Some(beside) = picture(stem) {
             return is_several(beside);
         }
@@ -153,8 +155,6 @@ fn line_from(first: Hash) -> u64 {
 struct Judge<'a> {
     name: &'a [u8],
     lists: &'a [FileList<'a>],
-    /// It is a sidecar or catalog, which its program writes anew with every change.
-    holds_settings: bool,
     /// It is a sidecar, and all of its versions can describe only one picture.
     is_of_one_photo: bool,
 }
@@ -167,11 +167,12 @@ impl Judge<'_> {
         }
         let (old, new) = (&earlier.traits, &later.traits);
         let is_from_same_folder = !old.is_edit && old.source == new.source && old.card == new.card;
-        let is_next_state = is_saved_over || (self.is_of_one_photo && (new.is_edit || is_from_same_folder));
+        let is_next_state = (is_saved_over && is_catalog(self.name))
+            || (self.is_of_one_photo && (is_saved_over || new.is_edit || is_from_same_folder));
         let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
         if new.bytes == 0 || (is_frame(self.name) && !reaches(new.bytes, least_percent, old.bytes)) {
             (is_saved_over || new.is_edit).then_some(Proof::Followed)
-        } else if (self.holds_settings && is_next_state) || self.shares_bytes(earlier, later) {
+        } else if is_next_state || self.shares_bytes(earlier, later) {
             Some(Proof::Certain)
         } else if !is_saved_over {
             new.is_edit.then_some(Proof::Followed)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
-use safelight_proto::journal::{FileItem, Item, Presence};
+use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -58,6 +58,9 @@ pub async fn restore_everything(
             in_folders.files.entry((shoot, file.wanted.hash)).or_default().push(file);
         }
     }
+    let working = exports.iter().find(|export| export.at.history.subject == Subject::Working);
+    let working_copy =
+        working.map(|export| to.as_path().join(export.below.trim_end_matches('/')).display().to_string());
     let top = to.clone();
     let made = blocking(move || {
         let target = open_target(&top)?;
@@ -67,6 +70,7 @@ pub async fn restore_everything(
     let of_folders = made.await?;
     let request = Restore { first, latest: true, ..Restore::all(to) };
     let mut document = restore_with(engine, request, in_folders, reporter).await?;
+    document.working_copy = working_copy;
     document.files_failed.extend(of_folders.files_failed);
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
 }
@@ -99,7 +103,7 @@ async fn exports(
         if export.items().next().is_some() && !exports.iter().any(is_same) {
             let name = names.name(&export.at.name());
             export.at.announce(&studios, reporter);
-            reporter.notice(format!("It comes back as the folder {name}. Point your editing program there."));
+            reporter.notice(format!("It comes back as the folder {name}."));
             exports.push(Export { below: name + "/", ..export });
         }
     }

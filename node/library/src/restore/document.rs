@@ -37,6 +37,9 @@ pub struct RestoreDoc {
     /// Paths that got the newest version that can be read, each with its date. The wanted one is among the files that failed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_versions: Vec<String>,
+    /// Where a working folder came back, when everything did. Edits there are not backed up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub working_copy: Option<String>,
 }
 
 /// A file that could not be dealt with.

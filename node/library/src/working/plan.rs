@@ -159,7 +159,9 @@ struct Planner<'p, 'a> {
 impl<'p, 'a> Planner<'p, 'a> {
     /// Who asks for a whole shoot also gets the files that lost their name to another without being replaced by it.
     fn is_wished(&self, file: &Listed<'_>) -> bool {
-        let is_work = || self.wish.again && !file.is_replaced(Proof::Followed);
+        let is_discarded_sidecar =
+            file.is_earlier && file.entry().details.is_edit && Kind::of(file.path) == Kind::Sidecar;
+        let is_work = || self.wish.again && !is_discarded_sidecar && !file.is_replaced(Proof::Followed);
         (file.version_of.is_none() || is_work())
             && self.wish.only.as_ref().is_none_or(|only| only.contains(&file.entry().hash))
     }

@@ -71,3 +71,21 @@ fn another_studio_withdraws_deliveries_while_theirs_is_off() {
     scene.cluster.ask("laptop", &words!["lockout"]).done();
     until("the rest is withdrawn", || (!is_there(&scene, &other)).then_some(()));
 }
+
+#[test]
+fn another_studio_finishes_the_withdrawals_of_one_that_died() {
+    let mut scene = Scene::new();
+    add_laptop(&mut scene.cluster);
+    let emptied = leave(&scene, "*.NEF");
+    let ended = leave(&scene, "*.JPG");
+    scene.cluster.stop("friend");
+    scene.cluster.ask("studio", &words!["delete", "Smith", "*.NEF"]).done();
+    scene.cluster.ask("studio", &words!["links", "end", &ended]).refused(&[STILL_OPEN]);
+    scene.cluster.until("laptop", "it has heard", |status| warns(status, STILL_OPEN));
+    scene.cluster.burn("studio");
+    restart(&mut scene.cluster, "friend", "laptop");
+    until("the link has ended", || (!is_there(&scene, &ended)).then_some(()));
+    scene.cluster.until_away("laptop", "studio");
+    scene.cluster.ask("laptop", &words!["lost", "studio"]).done();
+    until("the deleted photo is withdrawn", || (!is_there(&scene, &emptied)).then_some(()));
+}

@@ -22,7 +22,7 @@ impl State {
             return false;
         }
         let topology = self.topology();
-        let is_all_known = info.bucket.as_ref().is_none_or(|bucket| bucket.unknown_bytes == 0);
+        let is_all_known = !self.may_hold_unknown_work(volume);
         let is_safe = |roll: &Roll| self.is_dead(&roll.roll) || self.meets(&roll.roll, &topology);
         info.absent == GIVEN_UP || is_all_known && self.rolls_on(volume).all(is_safe)
     }
@@ -35,6 +35,19 @@ impl State {
         });
         own.map(|(_, info)| &info.volume)
             .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
+    }
+
+    /// Whether `volume` is a bucket with work that the library lacks, or one that cannot be looked into: another tender may have
+    /// written there. One that was still open when it was retired may be deleted afterwards.
+    pub fn may_hold_unknown_work(&self, volume: &VolumeId) -> bool {
+        let Some((host, info)) = self.manifest().volume(volume) else { return false };
+        let Some(bucket) = &info.bucket else { return false };
+        let retired = [Leaver::Volume(*volume), Leaver::Node(host)]
+            .iter()
+            .find_map(|what| self.manifest().retired_at(what));
+        let is_closed =
+            ![0, GIVEN_UP].contains(&info.absent) && retired.is_none_or(|at| info.absent < at.millis());
+        bucket.unknown_bytes > 0 || !self.is_near(&host) || is_closed
     }
 
     /// Whether a studio was retired in its absence, and has not answered since. It may have taken in cards that nobody knows of.

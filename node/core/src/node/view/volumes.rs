@@ -80,11 +80,8 @@ impl State {
     /// Whether some roll on `volume` would be worse off once all leaving volumes have gone: they do not stand in for each other.
     /// A bucket is also missed while it holds unknown work, or nobody can say whether it does.
     pub fn is_missed(&self, volume: &VolumeId) -> bool {
-        let Some((host, info)) = self.manifest().volume(volume) else { return false };
-        if info.bucket.as_ref().is_some_and(|bucket| bucket.unknown_bytes > 0 || !self.is_near(&host)) {
-            return true;
-        }
-        if self.is_retired_unheard(&host) {
+        let Some(host) = self.manifest().host_of(volume) else { return false };
+        if self.may_hold_unknown_work(volume) || self.is_retired_unheard(&host) {
             return true;
         }
         // One that is away is needed no less for that.

@@ -18,7 +18,7 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{checklist, history, job, places, settings, shoots};
+use super::{checklist, history, job, places, settings, shoots, working};
 use crate::dashboard::Routes;
 use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
@@ -189,14 +189,15 @@ pub fn restoring_into(
     back: &str,
     request: impl Action<Document = RestoreDoc> + Into<Command>,
 ) -> Task {
-    Task::shown(title, back, request, move |done: &RestoreDoc, _| {
+    Task::shown(title, back, request, move |done: &RestoreDoc, page: &Page| {
         let size = files_and_bytes(done.files, done.bytes);
         let about = format!("{size}, checked against the originals, in {folder}.");
         html! {
             @if done.files_failed.is_empty() { (answer(Tone::Safe, "Your photos are", "back", about)) } @else {
                 (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))
-                (failed_files("Turn on what is silent, then restore again to get these", &done.files_failed))
+                (failed_files("Turn on what is silent or make room, then restore again to get these", &done.files_failed))
             }
+            @if let Some(folder) = &done.working_copy { (working::adopt(page, folder)) }
             (history::earlier_versions(&done.earlier_versions))
             (list("Written under another name", &done.renamed, |file| item(&file.written_as, format!("for {}", file.path))))
             (history::never_kept(&done.left_out))

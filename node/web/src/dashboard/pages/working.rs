@@ -1,5 +1,7 @@
 //! The working folder: choosing it, and putting shoots there that were added before.
 
+use std::path::Path;
+
 use axum::Router;
 use axum::response::Redirect;
 use axum::routing::get;
@@ -45,6 +47,20 @@ pub fn offer(page: &Page) -> Markup {
     html! {
         @if let Some(folder) = proposed().filter(|_| is_lacking(page)) {
             (checkbox(item("Also make plain files for editing", format!("For this card and later ones, in {folder}")), "working", &folder, true))
+        }
+    }
+}
+
+/// Offers to go on working in a restored copy of the working folder.
+pub fn adopt(page: &Page, folder: &str) -> Markup {
+    let is_working = working_folder(&page.app().store).is_some_and(|own| own == Path::new(folder));
+    html! {
+        @if !is_working {
+            section.card.stack.hint {
+                h2 { "Before you edit" }
+                p { "Point your editing program to " (folder) ". What you change there is not backed up until it is your working folder." }
+                (page.button("Make it my working folder", HERE, &[("working", folder)]))
+            }
         }
     }
 }
