@@ -272,7 +272,7 @@ fn bucket() -> BucketInfo {
         lock_ms: 1,
         locked_until: 2,
         problem: Some("it does not answer".into()),
-        unknown_bytes: 10,
+        unknown_bytes: 0,
         usage: BucketUsage {
             month: 3,
             stored_bytes: 4,

@@ -85,7 +85,7 @@ fn a_picture_goes_only_if_it_is_an_edit_and_a_later_one_has_its_bytes() {
         let ask = |shelf: &Shelf, lists: &[FileList<'_>]| {
             shelf.thinned_without_proof(lists, &DAY_1000, |_| Some(deleted_at))
         };
-        on_shelf("a.tif", &versions, &[0, 1, 2, 4], ask)
+        on_shelf("a.tif", &versions, &[1, 2, 4], ask)
     };
     assert_eq!(rescued(999 * 24), [(1, 0), (4, 0)]);
     assert_eq!(rescued(24), [(1, 0), (4, 0)], "the policy may have been another");
