@@ -126,6 +126,7 @@ const _: () = assert!(RECONCILE_BYTES < MESSAGE_BYTES);
 const _: () = assert!(FETCH_IDS * 34 < MESSAGE_BYTES);
 const _: () = assert!(REFERENCES * 34 + PACKED_FILES / 8 + 4096 < ADOPTED_BYTES);
 const _: () = assert!(ROLL_FILES <= PACKED_FILES && PACKED_FILES <= ENTRIES_MAX);
+const _: () = assert!(PACKED_FILES + 2 * (PACKED_FILES / 8) + 1024 < ADOPTED_BYTES);
 const _: () = assert!(ENTRIES_MAX / 8 + 4096 < ADOPTED_BYTES);
 
 const _: () = assert!(ERASED_ROLLS * 32 + 4096 < ADOPTED_BYTES);

@@ -11,6 +11,7 @@ mod key;
 mod node;
 mod rule;
 mod tombstone;
+mod trash;
 mod verified;
 
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
@@ -21,6 +22,7 @@ pub use body::*;
 pub use bucket::{BucketInfo, BucketUsage};
 pub use key::Key;
 pub use tombstone::Tombstone;
+pub use trash::{Trash, TrashHistory};
 
 use std::sync::Arc;
 

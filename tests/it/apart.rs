@@ -99,6 +99,32 @@ fn what_a_laptop_moves_or_deletes_on_the_road_follows_the_packing() {
 }
 
 #[test]
+fn what_two_studios_delete_and_take_back_out_of_touch_all_counts() {
+    let mut cluster = Cluster::three_sites();
+    for (seed, shoot) in (740..).zip(["Culled", "Gone"]) {
+        ingested(&cluster, shoot, |card| {
+            (0..4).for_each(|n| write(card, &format!("{n}.CR3"), &noise(seed, n, 20_000)));
+            tree(card)
+        });
+    }
+    cluster.ask("studio", &words!["delete", "Culled", "0.CR3"]).done();
+    laptop_leaves(&mut cluster, &["Culled", "Gone"]);
+    cluster.ask("studio", &words!["undelete", "Culled"]).done();
+    cluster.ask("studio", &words!["delete", "Culled", "1.CR3"]).done();
+    cluster.ask("studio", &words!["delete", "Gone"]).done();
+    NODES.iter().for_each(|node| cluster.stop(node));
+    cluster.start("laptop");
+    for shoot in ["Culled", "Gone"] {
+        cluster.ask("laptop", &words!["delete", shoot, "2.CR3"]).done();
+    }
+    all_meet(&mut cluster);
+    for node in ["laptop", "studio"] {
+        until_shoots(&cluster, node, &[("Culled", 2)]);
+    }
+    cluster.until("studio", "it has merged both", |_| paths(&cluster, "Culled") == ["0.CR3", "3.CR3"]);
+}
+
+#[test]
 fn two_studios_move_one_shoot_apart_and_each_result_is_whole() {
     let mut cluster = Cluster::three_sites();
     let (went, _) = ingested(&cluster, "Smiht", |card| one(card, "A.CR3", 710, 20_000));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::Trash;
 use super::adoption::Adopt;
 use super::{BucketInfo, Hlc, Tombstone};
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
@@ -309,16 +310,6 @@ pub struct Head {
     pub fingerprint: [u8; 32],
     /// The [`FORMAT`](crate::limit::FORMAT) of its author; 0 before version 0.4.0.
     pub format: u32,
-}
-
-/// Which files of a roll are deleted. Nothing is dropped by it before every holder's own quarantine ran out.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Trash {
-    pub roll: RollId,
-    /// All of them, and the roll with them.
-    pub all: bool,
-    /// Places in the roll's catalog, when not all.
-    pub hidden: BTreeSet<u32>,
 }
 
 /// Whether a roll that was packed anew has its turn: it shows what it carries on of the roll that it replaces.

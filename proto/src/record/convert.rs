@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::tombstone::{Tombstone, ids_from_bytes, ids_to_bytes};
-use super::{node, rule, *};
+use super::tombstone::{ids_from_bytes, ids_to_bytes};
+use super::{node, rule, trash, *};
 use crate::id::{CodingId, Hash, RollId, ShootId, VolumeId};
 use crate::schema;
 use crate::schema::claim::Body as Wire;
@@ -56,12 +56,7 @@ pub(super) fn to_schema(body: &Body) -> Wire {
             fingerprint: b.fingerprint.to_vec(),
             format: b.format,
         }),
-        Body::Trash(b) => Wire::Trash(schema::Trash {
-            roll: b.roll.0.to_vec(),
-            all: b.all,
-            hidden: bits_of(&b.hidden),
-            erased: Vec::new(),
-        }),
+        Body::Trash(b) => Wire::Trash(trash::to_schema(b)),
         Body::Tombstone(b) => Wire::Trash(b.to_schema()),
         Body::Scrubbed(b) => {
             Wire::Scrubbed(schema::Scrubbed { volume: b.volume.0.to_vec(), shards: b.shards, bad: b.bad })
@@ -119,7 +114,7 @@ pub(super) fn from_schema(body: Wire) -> Result<Body> {
             fingerprint: array(&b.fingerprint, "fingerprint")?,
             format: b.format,
         }),
-        Wire::Trash(b) => trash_from_schema(&b)?,
+        Wire::Trash(b) => trash::from_schema(&b)?,
         Wire::Scrubbed(b) => Body::Scrubbed(Scrubbed {
             volume: VolumeId::from_slice(&b.volume)?,
             shards: b.shards,
@@ -210,12 +205,6 @@ fn roll_to_schema(b: &Roll) -> schema::Roll {
         }),
         joins: ids_to_bytes(&b.joins),
     }
-}
-
-fn trash_from_schema(b: &schema::Trash) -> Result<Body> {
-    within(b.hidden.len(), limit::ENTRIES_MAX / 8, "number of deleted files")?;
-    let trash = Trash { roll: RollId::from_slice(&b.roll)?, all: b.all, hidden: places_of(&b.hidden) };
-    Ok(Tombstone::from_schema(b).map_or(Body::Trash(trash), Body::Tombstone))
 }
 
 fn replaced_from_schema(b: schema::Replaced) -> Result<Replaced> {
@@ -318,7 +307,7 @@ fn site_or_none(name: &str) -> Result<Option<Site>> {
 }
 
 /// Bit n, from the lowest of the first byte, for each place n.
-fn bits_of(places: &BTreeSet<u32>) -> Vec<u8> {
+pub(super) fn bits_of(places: &BTreeSet<u32>) -> Vec<u8> {
     let mut bits = vec![0; places.last().map_or(0, |last| *last as usize / 8 + 1)];
     for place in places {
         bits[*place as usize / 8] |= 1 << (place % 8);
@@ -326,7 +315,7 @@ fn bits_of(places: &BTreeSet<u32>) -> Vec<u8> {
     bits
 }
 
-fn places_of(bits: &[u8]) -> BTreeSet<u32> {
+pub(super) fn places_of(bits: &[u8]) -> BTreeSet<u32> {
     (0u32..)
         .zip(bits)
         .flat_map(|(at, byte)| (0..8).filter(move |bit| byte >> bit & 1 == 1).map(move |bit| at * 8 + bit))

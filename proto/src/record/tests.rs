@@ -75,7 +75,7 @@ fn bodies() -> Vec<Body> {
         }),
         Body::Lost(Lost { node, lost: true }),
         Body::Head(Head { records: 12, fingerprint: [14; 32], format: 0 }),
-        Body::Trash(Trash { roll, all: false, hidden: [0, 9, 4711].into() }),
+        Body::Trash(Trash::new(roll, false, [0, 9, 4711].into())),
         Body::Scrubbed(Scrubbed { volume, shards: 812, bad: 1 }),
         Body::Retired(Retired { what: Leaver::Node(node), retired: true }),
         Body::Retired(Retired { what: Leaver::Volume(volume), retired: true }),

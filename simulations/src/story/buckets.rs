@@ -108,8 +108,7 @@ fn garbled(node: &Node, dice: &mut Dice) -> Vec<Body> {
 /// Every roll is garbled, deleted and entombed.
 fn as_studio(node: &Node, dice: &mut Dice) -> Vec<Body> {
     let rolls: Vec<RollId> = node.manifest().rolls().map(|(roll, _)| roll.roll).collect();
-    let trash =
-        rolls.iter().map(|roll| Body::Trash(Trash { roll: *roll, all: true, hidden: BTreeSet::new() }));
+    let trash = rolls.iter().map(|roll| Body::Trash(Trash::new(*roll, true, BTreeSet::new())));
     garbled(node, dice).into_iter().chain(trash).chain(Tombstone::of(&rolls).map(Body::Tombstone)).collect()
 }
 

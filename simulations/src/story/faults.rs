@@ -339,8 +339,7 @@ impl Simulation {
     fn delete_everything(&mut self, machine: usize) {
         let Some(node) = self.node(machine) else { return };
         let rolls: Vec<RollId> = node.manifest().rolls().map(|(roll, _)| roll.roll).collect();
-        let all =
-            rolls.iter().map(|roll| Body::Trash(Trash { roll: *roll, all: true, hidden: BTreeSet::new() }));
+        let all = rolls.iter().map(|roll| Body::Trash(Trash::new(*roll, true, BTreeSet::new())));
         let bodies = all.collect();
         for roll in rolls {
             // What was wanted is wanted still, as soon as somebody takes it back.

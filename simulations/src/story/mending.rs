@@ -35,9 +35,7 @@ impl Simulation {
                 entry.wish = Wish::Unclear;
             }
         }
-        let bodies = ransomed
-            .iter()
-            .map(|roll| Body::Trash(Trash { roll: *roll, all: false, hidden: BTreeSet::new() }));
+        let bodies = ransomed.iter().map(|roll| Body::Trash(Trash::new(*roll, false, BTreeSet::new())));
         let bodies = bodies.collect();
         for roll in ransomed {
             if let Some(entry) = self.book.rolls.get_mut(&roll) {

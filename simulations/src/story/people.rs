@@ -130,7 +130,7 @@ impl Simulation {
         };
         // Nobody has to set right what a thief did to it any more.
         entry.ransomed = false;
-        self.say(machine, vec![Body::Trash(Trash { roll, all, hidden: BTreeSet::new() })]);
+        self.say(machine, vec![Body::Trash(Trash::new(roll, all, BTreeSet::new()))]);
     }
 
     /// Whether a deleted roll surely comes back when `machine` takes it back now: enough of it lies on machines that hear of

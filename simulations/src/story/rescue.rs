@@ -144,7 +144,7 @@ impl Simulation {
         bodies.extend(moved.map(|node| Body::Seeding(Seeding { node, at: None })));
         let invented =
             manifest.rolls().map(|(roll, _)| roll.roll).filter(|id| !self.book.rolls.contains_key(id));
-        bodies.extend(invented.map(|roll| Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })));
+        bodies.extend(invented.map(|roll| Body::Trash(Trash::new(roll, true, BTreeSet::new()))));
         self.say(studio, bodies);
         Some(())
     }

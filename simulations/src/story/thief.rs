@@ -198,7 +198,7 @@ impl Simulation {
             }
             rolls = vec![one];
         }
-        let delete = |roll| Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() });
+        let delete = |roll| Body::Trash(Trash::new(roll, true, BTreeSet::new()));
         rolls.into_iter().map(delete).collect()
     }
 }

@@ -46,8 +46,11 @@ impl Action for Delete {
         let found = shoots::shoot_of(engine, self.shoot).await?;
         let (bodies, files, bytes, all_found, only) = match self.paths.is_empty() {
             true => {
-                let rolls = found.rolls.iter().map(|roll| trash_whole_roll(roll.roll));
-                (rolls.collect(), found.files(), found.bytes(), true, None)
+                let rolls = found.rolls.clone();
+                let records = engine.core.ask(move |node| {
+                    rolls.iter().map(|roll| Body::Trash(node.manifest().deleting_all(roll))).collect()
+                });
+                (records.await?, found.files(), found.bytes(), true, None)
             }
             false => {
                 let lists = wait_for_catalogs(engine, &found.rolls, reporter).await?;

@@ -94,7 +94,7 @@ impl Action for Undelete {
         }
         let (pieces, places) = (pieces_of_taken_back(&found, &chosen), chosen.only_places());
         let said = engine.core.ask(move |node| node.manifest().undeleting(&places)).await?;
-        let piece = |roll| Body::Trash(Trash { roll, all: false, hidden: BTreeSet::new() });
+        let piece = |roll| Body::Trash(Trash::new(roll, false, BTreeSet::new()));
         let bodies = said.into_iter().map(Body::Trash).chain(pieces.into_iter().map(piece)).collect();
         engine.core.settle(Event::Say(bodies)).await?;
         let document =

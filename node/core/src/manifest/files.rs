@@ -15,7 +15,7 @@ impl Manifest {
             Some(relative) => !relative.deleted.contains(place) && !relative.elsewhere.contains(place),
             None => {
                 self.body(roll).is_some_and(|roll| !self.awaits_turn(roll))
-                    && !self.deletion(roll).is_some_and(|said| covers(said.trash, *place))
+                    && !self.deletion(roll).is_some_and(|said| said.trash.covers(*place))
             }
         };
         self.carriers(roll, place).into_iter().find(shows).map(|(roll, _)| roll)
@@ -57,7 +57,7 @@ impl Manifest {
             )
             .collect();
         let places = 0..u32::try_from(body.files).unwrap_or(u32::MAX);
-        let deleted = places.filter(|place| said.iter().any(|trash| covers(trash, *place)));
+        let deleted = places.filter(|place| said.iter().any(|trash| trash.covers(*place)));
         deleted
             .filter(|place| self.carriers(roll, *place).iter().all(|(carrier, _)| is_freed(carrier)))
             .collect()
@@ -81,11 +81,11 @@ impl Manifest {
         }
         let deletions = self.trash_records(roll).filter(|(entry, _)| !is_refusal(entry));
         let before = deletions.max_by_key(|(entry, _)| entry.rank()).map(|(_, trash)| trash.clone());
-        Some(before.unwrap_or(Trash { roll: *roll, all: false, hidden: BTreeSet::new() }))
+        Some(before.unwrap_or(Trash::new(*roll, false, BTreeSet::new())))
     }
 
     /// Each studio's last trash record of `roll`.
-    fn trash_records(&self, roll: &RollId) -> impl Iterator<Item = (&Entry, &Trash)> {
+    pub(super) fn trash_records(&self, roll: &RollId) -> impl Iterator<Item = (&Entry, &Trash)> {
         self.range(Key::Trash(*roll, LOW_NODE)..=Key::Trash(*roll, HIGH_NODE)).filter_map(|(_, entry)| {
             match &entry.body {
                 Body::Trash(trash) => Some((entry, trash)),
@@ -93,8 +93,4 @@ impl Manifest {
             }
         })
     }
-}
-
-fn covers(trash: &Trash, place: u32) -> bool {
-    trash.all || trash.hidden.contains(&place)
 }

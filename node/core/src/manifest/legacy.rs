@@ -97,8 +97,8 @@ impl Manifest {
             (false, true) => said.hidden.clone(),
             (false, false) => said.hidden.intersection(&theirs.hidden).copied().collect(),
         };
-        let both = Trash { roll: said.roll, all: said.all && theirs.all, hidden };
-        (both != *theirs).then_some(both)
+        let both = Trash::new(said.roll, said.all && theirs.all, hidden);
+        (both.all != theirs.all || both.hidden != theirs.hidden).then_some(both)
     }
 
     /// Volumes that hang on `node` and hung on another member before: with `node` gone they would seem to be back there.

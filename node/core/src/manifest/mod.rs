@@ -24,6 +24,7 @@ use entries::Entries;
 use index::Index;
 
 mod archived;
+mod concurrent;
 mod drill;
 mod entries;
 mod erased;

@@ -183,7 +183,7 @@ fn a_drill_covers_what_stood_then_and_nothing_later() {
     // One that was said before and came only now was not rebuilt either.
     manifest.merge(say(3, 11, roll(4, 1)), &mut Change::default());
     assert!(!covers(&manifest, "studio"));
-    let gone = Trash { roll: RollId([4; 32]), all: true, hidden: BTreeSet::new() };
+    let gone = Trash::new(RollId([4; 32]), true, BTreeSet::new());
     manifest.merge(say(1, 15, Body::Trash(gone)), &mut Change::default());
     assert!(covers(&manifest, "studio"), "what is deleted need not be covered");
 }
@@ -376,11 +376,11 @@ fn any_record() -> impl Strategy<Value = Record> {
         (1u8..7, 0u8..7, prop::collection::btree_set(0u32..4, 0..3), 0u64..2)
             .prop_map(|(r, of, out, less)| packed(r, of, out.clone(), 5 - less - out.len() as u64)),
         (0u8..7, any::<bool>()).prop_map(|(r, stands)| turn(r, stands)),
-        (0u8..7, prop::collection::btree_set(0u32..5, 0..5)).prop_map(|(r, hidden)| Body::Trash(Trash {
-            roll: RollId([r; 32]),
-            all: false,
+        (0u8..7, prop::collection::btree_set(0u32..5, 0..5)).prop_map(|(r, hidden)| Body::Trash(Trash::new(
+            RollId([r; 32]),
+            false,
             hidden
-        })),
+        ))),
         (0u8..3, 0u8..3, 0u8..2).prop_map(|(r, referred, shoot)| match with_files(r, 5) {
             Body::Roll(body) => Body::from(Roll {
                 shoot: safelight_proto::id::ShootId([shoot; 16]),
@@ -402,11 +402,11 @@ fn any_record() -> impl Strategy<Value = Record> {
             volume: VolumeId([v; 16]),
             held: [(CodingId([0; 16]), [v].into())].into()
         })),
-        (0u8..2, any::<bool>()).prop_map(|(r, all)| Body::Trash(Trash {
-            roll: RollId([r; 32]),
+        (0u8..2, any::<bool>()).prop_map(|(r, all)| Body::Trash(Trash::new(
+            RollId([r; 32]),
             all,
-            hidden: BTreeSet::new()
-        })),
+            BTreeSet::new()
+        ))),
         (1u8..6, any::<bool>()).prop_map(|(n, lost)| Body::Lost(Lost { node: id(n), lost })),
         (1u8..6, any::<bool>())
             .prop_map(|(n, retired)| Body::Retired(Retired { what: Leaver::Node(id(n)), retired })),
@@ -555,7 +555,7 @@ fn shown(manifest: &Manifest, root: u8, files: u32) -> Vec<(usize, usize)> {
 
 fn hide(roll: u8, hidden: impl IntoIterator<Item = u32>) -> Body {
     let hidden = hidden.into_iter().collect();
-    Body::Trash(Trash { roll: RollId([roll; 32]), all: false, hidden })
+    Body::Trash(Trash::new(RollId([roll; 32]), false, hidden))
 }
 
 fn places(roll: u8, places: impl IntoIterator<Item = u32>) -> BTreeMap<RollId, BTreeSet<u32>> {
@@ -590,7 +590,7 @@ fn a_packed_roll_shows_what_it_carries_on_from_its_turn_on() {
 
     // Who knows of it deletes where the file is shown, and takes back wherever it was deleted.
     let [word] = manifest.deleting(&places(2, [2])).try_into().expect("one word");
-    assert_eq!(Body::Trash(word.clone()), hide(2, [2]));
+    assert_eq!(Body::Trash(Trash { history: None, ..word.clone() }), hide(2, [2]));
     merge(&mut manifest, say(1, 11, Body::Trash(word)));
     assert_eq!(shown(&manifest, 1, 5), [(1, 0), (1, 0), (0, 1), (0, 1), (0, 1)]);
     for (at, body) in (12..).zip(manifest.undeleting(&places(2, [1, 2]))) {

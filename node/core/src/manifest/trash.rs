@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::{Hash, RecordId, RollId};
 use safelight_proto::record::{Body, Hlc, Key, Roll, Trash};
 
+use super::concurrent::places;
 use super::view::{HIGH_NODE, HIGH_ROLL, LOW_NODE, LOW_ROLL};
 use super::{Entry, Manifest, Stage};
 
 /// What a tombstone says of each roll that it names.
-static ALL: Trash = Trash { roll: LOW_ROLL, all: true, hidden: BTreeSet::new() };
+static ALL: Trash = Trash::new(LOW_ROLL, true, BTreeSet::new());
 
 /// The last word on deleting something of a roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,9 +21,9 @@ pub struct Deletion<'a> {
     pub trash: &'a Trash,
 }
 
-/// The word that deletes a roll with all its files.
+/// The word that deletes a roll with all its files. Unlike [`Manifest::deleting_all`], it gives way to any later record.
 pub fn trash_whole_roll(roll: RollId) -> Body {
-    Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })
+    Body::Trash(Trash::new(roll, true, BTreeSet::new()))
 }
 
 impl Manifest {
@@ -147,32 +148,39 @@ impl Manifest {
         partly.collect()
     }
 
+    /// Builds the record that deletes all files of `roll`.
+    pub fn deleting_all(&self, roll: &Roll) -> Trash {
+        self.trash_record(roll, places(roll).collect(), BTreeSet::new())
+    }
+
     /// Builds the records that delete these files, in addition to those deleted before.
     pub fn deleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
-        let rolls = places.iter().filter_map(|(id, places)| Some((self.roll(id)?.0, places)));
-        let word = |(roll, places): (&Roll, &BTreeSet<u32>)| {
-            let hidden: BTreeSet<u32> = self.said_deleted(roll).union(places).copied().collect();
-            let all = hidden.len() as u64 >= roll.files;
-            Trash { roll: roll.roll, all, hidden: if all { BTreeSet::new() } else { hidden } }
+        let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
+            let roll = self.body(id)?;
+            Some(self.trash_record(roll, &self.deleted_so_far(roll) | places, BTreeSet::new()))
         };
-        rolls.map(word).collect()
+        places.iter().filter_map(record).collect()
     }
 
     /// Builds the records that undelete these files, in every roll that carries them as deleted.
     pub fn undeleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
-        let mut words: BTreeMap<RollId, BTreeSet<u32>> = BTreeMap::new();
-        for (roll, place) in places.iter().flat_map(|(roll, p)| p.iter().map(move |place| (roll, *place))) {
-            for (carrier, place) in self.carriers(roll, place) {
-                let said =
-                    || self.roll(&carrier).map(|(roll, _)| self.said_deleted(roll)).unwrap_or_default();
-                words.entry(carrier).or_insert_with(said).remove(&place);
+        let mut carried: BTreeMap<RollId, BTreeSet<u32>> = BTreeMap::new();
+        for (roll, places) in places {
+            for (carrier, place) in places.iter().flat_map(|place| self.carriers(roll, *place)) {
+                carried.entry(carrier).or_default().insert(place);
             }
         }
-        let news = |(roll, hidden): (RollId, BTreeSet<u32>)| {
-            let (body, _) = self.roll(&roll)?;
-            (self.said_deleted(body) != hidden).then_some(Trash { roll, all: false, hidden })
+        let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
+            let roll = self.body(id)?;
+            let deleted = &self.deleted_so_far(roll) - places;
+            (self.said_deleted(roll) != deleted).then(|| self.trash_record(roll, deleted, BTreeSet::new()))
         };
-        words.into_iter().filter_map(news).collect()
+        carried.iter().filter_map(record).collect()
+    }
+
+    /// What a new record starts from, also before a due merge is published.
+    fn deleted_so_far(&self, roll: &Roll) -> BTreeSet<u32> {
+        self.merged_deletions(roll).unwrap_or_else(|| self.said_deleted(roll))
     }
 
     /// Rolls that were ever deleted from, undone or not, and those that are part of a packing.

@@ -20,6 +20,7 @@ mod absent;
 mod admission;
 mod audits;
 mod buckets;
+mod concurrent;
 mod consent;
 mod drill;
 mod economy;

@@ -140,7 +140,7 @@ fn since_when_a_roll_may_go_outlives_a_restart() {
         replaces: None,
         joins: Vec::new(),
     });
-    let trash = |all| Event::Say(vec![Body::Trash(Trash { roll, all, hidden: Default::default() })]);
+    let trash = |all| Event::Say(vec![Body::Trash(Trash::new(roll, all, Default::default()))]);
     let mut at = |event, steady| node.handle(event, Now { wall: 5 + steady, steady });
     let steps =
         [at(Event::Tick, 0), at(Event::Say(vec![body]), 100), at(Event::Tick, 500), at(trash(true), 700)];
@@ -149,7 +149,7 @@ fn since_when_a_roll_may_go_outlives_a_restart() {
     assert_eq!((memory.running, memory.dead), (700, [(roll, 700)].into()));
     assert_eq!(memory.brake, Brake::default());
     assert_eq!(memory.met.len(), 1, "the one member is known from now on");
-    let hide = Event::Say(vec![Body::Trash(Trash { roll, all: false, hidden: [1].into() })]);
+    let hide = Event::Say(vec![Body::Trash(Trash::new(roll, false, [1].into()))]);
     assert_eq!(store.commit(&[at(hide, 900)]).expect("durable").len(), 1);
     let memory = store.memory().expect("read");
     assert_eq!(memory.dead, BTreeMap::new());

@@ -58,5 +58,5 @@ fn is_safe(state: &State, new: &Roll) -> bool {
 }
 
 fn delete(roll: &RollId) -> Body {
-    Body::Trash(Trash { roll: *roll, all: true, hidden: BTreeSet::new() })
+    Body::Trash(Trash::new(*roll, true, BTreeSet::new()))
 }

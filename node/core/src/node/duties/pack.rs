@@ -66,7 +66,7 @@ fn resolve_waiting(state: &State, roll: &RollId, topology: &Topology) -> Option<
         let mut dying: Vec<RollId> = covered.copied().collect();
         let pieces = pieces_of(state, &dying);
         dying.extend(&pieces);
-        let piece = |roll| Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() });
+        let piece = |roll| Body::Trash(Trash::new(roll, true, BTreeSet::new()));
         let words = || [word(true)].into_iter().chain(pieces.into_iter().map(piece)).collect();
         return (!state.would_brake(&dying)).then(words);
     }

@@ -39,14 +39,16 @@ impl Writer<'_> {
     pub(crate) fn remove(&mut self, node: NodeId, authority: Option<&SigningKey>, confirmed: &Confirmed) {
         let (of_members, rest): (Vec<Record>, Vec<Record>) =
             self.legacy(&node).into_iter().partition(|record| record.body.is_membership());
-        let (undone, rest): (Vec<Record>, Vec<Record>) = rest.into_iter().partition(|record| {
-            !confirmed.deletions && self.can_be_undone(&record.body, &node, &confirmed.strangers)
-        });
+        let is_undone =
+            |body: &Body| !confirmed.deletions && self.can_be_undone(body, &node, &confirmed.strangers);
+        let (undone, rest): (Vec<Record>, Vec<Record>) =
+            rest.into_iter().partition(|record| is_undone(&record.body));
         let still_deleted = undone.iter().filter_map(|record| match &record.body {
             Body::Trash(trash) => self.manifest.deleted_by_both(trash, &node).map(Body::Trash),
             _ => None,
         });
-        let still_deleted: Vec<Body> = still_deleted.collect();
+        let unmerged = self.manifest.unmerging_trash(&node).into_iter().map(Body::Trash).filter(is_undone);
+        let still_deleted: Vec<Body> = still_deleted.chain(unmerged).collect();
         let rest = self.restore_witnessed(&node, &confirmed.strangers, rest);
         self.say(Adopt::of(rest).into_iter().map(Body::Adopt).chain(still_deleted).collect());
         let said = self.reissued_memberships(&node, &of_members, confirmed);

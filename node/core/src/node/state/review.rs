@@ -38,6 +38,7 @@ impl Writer<'_> {
     pub(crate) fn review_intake(&mut self, roll: RollId) {
         self.meet_shoot(&roll);
         self.keep_accepted(roll);
+        self.merge_trash(roll);
         let parcel = self.parcel(&roll);
         let changed = self.state.derived.inbox.put(roll, parcel);
         self.state.dirty.mark_rolls(changed.into_iter().filter(|other| *other != roll));
@@ -105,6 +106,14 @@ impl Writer<'_> {
     fn keep_accepted(&mut self, roll: RollId) {
         if let Some(trash) = self.manifest.undoing_refusal(&roll).filter(|_| self.am_studio()) {
             self.say(vec![Body::Packed(Packed { roll, stands: true }), Body::Trash(trash)]);
+        }
+    }
+
+    fn merge_trash(&mut self, roll: RollId) {
+        if self.am_studio()
+            && let Some(trash) = self.manifest.merging_trash(&roll, self.id())
+        {
+            self.say(vec![Body::Trash(trash)]);
         }
     }
 

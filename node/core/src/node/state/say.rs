@@ -136,7 +136,7 @@ mod tests {
         };
         say(Body::from(roll(1)), 12 * HOUR);
         say(Body::from(roll(2)), 10 * HOUR);
-        say(Body::Trash(Trash { roll: RollId([1; 32]), all: true, hidden: BTreeSet::new() }), 10 * HOUR + 1);
+        say(Body::Trash(Trash::new(RollId([1; 32]), true, BTreeSet::new())), 10 * HOUR + 1);
         let (first, second, deleted, third) = say(Body::from(roll(3)), 10 * HOUR + 2);
         assert!(first.is_some() && first < second && second < deleted && deleted < third);
     }

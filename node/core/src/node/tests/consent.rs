@@ -121,7 +121,7 @@ fn a_patient_thief_meets_the_brake() {
     // One roll of forty a day is far below what a day may take.
     for seed in 60..74 {
         assert!(world.node(2).braked().is_none(), "roll {seed}");
-        let trash = Trash { roll: RollId([seed; 32]), all: true, hidden: BTreeSet::new() };
+        let trash = Trash::new(RollId([seed; 32]), true, BTreeSet::new());
         world.tell(1, Event::Say(vec![Body::Trash(trash)]));
         for _ in 0..24 {
             world.now += 59 * MINUTE;
@@ -140,7 +140,7 @@ fn who_was_shut_out_gives_up_nothing() {
     configure(&mut world, 20 * SECOND, 0);
     let roll = ingested(&mut world, 1, 90, 1);
     world.pass(10 * SECOND);
-    world.tell(1, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
+    world.tell(1, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
     world.pass(2 * SECOND);
     world.tell(1, Event::Remove { node: id(2), authority: None, confirmed: Confirmed::default() });
     world.pass(2 * SECOND);

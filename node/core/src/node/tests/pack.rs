@@ -12,22 +12,22 @@ use crate::manifest::Stage;
 const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;
 /// The roll that most of this is about; its hashes are those of [`stored`].
-const OLD: RollId = RollId([50; 32]);
+pub(super) const OLD: RollId = RollId([50; 32]);
 
 fn say_hidden(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
     let hidden = places.into_iter().collect();
-    world.tell(n, Event::Say(vec![Body::Trash(Trash { roll, all: false, hidden })]));
+    world.tell(n, Event::Say(vec![Body::Trash(Trash::new(roll, false, hidden))]));
 }
 
 /// Takes back files of a roll, as the command does.
-fn take_back(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
+pub(super) fn take_back(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
     let places = [(roll, places.into_iter().collect())].into();
     let words = world.node(n).manifest().undeleting(&places);
     world.tell(n, Event::Say(words.into_iter().map(Body::Trash).collect()));
 }
 
 /// Deletes files of a roll, as the command does.
-fn delete_more(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
+pub(super) fn delete_more(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
     let places = [(roll, places.into_iter().collect())].into();
     let words = world.node(n).manifest().deleting(&places);
     world.tell(n, Event::Say(words.into_iter().map(Body::Trash).collect()));
@@ -85,7 +85,7 @@ fn shown(world: &World, n: u8) -> Vec<(u8, u64)> {
 }
 
 /// Three sites and a safe roll of ten files.
-fn library(quarantine: u64, brake: u8) -> World {
+pub(super) fn library(quarantine: u64, brake: u8) -> World {
     let mut world = three_sites();
     configure(&mut world, quarantine, brake);
     ingested(&mut world, 1, 50, 1);
@@ -183,10 +183,7 @@ fn what_is_referred_to_or_falls_short_or_has_to_wait_is_left_alone() {
     let Body::Roll(body) = ingested_body(RollId([70; 32]), 70) else { unreachable!("a roll") };
     world.tell(2, Event::Say(vec![Body::from(Roll { references: [OLD].into(), ..*body })]));
     assert_eq!(packing(&mut world, 1), None, "its deleted files may be another shoot's");
-    world.tell(
-        1,
-        Event::Say(vec![Body::Trash(Trash { roll: RollId([70; 32]), all: true, hidden: [].into() })]),
-    );
+    world.tell(1, Event::Say(vec![Body::Trash(Trash::new(RollId([70; 32]), true, [].into()))]));
     assert_eq!(packing(&mut world, 1), Some(Packing::Due));
 
     let shard = *world.disk(3).iter().next().expect("one");

@@ -167,7 +167,7 @@ fn what_a_thief_deleted_is_back_and_what_he_let_in_is_shown() {
     let roll = ingested(&mut world, 1, 90, 1);
     world.pass(10 * SECOND);
     let strange = Body::Admit(Admit { node: id(7), role: Role::Vault, site: site("nowhere") });
-    let trash = Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() });
+    let trash = Body::Trash(Trash::new(roll, true, BTreeSet::new()));
     world.tell(1, Event::Say(vec![trash, strange]));
     world.pass(2 * SECOND);
     shut_out(&mut world);

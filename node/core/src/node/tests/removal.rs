@@ -5,7 +5,7 @@ use safelight_proto::record::{Adopt, Remove, Trash};
 use super::*;
 use crate::node::Condition;
 
-fn remove(n: u8, with_phrase: bool) -> Event {
+pub(super) fn remove(n: u8, with_phrase: bool) -> Event {
     let authority = with_phrase.then(|| Box::new(key(AUTHORITY)));
     Event::Remove { node: id(n), authority, confirmed: Confirmed::default() }
 }
@@ -121,7 +121,7 @@ fn a_studio_adopts_by_itself_what_it_had_when_the_removal_came_and_nothing_later
 fn what_a_removed_studio_had_taken_back_from_the_trash_stays() {
     let mut world = studios();
     let roll = ingested(&mut world, 1, 60, 1);
-    let trash = |all, hidden| Event::Say(vec![Body::Trash(Trash { roll, all, hidden })]);
+    let trash = |all, hidden| Event::Say(vec![Body::Trash(Trash::new(roll, all, hidden))]);
     world.pass(2_000);
     world.tell(1, trash(true, BTreeSet::new()));
     world.pass(2_000);
@@ -140,7 +140,7 @@ fn what_only_the_removed_machine_still_has_stays_deleted() {
     // The others' quarantine is long over before its own is.
     let settings = Settings { quarantine: 1_000, brake_percent: 0, ..Settings::default() };
     [1, 2].into_iter().for_each(|n| world.tell(n, Event::Configure(settings)));
-    world.tell(3, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
+    world.tell(3, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
     world.pass(120_000);
     let held = world.node(1).manifest().holdings(&roll);
     assert!(held.values().all(|held| held.keys().eq([&volume(3)])), "{held:?}");
@@ -191,7 +191,7 @@ fn a_deletion_is_undone_by_what_the_vaults_hold_that_the_thief_shut_out() {
         let mut world = with_second_studio();
         let roll = ingested(&mut world, 1, 50, 1);
         world.pass(30_000);
-        world.tell(1, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
+        world.tell(1, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
         [2, 3].into_iter().for_each(|vault| world.tell(1, remove(vault, false)));
         world.pass(30_000);
         assert!(world.node(5).is_dead(&roll) && world.node(5).condition(&id(3)).is_none());

@@ -17,12 +17,12 @@ pub(super) fn configure(world: &mut World, quarantine: u64, brake_percent: u8) {
 }
 
 pub(super) fn delete(world: &mut World, n: u8, roll: RollId) {
-    world.tell(n, Event::Say(vec![Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() })]));
+    world.tell(n, Event::Say(vec![Body::Trash(Trash::new(roll, true, BTreeSet::new()))]));
 }
 
 pub(super) fn hide(world: &mut World, n: u8, roll: RollId, places: impl IntoIterator<Item = u32>) {
     let hidden = places.into_iter().collect();
-    world.tell(n, Event::Say(vec![Body::Trash(Trash { roll, all: false, hidden })]));
+    world.tell(n, Event::Say(vec![Body::Trash(Trash::new(roll, false, hidden))]));
 }
 
 /// A roll of node `n` that is only a catalog, and refers to `roll`.
@@ -55,7 +55,7 @@ fn whoever_speaks_last_has_the_last_word_whatever_a_broken_clock_said() {
     let roll = ingested(&mut world, 1, 90, 1);
     world.pass(3_000);
     let years = 10 * 365 * 24 * 60 * MINUTE;
-    let trash = Body::Trash(Trash { roll, all: true, hidden: BTreeSet::new() });
+    let trash = Body::Trash(Trash::new(roll, true, BTreeSet::new()));
     let ahead = Record::sign(library(), Hlc::at(world.clocks(1).wall + years), trash, &key(1));
     world.tell(1, Event::Gossip { bytes: ahead.bytes.to_vec(), token: Token(0) });
     world.pass(40_000);

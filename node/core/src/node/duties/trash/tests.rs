@@ -11,7 +11,7 @@ fn after_deletion(brake_percent: u8) -> Fixture {
     let mut node = Fixture::new(Settings { quarantine: QUARANTINE, brake_percent, ..Settings::default() });
     node.add_roll(STUDIO);
     node.change(|state| state.keep(vec![(volume(STUDIO), shard(0))]));
-    node.receive(STUDIO, Body::Trash(record::Trash { roll: ROLL, all: true, hidden: BTreeSet::new() }));
+    node.receive(STUDIO, Body::Trash(record::Trash::new(ROLL, true, BTreeSet::new())));
     node
 }
 
