@@ -31,6 +31,31 @@ fn shut_out(cluster: &Cluster, node: &str, removed: &str, id: &Value) {
 }
 
 #[test]
+fn a_stolen_vault_stays_shut_out_after_a_fire() {
+    let mut cluster = Cluster::three_sites();
+    cluster.join("attic", &["usb"]);
+    cluster.until_online("studio", 4);
+    let id = cluster.ask("studio", &words!["remove", "attic"]).done()["removed"]["id"].clone();
+    let card = cluster.place("card");
+    let went = handful(&card, 19);
+    cluster.ingest("studio", &card, "Smith");
+    cluster.until_safe("studio", "Smith");
+    shut_out(&cluster, "friend", "attic", &id);
+
+    let peer = cluster.address("friend");
+    cluster.burn("studio");
+    let back = cluster.place("back");
+    let mut args = cluster.recover_words("new", &peer);
+    args.extend(cluster.volume_words("new", &["hdd"]));
+    args.extend(words!["--to", back]);
+    cluster.ask("new", &args).done();
+    assert_same(&went, &back.join("Smith"));
+    cluster.start("new");
+    let nodes = cluster.ask("new", &words!["nodes"]).done();
+    assert!(nodes["nodes"].as_array().expect("nodes").iter().all(|node| node["id"] != id), "{nodes:#}");
+}
+
+#[test]
 fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
     let mut cluster = Cluster::three_sites();
     cluster.join("attic", &["usb"]);

@@ -149,7 +149,7 @@ pub async fn recover(
     let tending = Tending::start(&running.engine, &made).await;
     running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
     let outcome = async {
-        let met = gather(&running.engine, &tending, &way, phrase, reporter).await?;
+        let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
         let restored =
             restore_and_tell(&running.engine, &way, met, to.as_deref(), name_template, reporter).await?;
         note_silent_studios(&running.engine, &restored.2).await;
@@ -214,6 +214,7 @@ async fn gather(
     tending: &Tending,
     way: &WayIn,
     phrase: &RecoveryPhrase,
+    stolen: bool,
     reporter: &Reporter,
 ) -> Result<Instant, Failure> {
     let peer = match way {
@@ -221,7 +222,7 @@ async fn gather(
         WayIn::Bucket(opened) => opened.take_over(engine, tending, reporter).await?,
     };
     hear(engine, peer, reporter).await?;
-    if bring_back(engine, phrase, reporter).await? {
+    if bring_back(engine, phrase, stolen, reporter).await? {
         // They are known again, and have things to tell.
         hear(engine, peer, reporter).await?;
     }

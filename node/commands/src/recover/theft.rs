@@ -13,7 +13,7 @@ use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::{Admit, Body};
 use safelight_proto::vocabulary::Role;
 
-use super::LOOK;
+use super::{GATHER, LOOK};
 use crate::trash::moved::moved;
 
 /// Who had been shut out and is let in again is waited for so long.
@@ -56,11 +56,12 @@ pub(super) fn after_a_thief(deleted: Option<u64>) -> String {
     )
 }
 
-/// Lets in again the vaults that studios had removed, by the authority's word: photos may lie there alone, and a thief may have
-/// removed them. Whether there were any.
+/// Lets in again the vaults that studios had removed, by the authority's word, if a thief may have removed them or photos may lie
+/// there alone. Whether it did.
 pub(super) async fn bring_back(
     engine: &Arc<Engine>,
     phrase: &RecoveryPhrase,
+    stolen: bool,
     reporter: &Reporter,
 ) -> Result<bool, Failure> {
     let removed = engine.core.ask(|node| {
@@ -71,6 +72,20 @@ pub(super) async fn bring_back(
         removed.filter_map(|node| Some((*node, members.ever(node)?.site.clone()))).collect::<Vec<_>>()
     });
     let removed = removed.await?;
+    if removed.is_empty() {
+        return Ok(false);
+    }
+    if !stolen && members_have_everything(engine).await? {
+        for (node, site) in &removed {
+            reporter.notice(format!(
+                "The computer {} at {site} was removed, and stays shut out: no photo needs it. If a thief at your studio removed \
+                 it, this undoes that: {}",
+                node.short(),
+                Step::RemoveStudio
+            ));
+        }
+        return Ok(false);
+    }
     for (node, site) in &removed {
         reporter.notice(format!(
             "A studio had removed the computer {0} at {site}. It belongs to your library again, because some \
@@ -78,9 +93,6 @@ pub(super) async fn bring_back(
             node.short(),
             Step::RemoveStolen { id: node.short() }
         ));
-    }
-    if removed.is_empty() {
-        return Ok(false);
     }
     let nodes: Vec<NodeId> = removed.iter().map(|(node, _)| *node).collect();
     let admit = |(node, site)| Body::Admit(Admit { node, role: Role::Vault, site });
@@ -94,6 +106,28 @@ pub(super) async fn bring_back(
         }
         let phase = "calling the computers that had been shut out".into();
         reporter.progress(Progress { phase, ..Progress::default() });
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(true)
+}
+
+/// Whether the members that answer in time can rebuild every roll, those in the trash included.
+async fn members_have_everything(engine: &Engine) -> Result<bool, Failure> {
+    let is_whole = |node: &Node| {
+        let manifest = node.manifest();
+        let members = manifest.members();
+        // A thief may have those studios, and switch them off.
+        let removers: Vec<NodeId> = members.removed().filter_map(|node| members.removed_by(node)).collect();
+        let is_erased = |roll: &RollId| node.is_dead(roll) && !manifest.is_held(roll);
+        manifest
+            .rolls()
+            .all(|(roll, _)| is_erased(&roll.roll) || node.is_readable_without(&roll.roll, &removers))
+    };
+    let deadline = Instant::now() + 3 * GATHER;
+    while !engine.core.ask(is_whole).await? {
+        if Instant::now() >= deadline {
+            return Ok(false);
+        }
         tokio::time::sleep(LOOK).await;
     }
     Ok(true)

@@ -73,7 +73,16 @@ impl State {
 
     /// Whether `roll` can be rebuilt from what answers now.
     pub fn is_readable_now(&self, roll: &RollId) -> bool {
-        self.manifest()
-            .has_enough_on(roll, |volume| self.answers(volume) && self.manifest().believed(roll, volume))
+        self.is_readable_without(roll, &[])
+    }
+
+    /// The same without the drives of these nodes.
+    pub fn is_readable_without(&self, roll: &RollId, nodes: &[NodeId]) -> bool {
+        let manifest = self.manifest();
+        let is_left_out =
+            |volume: &VolumeId| nodes.iter().any(|node| manifest.host_of(volume) == Some(*node));
+        manifest.has_enough_on(roll, |volume| {
+            self.answers(volume) && manifest.believed(roll, volume) && !is_left_out(volume)
+        })
     }
 }
