@@ -98,6 +98,7 @@ mod ransomware;
 #[cfg(target_os = "linux")]
 mod released;
 #[cfg(target_os = "linux")]
+mod remainder;
 mod removal;
 #[cfg(target_os = "linux")]
 mod reused;

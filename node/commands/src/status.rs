@@ -16,7 +16,7 @@ use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::{buckets, home, journal, library, warnings};
-use crate::{links, thin, trash, unreadable};
+use crate::{links, recover, thin, trash, unreadable};
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,6 +74,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
+    document.warnings.extend(recover::remainder::warnings(app).await?);
     document.warnings.extend(thin::rescue::notice(&app.store));
     document.warnings.extend(trash::doubles::notice(&app.store));
     document.warnings.extend(links::warnings(app).await);

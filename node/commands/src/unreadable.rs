@@ -22,7 +22,8 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 7] = [
+const DISPOSABLE: [&str; 8] = [
+    "last-recovery",
     "arrivals",
     "deleted-doubles",
     "thinning-rescue",

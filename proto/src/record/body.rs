@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::Trash;
 use super::adoption::Adopt;
-use super::{BucketInfo, Hlc, Tombstone};
+use super::{BucketInfo, Hlc, Tombstone, Trash};
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
 use crate::vocabulary::{Media, Role, Rule, Site};
 

@@ -34,7 +34,7 @@ impl Trash {
 pub struct TrashHistory {
     /// How often each file was undeleted, by place. Trailing zeros are left out.
     pub undeletes: Vec<u8>,
-    /// Places that are deleted only because another studio's record was merged in.
+    /// Places that another studio deleted, and that this record only repeats.
     pub borrowed: BTreeSet<u32>,
 }
 

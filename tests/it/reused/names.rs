@@ -211,3 +211,15 @@ fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
     };
     assert_eq!([due("30d"), due("1s")], [0, 2]);
 }
+
+#[test]
+fn a_save_that_a_crash_left_as_zeros_thins_nothing() {
+    let (cluster, work) = studio_and_friend();
+    for (sound, crashed) in [(b"one", b"ONE"), (b"two", &[0; 3])] {
+        write(&work, "Job/sound.xmp", sound);
+        write(&work, "Job/crashed.xmp", crashed);
+        recorded(&cluster, &work);
+    }
+    assert_eq!(thin_all(&cluster)["versions"], 1);
+    assert!(contents(&cluster.restore_all("studio", "back", &[])).contains(blake3::hash(b"ONE").as_bytes()));
+}

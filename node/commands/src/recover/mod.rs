@@ -4,6 +4,7 @@ mod bucket;
 mod drives;
 mod error;
 pub mod former;
+pub(crate) mod remainder;
 mod survivor;
 mod theft;
 
@@ -32,8 +33,10 @@ use safelight_engine::tending::Tending;
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{self, Restore};
+use safelight_library::store::with_store;
 use safelight_library::{Library, workers};
 use safelight_proto::id::NodeId;
+use safelight_store::Store;
 use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -139,6 +142,8 @@ pub async fn recover(
     let made = make(&home, &plan, keys, &records, peers.iter().map(ToString::to_string).collect()).await?;
     drop(records);
     let _lock = made.lock()?;
+    let database = made.database();
+    blocking(move || remainder::note(&Store::open(&database)?, false)).await?;
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
     let is_rehearsal =
         peers.iter().all(|peer| peer.is_loopback()) && way.bucket().is_none_or(Opened::is_loopback);
@@ -202,6 +207,9 @@ async fn take_over(
         .await;
     if let Some(failure) = taken.as_ref().err().filter(|failure| failure.code != "no-set-up") {
         reporter.notice(format!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
+    }
+    if let Err(failure) = with_store(library, |store| remainder::note(store, true)).await {
+        tracing::warn!(%failure, "`status` may say that the recovery was interrupted");
     }
     taken.ok()
 }

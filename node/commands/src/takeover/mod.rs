@@ -189,6 +189,9 @@ impl Takeover {
         studios: &Studios,
     ) -> Result<NodeId, Failure> {
         let mut found: BTreeSet<NodeId> = all.iter().map(|history| history.studio).collect();
+        if self.studio.is_none() {
+            found = without_outlived(engine, all, found).await?;
+        }
         let mut replaced = BTreeSet::new();
         for studio in &found {
             replaced.extend(predecessors(&setup_of(engine, all, *studio, None).await?));
@@ -219,6 +222,29 @@ impl Takeover {
             .into()),
         }
     }
+}
+
+/// Leaves out removed studios if a silent one went on working after them: then that is the one to replace.
+async fn without_outlived(
+    engine: &Engine,
+    all: &[History],
+    studios: BTreeSet<NodeId>,
+) -> Result<BTreeSet<NodeId>, Failure> {
+    let asked = studios.clone();
+    let (removed, silent): (BTreeSet<NodeId>, BTreeSet<NodeId>) = engine
+        .core
+        .ask(move |node| {
+            asked
+                .into_iter()
+                .filter(|id| !node.is_near(id))
+                .partition(|id| node.manifest().members().is_removed(id))
+        })
+        .await?;
+    let gone =
+        all.iter().filter(|history| removed.contains(&history.studio) || silent.contains(&history.studio));
+    let is_outlived =
+        latest_at(gone, AsOf::millis(None)).is_some_and(|(history, _)| silent.contains(&history.studio));
+    Ok(if is_outlived { &studios - &removed } else { studios })
 }
 
 async fn setup_of(

@@ -1,6 +1,7 @@
 //! Which versions of each shoot go, and their way into the trash.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read};
 use std::sync::Arc;
 
 use safelight_common::{Content, Failure, Progress, Reporter, blocking};
@@ -122,6 +123,10 @@ impl Plan {
                 });
             }
         }
+        let mut zeroed = BTreeMap::new();
+        going.retain(|version| {
+            !*zeroed.entry(version.last_edit.hash).or_insert_with(|| is_zeroed(version.last_edit))
+        });
         going.sort_by_key(|version| version.ingested_ms);
         let places: BTreeSet<_> = going.iter().flat_map(|version| &version.places).collect();
         let rolls: BTreeSet<_> =
@@ -170,6 +175,12 @@ impl Plan {
         self.staying.extend(later.iter().flat_map(|version| &version.extents));
         Ok(later.len() as u64)
     }
+}
+
+/// Whether a file has nothing but zeros, as a crash during a save leaves it. Blocks.
+fn is_zeroed(content: Content) -> bool {
+    let zeros = io::repeat(0).take(content.bytes);
+    blake3::Hasher::new().update_reader(zeros).is_ok_and(|hasher| content.hash == hasher.finalize().into())
 }
 
 /// How many of the first versions can go now, and the records that delete them. None can unless the shoot is safe, and shows all

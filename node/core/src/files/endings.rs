@@ -67,6 +67,15 @@ pub(super) fn is_recording(ending: &[u8]) -> bool {
     is_among(&["wav", "thm", "lrv"], ending)
 }
 
+/// Whether a file is known to be no picture and no recording. An unknown ending may be either.
+pub(super) fn is_document(path: &[u8]) -> bool {
+    let documents = [
+        "txt", "md", "rtf", "csv", "json", "xml", "html", "plist", "ini", "log", "doc", "docx", "odt",
+        "pages", "xls", "xlsx", "ods", "numbers",
+    ];
+    is_litter(path) || is_among(&documents, split(path).1)
+}
+
 pub(super) fn is_catalog(path: &[u8]) -> bool {
     is_among(&["lrcat", "cocatalogdb", "cosessiondb", "db", "sqlite"], split(path).1)
 }

@@ -7,7 +7,7 @@ use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
 
 use super::decide::is_frame;
-use super::endings::{Rank, is_catalog, is_raw, is_recording, split};
+use super::endings::{Rank, is_catalog, is_document, is_raw, is_recording, split};
 use super::evidence::Evidence;
 use super::shelf::{Arrival, File, Shelf, Version};
 use super::{FileList, Place};
@@ -20,6 +20,10 @@ const SHARED_PERCENT: u128 = 90;
 const CATALOG_SHARED_PERCENT: u128 = 50;
 /// A picture that a save leaves with less than this of its length may be cut short, flattened or a smaller export.
 const KEPT_PERCENT: u128 = 75;
+/// The same for a picture that has next to no new bytes. Edits of its keywords change its length less.
+const UNCUT_PERCENT: u128 = 99;
+/// A sidecar or catalog that is left with less than this may be cut short or reset, so the state before is not thinned.
+const STATE_KEPT_PERCENT: u128 = 50;
 
 /// How well it is known that a later version took the place of an earlier one. The more is at stake, the more it takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,18 +173,28 @@ impl Judge<'_> {
         let is_from_same_folder = !old.is_edit && old.source == new.source && old.card == new.card;
         let is_next_state = (is_saved_over && is_catalog(self.name))
             || (self.is_of_one_photo && (is_saved_over || new.is_edit || is_from_same_folder));
-        let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
-        if new.bytes == 0 || (is_frame(self.name) && !reaches(new.bytes, least_percent, old.bytes)) {
+        if self.may_be_cut_short(earlier, later) {
             (is_saved_over || new.is_edit).then_some(Proof::Followed)
         } else if is_next_state || self.shares_bytes(earlier, later) {
-            Some(Proof::Certain)
+            Some(if reaches(new.bytes, STATE_KEPT_PERCENT, old.bytes) {
+                Proof::Certain
+            } else {
+                Proof::Edited
+            })
         } else if !is_saved_over {
             new.is_edit.then_some(Proof::Followed)
-        } else if Rank::of(self.name) == Rank::Other || self.is_same_picture(earlier, later) {
+        } else if is_document(self.name) || self.is_same_picture(earlier, later) {
             Some(Proof::Edited)
         } else {
             Some(Proof::SavedOver)
         }
+    }
+
+    fn may_be_cut_short(&self, earlier: &Version, later: &Version) -> bool {
+        let is_below = |percent| !reaches(later.traits.bytes, percent, earlier.traits.bytes);
+        let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
+        let is_part = || is_below(UNCUT_PERCENT) && self.shares_bytes(later, earlier);
+        later.traits.bytes == 0 || (is_frame(self.name) && (is_below(least_percent) || is_part()))
     }
 
     fn entry(&self, (list, at): Place) -> &Entry {
@@ -197,13 +211,7 @@ impl Judge<'_> {
 
     /// A version that is stored as a difference points to the very bytes that it has of an earlier one.
     fn shares_bytes(&self, earlier: &Version, later: &Version) -> bool {
-        let mut kept: Vec<Run> = later.places.iter().flat_map(|place| self.runs(*place)).collect();
-        kept.sort_by_key(|(store, range)| (*store, range.start));
-        kept.dedup_by(|(store, range), (last_store, last)| {
-            let overlaps = store == last_store && range.start <= last.end;
-            last.end = last.end.max(if overlaps { range.end } else { 0 });
-            overlaps
-        });
+        let kept = distinct(later.places.iter().flat_map(|place| self.runs(*place)).collect());
         let shared = |(store, range): Run| -> u64 {
             let first = kept.partition_point(|(other, kept)| (*other, kept.end) <= (store, range.start));
             let overlapping =
@@ -211,8 +219,11 @@ impl Judge<'_> {
             overlapping.map(|(_, kept)| kept.end.min(range.end) - kept.start.max(range.start)).sum()
         };
         let least_percent = if is_catalog(self.name) { CATALOG_SHARED_PERCENT } else { SHARED_PERCENT };
-        let is_kept =
-            |place: &Place| reaches(self.runs(*place).map(shared).sum(), least_percent, earlier.traits.bytes);
+        let is_kept = |place: &Place| {
+            let runs = distinct(self.runs(*place).collect());
+            let bytes = runs.iter().map(|(_, range)| range.end - range.start).sum();
+            reaches(runs.into_iter().map(shared).sum(), least_percent, bytes)
+        };
         earlier.places.iter().any(is_kept)
     }
 
@@ -227,6 +238,17 @@ impl Judge<'_> {
 
 /// Bytes of a roll, or of the compressed frame at an offset in it.
 type Run = ((RollId, Option<u64>), Range<u64>);
+
+/// Sorted, with each byte once: a plain background repeats few bytes many times, and says little about a picture.
+fn distinct(mut runs: Vec<Run>) -> Vec<Run> {
+    runs.sort_by_key(|(store, range)| (*store, range.start));
+    runs.dedup_by(|(store, range), (last_store, last)| {
+        let overlaps = store == last_store && range.start <= last.end;
+        last.end = last.end.max(if overlaps { range.end } else { 0 });
+        overlaps
+    });
+    runs
+}
 
 fn reaches(part: u64, percent: u128, whole: u64) -> bool {
     u128::from(part) * 100 >= u128::from(whole) * percent

@@ -13,12 +13,21 @@ use safelight_proto::record::{Roll, Trash, TrashHistory};
 use super::Manifest;
 
 impl Manifest {
-    /// The record for `author` to publish, if the latest one of that roll lacks a concurrent change.
-    pub(crate) fn merging_trash(&self, roll: &RollId, author: NodeId) -> Option<Trash> {
+    /// The record to publish, if the latest one of that roll lacks a concurrent change.
+    pub(crate) fn merging_trash(&self, roll: &RollId) -> Option<Trash> {
         let roll = self.body(roll)?;
         let deleted = self.merged_deletions(roll).filter(|merged| *merged != self.said_deleted(roll))?;
-        let borrowed = &deleted - &self.deleted_firsthand(roll, |by| by == author);
-        Some(self.trash_record(roll, deleted, borrowed))
+        Some(self.trash_record(roll, deleted))
+    }
+
+    /// Marks in a new record of `author` the deletions that it only repeats from other studios.
+    pub(crate) fn mark_borrowed(&self, trash: &mut Trash, author: NodeId) {
+        let Some(roll) = self.body(&trash.roll) else { return };
+        let mut borrowed = &self.deleted_so_far(roll) - &self.deleted_firsthand(roll, |by| by == author);
+        borrowed.retain(|place| trash.covers(*place));
+        if let Some(history) = &mut trash.history {
+            history.borrowed = borrowed;
+        }
     }
 
     /// The places that are deleted by all records together. None if the latest has nothing to merge with.
@@ -39,8 +48,10 @@ impl Manifest {
     }
 
     /// A record by which exactly these places are deleted, and that comes after all known ones.
-    pub(super) fn trash_record(&self, roll: &Roll, deleted: BTreeSet<u32>, borrowed: BTreeSet<u32>) -> Trash {
-        let history = self.undeletes(roll, &deleted).map(|undeletes| TrashHistory { undeletes, borrowed });
+    pub(super) fn trash_record(&self, roll: &Roll, deleted: BTreeSet<u32>) -> Trash {
+        let history = self
+            .undeletes(roll, &deleted)
+            .map(|undeletes| TrashHistory { undeletes, borrowed: BTreeSet::new() });
         let all = deleted.len() as u64 >= roll.files;
         Trash { roll: roll.roll, all, hidden: if all { BTreeSet::new() } else { deleted }, history }
     }
@@ -55,7 +66,7 @@ impl Manifest {
         (1..=PACKED_FILES as u64).contains(&roll.files).then_some(counts)
     }
 
-    /// Records that undo what other studios have merged in from `gone`: their signature must not keep a thief's deletion.
+    /// Records that undo what other studios have repeated from `gone`: their signature must not keep a thief's deletion.
     pub(crate) fn unmerging_trash(&self, gone: &NodeId) -> Vec<Trash> {
         let has_borrowed = |trash: &Trash| trash.history.as_ref().is_some_and(|it| !it.borrowed.is_empty());
         let unmerged = |roll: &Roll| {
@@ -63,7 +74,7 @@ impl Manifest {
             records().find(|(entry, _)| entry.author == *gone)?;
             records().find(|(entry, trash)| entry.author != *gone && has_borrowed(trash))?;
             let deleted = &self.said_deleted(roll) & &self.deleted_firsthand(roll, |by| by != *gone);
-            Some(self.trash_record(roll, deleted, BTreeSet::new()))
+            Some(self.trash_record(roll, deleted))
         };
         self.rolls().filter_map(|(roll, _)| unmerged(roll)).collect()
     }

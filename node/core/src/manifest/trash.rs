@@ -150,14 +150,14 @@ impl Manifest {
 
     /// Builds the record that deletes all files of `roll`.
     pub fn deleting_all(&self, roll: &Roll) -> Trash {
-        self.trash_record(roll, places(roll).collect(), BTreeSet::new())
+        self.trash_record(roll, places(roll).collect())
     }
 
     /// Builds the records that delete these files, in addition to those deleted before.
     pub fn deleting(&self, places: &BTreeMap<RollId, BTreeSet<u32>>) -> Vec<Trash> {
         let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
             let roll = self.body(id)?;
-            Some(self.trash_record(roll, &self.deleted_so_far(roll) | places, BTreeSet::new()))
+            Some(self.trash_record(roll, &self.deleted_so_far(roll) | places))
         };
         places.iter().filter_map(record).collect()
     }
@@ -173,13 +173,13 @@ impl Manifest {
         let record = |(id, places): (&RollId, &BTreeSet<u32>)| {
             let roll = self.body(id)?;
             let deleted = &self.deleted_so_far(roll) - places;
-            (self.said_deleted(roll) != deleted).then(|| self.trash_record(roll, deleted, BTreeSet::new()))
+            (self.said_deleted(roll) != deleted).then(|| self.trash_record(roll, deleted))
         };
         carried.iter().filter_map(record).collect()
     }
 
     /// What a new record starts from, also before a due merge is published.
-    fn deleted_so_far(&self, roll: &Roll) -> BTreeSet<u32> {
+    pub(super) fn deleted_so_far(&self, roll: &Roll) -> BTreeSet<u32> {
         self.merged_deletions(roll).unwrap_or_else(|| self.said_deleted(roll))
     }
 

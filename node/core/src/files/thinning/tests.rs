@@ -114,3 +114,23 @@ fn each_proof_takes_its_evidence() {
     assert_eq!(proof("a.xmp", saved(), &[]), Some(Proof::Certain));
     assert_eq!(proof("a.xmp", saved(), &[1]), None, "the edit was deleted");
 }
+
+#[test]
+fn a_cut_file_a_plain_background_and_an_unknown_format_prove_little() {
+    let proof = |name, versions: [Entry; 2]| {
+        on_shelf(name, &versions, &[], |shelf, lists| shelf.successions(lists)[&(0, 0)].proof)
+    };
+    let saved = |hour, runs: &[(u64, u64)]| Entry {
+        bytes: runs.iter().map(|(_, bytes)| bytes).sum(),
+        extents: runs.iter().map(|(at, bytes)| Extent::plain(Some(RollId([9; 32])), *at, *bytes)).collect(),
+        ..edit(hour, Some(7))
+    };
+    let whole = || saved(1, &[(0, 100)]);
+    let on_white = |hour| saved(hour, &[&[(0, 5); 19][..], &[(100 * hour, 5)]].concat());
+    assert_eq!(proof("a.tif", [whole(), saved(2, &[(0, 96)])]), Some(Proof::Followed));
+    assert_eq!(proof("a.tif", [whole(), saved(2, &[(0, 96), (500, 4)])]), Some(Proof::Certain));
+    assert_eq!(proof("a.xmp", [whole(), saved(2, &[(500, 40)])]), Some(Proof::Edited));
+    assert_eq!(proof("a.tif", [on_white(1), on_white(2)]), Some(Proof::SavedOver));
+    assert_eq!(proof("a.afphoto", [whole(), saved(2, &[(500, 100)])]), Some(Proof::SavedOver));
+    assert_eq!(proof("a.txt", [whole(), saved(2, &[(500, 100)])]), Some(Proof::Edited));
+}

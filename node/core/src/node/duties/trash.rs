@@ -126,7 +126,7 @@ impl Trash {
         let is_needed = |roll| {
             is_still_referenced(state, roll)
                 || state.manifest().undoing_refusal(roll).is_some()
-                || state.manifest().merging_trash(roll, state.id()).is_some()
+                || state.manifest().merging_trash(roll).is_some()
         };
         let over = state.memory().dead.keys().filter(|roll| state.time_left(roll) == Some(0));
         over.filter(|roll| !self.freed.contains(roll) && !is_needed(*roll)).copied().collect()

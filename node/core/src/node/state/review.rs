@@ -111,7 +111,7 @@ impl Writer<'_> {
 
     fn merge_trash(&mut self, roll: RollId) {
         if self.am_studio()
-            && let Some(trash) = self.manifest.merging_trash(&roll, self.id())
+            && let Some(trash) = self.manifest.merging_trash(&roll)
         {
             self.say(vec![Body::Trash(trash)]);
         }

@@ -67,8 +67,11 @@ impl Writer<'_> {
         latest.map_or(Hlc::default(), Hlc::following)
     }
 
-    /// Adds this process to a node record.
-    fn introduce(&mut self, body: Body) -> Body {
+    /// Adds what depends on the author: this process to a node record, and to a trash record whose deletions they are.
+    fn introduce(&mut self, mut body: Body) -> Body {
+        if let Body::Trash(trash) = &mut body {
+            self.manifest.mark_borrowed(trash, self.id());
+        }
         let Body::Node(info) = body else { return body };
         let known = self.manifest.get(&Key::Node(self.id())).map_or(Hlc::default(), |entry| entry.hlc);
         let began = known.following().max(self.last_timestamp()).max(Hlc::at(self.now.wall));

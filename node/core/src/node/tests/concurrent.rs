@@ -101,3 +101,15 @@ fn removing_a_studio_undoes_its_deletions_after_they_were_merged() {
         assert_deleted(&world, &[1, 2, 3], [0, 1]);
     }
 }
+
+#[test]
+fn removing_a_studio_undoes_its_deletions_after_the_owner_deleted_more() {
+    let mut world = apart([0]);
+    delete_more(&mut world, 4, OLD, 3..8);
+    meet(&mut world);
+    delete_more(&mut world, 1, OLD, [1]);
+    delete_more(&mut world, 1, OLD, [2]);
+    world.tell(1, remove(4, true));
+    world.pass(5 * SECOND);
+    assert_deleted(&world, &[1, 2, 3], 0..3);
+}
