@@ -27,7 +27,7 @@ const ROWS: [(&str, &str); 13] = [
     (
         "deletions",
         "Trash.roll Trash.all Trash.hidden Packed.roll Packed.stands Replaced.roll Replaced.left_out \
-         Roll.joins Trash.erased",
+         Roll.joins Trash.erased TrashHistory.undeletes TrashHistory.borrowed",
     ),
     ("times", "Claim.hlc Claim.author Drill.newest"),
     (

@@ -1,6 +1,6 @@
 //! What a removal means: what stays, what is taken back, and what whoever has the machine can do and cannot.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::{Failure, Step, Verdict, units};
 use safelight_core::event::Confirmed;
@@ -8,7 +8,7 @@ use safelight_core::node::Node;
 use safelight_engine::resolve::NameError;
 use safelight_library::shoots::ShootView;
 use safelight_proto::id::{NodeId, Prefix};
-use safelight_proto::record::{Body, Record};
+use safelight_proto::record::{Body, Record, Trash};
 use safelight_proto::vocabulary::Role;
 
 use super::document::{RemovalDoc, SetRuleDoc};
@@ -49,10 +49,12 @@ pub fn describe(
     let let_in: BTreeSet<NodeId> = own().filter_map(admitted).collect();
     let (out, back): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
         own().filter_map(ended).partition(|id| confirmed.strangers.contains(id));
-    let (undone, deleted): (Vec<&Record>, Vec<&Record>) =
-        own().filter(|record| deletes(record)).partition(|record| {
-            !confirmed.deletions && node.can_be_undone(&record.body, id, &confirmed.strangers)
-        });
+    let latest = own().filter_map(deletion);
+    let by_roll: BTreeMap<_, _> =
+        latest.chain(manifest.unmerging_trash(id)).map(|trash| (trash.roll, Body::Trash(trash))).collect();
+    let (undone, deleted): (Vec<&Body>, Vec<&Body>) = by_roll
+        .values()
+        .partition(|body| !confirmed.deletions && node.can_be_undone(body, id, &confirmed.strangers));
     let members = manifest.members();
     let buckets = node.tended_by(id);
     let stay = |id: &&NodeId| {
@@ -136,8 +138,11 @@ fn rule_set(shoots: &[ShootView], record: &Record) -> Option<SetRuleDoc> {
     })
 }
 
-fn deletes(record: &Record) -> bool {
-    matches!(&record.body, Body::Trash(trash) if trash.all || !trash.hidden.is_empty())
+fn deletion(record: &Record) -> Option<Trash> {
+    match &record.body {
+        Body::Trash(trash) if trash.all || !trash.hidden.is_empty() => Some(trash.clone()),
+        _ => None,
+    }
 }
 
 /// Shards on the volumes of `id` by its own word, and their bytes.

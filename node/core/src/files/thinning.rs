@@ -8,6 +8,7 @@ use std::ops::Range;
 use safelight_proto::id::Hash;
 
 use super::decide::is_frame;
+use super::endings::{Rank, is_catalog, is_document};
 use super::proof::{Link, Proof};
 use super::shelf::{File, Shelf, Traits, Version};
 use super::{FileList, Place, is_film, is_raw, split};
@@ -138,7 +139,9 @@ fn edits_of<'a>(links: &[Link<'a>], at: usize) -> impl Iterator<Item = &'a Versi
 /// Whether the version at an index may be what a camera or scanner wrote. In doubt it is.
 fn is_original(file: &File, links: &[Link<'_>], at: usize) -> bool {
     let is_edit = links[..at].iter().rev().any(|link| link.next == Some((at, Proof::Certain)));
-    is_first_of_name(file, links, at) || (is_frame(&file.name) && !is_edit)
+    let may_be_picture =
+        Rank::of(&file.name) != Rank::Sidecar && !is_catalog(&file.name) && !is_document(&file.name);
+    is_first_of_name(file, links, at) || (may_be_picture && !is_edit)
 }
 
 /// Whether it is the first picture of its name, the first from its card or folder, or of a kind that only cameras write.

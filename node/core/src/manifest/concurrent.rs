@@ -66,25 +66,29 @@ impl Manifest {
         (1..=PACKED_FILES as u64).contains(&roll.files).then_some(counts)
     }
 
-    /// Records that undo what other studios have repeated from `gone`: their signature must not keep a thief's deletion.
-    pub(crate) fn unmerging_trash(&self, gone: &NodeId) -> Vec<Trash> {
-        let has_borrowed = |trash: &Trash| trash.history.as_ref().is_some_and(|it| !it.borrowed.is_empty());
+    /// Records that undo the deletions of `gone` where other studios' records would keep them.
+    pub fn unmerging_trash(&self, gone: &NodeId) -> Vec<Trash> {
         let unmerged = |roll: &Roll| {
-            let records = || self.trash_records(&roll.roll);
-            records().find(|(entry, _)| entry.author == *gone)?;
-            records().find(|(entry, trash)| entry.author != *gone && has_borrowed(trash))?;
-            let deleted = &self.said_deleted(roll) & &self.deleted_firsthand(roll, |by| by != *gone);
-            Some(self.trash_record(roll, deleted))
+            self.deletion(&roll.roll)?.trash.history.as_ref()?;
+            let authors = || self.trash_records(&roll.roll).map(|(entry, _)| entry.author);
+            authors().find(|author| author == gone)?;
+            authors().find(|author| author != gone)?;
+            let before = self.said_deleted(roll);
+            let deleted = &before & &self.deleted_firsthand(roll, |by| by != *gone);
+            (deleted != before).then(|| self.trash_record(roll, deleted))
         };
         self.rolls().filter_map(|(roll, _)| unmerged(roll)).collect()
     }
 
-    /// The places that the records of the `chosen` studios delete, and have not borrowed.
+    /// The places that the `chosen` studios deleted themselves, and that nobody has undeleted since.
     fn deleted_firsthand(&self, roll: &Roll, chosen: impl Fn(NodeId) -> bool) -> BTreeSet<u32> {
+        let known: Vec<&Trash> = self.trash_records(&roll.roll).map(|(_, trash)| trash).collect();
         let mut deleted = BTreeSet::new();
         for (_, trash) in self.trash_records(&roll.roll).filter(|(entry, _)| chosen(entry.author)) {
             let is_own = |place: &u32| trash.history.as_ref().is_none_or(|it| !it.borrowed.contains(place));
-            deleted.extend(places(roll).filter(|place| trash.covers(*place)).filter(is_own));
+            let is_current = |place: &u32| causal_length(&[trash], *place) == causal_length(&known, *place);
+            deleted
+                .extend(places(roll).filter(|place| trash.covers(*place)).filter(is_own).filter(is_current));
         }
         deleted
     }

@@ -81,6 +81,7 @@ fn neither_a_stranger_nor_a_wrong_clock_outdates_anything() {
 fn a_picture_goes_only_if_it_is_an_edit_and_a_later_one_has_its_bytes() {
     let versions = [scan(0, 0), scan(1, 500), scan(2, 505), scan(3, 510), scan(4, 550), scan(5, 900)];
     assert_eq!(outdated("a.tif", &versions, |_| LONG_KNOWN), [2]);
+    assert_eq!(outdated("a.afphoto", &versions, |_| LONG_KNOWN), [2]);
     let rescued = |deleted_at| {
         let ask = |shelf: &Shelf, lists: &[FileList<'_>]| {
             shelf.thinned_without_proof(lists, &DAY_1000, |_| Some(deleted_at))

@@ -113,3 +113,14 @@ fn removing_a_studio_undoes_its_deletions_after_the_owner_deleted_more() {
     world.pass(5 * SECOND);
     assert_deleted(&world, &[1, 2, 3], 0..3);
 }
+
+#[test]
+fn removing_a_studio_undoes_its_deletion_of_what_it_had_taken_back() {
+    let mut world = apart(0..10);
+    take_back(&mut world, 4, OLD, 1..10);
+    delete_more(&mut world, 4, OLD, 1..10);
+    meet(&mut world);
+    world.tell(1, remove(4, true));
+    world.pass(5 * SECOND);
+    assert_deleted(&world, &[1, 2, 3], [0]);
+}
