@@ -93,6 +93,14 @@ files() {
 # checksum: of the files that standard input names.
 checksum() { xargs --delimiter '\n' sha256sum | sha256sum | cut -c 1-16; }
 
+# by_hand [SED_SCRIPT]: plays the README's commands, exactly as they stand there unless the script edits them.
+by_hand() {
+  local script
+  script=$(sed -n '/^<!-- by hand/,/^<!-- end/p' README.md | sed -e '/^```/d; /^<!--/d' -e "${1:-}")
+  [[ -n $script ]]
+  timeout 600 bash -euo pipefail -c "trap 'kill \$(jobs -p) 2>/dev/null || true' EXIT; $script"
+}
+
 # --- Skips ---
 #
 # Tests (tests/skip.rs) and scripts report a skip with one line:
