@@ -7,7 +7,7 @@ mod details;
 mod extent;
 mod identity;
 
-pub use details::{Details, Marks, Position, Sums, Taken};
+pub use details::{Details, Flaws, Marks, Position, Sums, Taken};
 pub use extent::{Extent, Inflated};
 pub use identity::{Counts, Identity};
 use prost::Message as _;

@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cluster::shoot_of;
-use crate::support::photos::{handful, wedding};
-use crate::support::{Cluster, assert_same, column, disk};
+use crate::support::photos::{handful, wedding, write};
+use crate::support::{Cluster, assert_same, column, disk, warns};
 use crate::words;
 
 fn volume_state<'a>(status: &'a Value, path_or_node: &str) -> Option<&'a str> {
@@ -252,4 +252,29 @@ fn a_studio_that_is_away_is_not_retired_before_it_has_answered() {
     cluster.until("studio", "it has nothing, and can go", is_retired);
     cluster.stop("laptop");
     assert!(is_retired(&cluster.status("studio")));
+}
+
+#[test]
+fn a_studio_with_files_that_are_not_backed_up_is_not_retired() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    let exports = cluster.place("exports");
+    fs::create_dir(&exports).expect("made");
+    cluster.ask("laptop", &words!["watch", "add", exports, "--shoot", "Exports"]).done();
+    cluster.until("studio", "its drive is known", |status| status["volumes"][1].is_object());
+    cluster.ask("laptop", &words!["volume", "retire", cluster.volume("laptop", "ssd")]).done();
+    write(&exports, "cover.jpg", b"the last export");
+    cluster.ask("studio", &words!["retire", "laptop"]).done();
+    let is_retired =
+        |status: &Value| column(&status["nodes"], "state").iter().any(|state| state == "retired");
+    cluster.until("laptop", "the export is refused", |status| status["not_backed_up"]["files"] == 1);
+    let status = cluster.until("studio", "its drive is emptied", |status| {
+        volume_state(status, &node_id(status, "laptop")) == Some("retired")
+    });
+    assert!(!is_retired(&status) && warns(&status, "laptop cannot go yet"), "{status:#}");
+    cluster.ask("laptop", &words!["watch", "leave-out"]).done();
+    cluster.until("studio", "it can go", is_retired);
+    write(&exports, "back.jpg", b"one more");
+    cluster.until("studio", "it is needed again", |status| !is_retired(status));
 }

@@ -1,32 +1,67 @@
 //! A recovery tells what it has left undone, and replaces the right studio.
 
 use std::fs;
+use std::path::PathBuf;
+
+use serde_json::Value;
 
 use crate::support::moments::{fire, studio_and_friend};
 use crate::support::photos::one;
-use crate::support::{assert_same, eventually, warns};
+use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
 use crate::words;
 
-#[test]
-fn a_shoot_that_only_a_surviving_drive_has_is_told_and_can_be_salvaged() {
+/// The studio takes in "Smith" while its friend is off, and is lost but for one drive. Gives that drive.
+fn lost_out_of_touch() -> (Cluster, PathBuf) {
     let (mut cluster, _) = studio_and_friend();
     cluster.stop("friend");
-    let went = one(&cluster.place("card"), "A.CR3", 750, 20_000);
+    one(&cluster.place("card"), "A.CR3", 750, 20_000);
     cluster.ingest("studio", &cluster.place("card"), "Smith");
     cluster.stop("studio");
     let drive = cluster.volume("new", "hdd");
     fs::rename(cluster.volume("studio", "hdd"), &drive).expect("moved");
     cluster.start("friend");
+    (cluster, drive)
+}
+
+fn has_drive(status: &Value, state: &str) -> bool {
+    column(&status["volumes"], "state").iter().any(|one| one == state)
+}
+
+#[test]
+fn a_shoot_that_only_a_surviving_drive_has_counts_until_it_is_taken_in() {
+    let (mut cluster, drive) = lost_out_of_touch();
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
-    recover.extend(cluster.volume_words("new", &["hdd"]));
-    cluster.ask("new", &recover).done();
+    recover.extend(cluster.volume_words("new", &["hdd", "ssd"]));
+    let recovered = cluster.ask("new", &recover);
+    assert!(recovered.err.contains("work on 'Smith'"), "{recovered:#?}");
     cluster.start("new");
-    let status =
-        cluster.until("new", "the drive is named", |status| warns(status, "your library does not know"));
-    assert!(warns(&status, "salvage") && !warns(&status, "was interrupted"), "{status:#}");
+    cluster.ask("new", &words!["volume", "retire", drive]).done();
+    let status = cluster.status("new");
+    assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 1, "{status:#}");
+    assert!(has_drive(&status, "leaving") && !warns(&status, "was interrupted"), "{status:#}");
+
     let back = cluster.place("back");
     cluster.ask("new", &words!["salvage", drive, "--phrase-file", cluster.phrase(), "--to", back]).json();
-    assert_same(&went, &back.join("Smith"));
+    assert_same(&tree(&cluster.place("card")), &back.join("Smith"));
+    cluster.ingest("new", &back.join("Smith"), "Smith");
+    cluster.until("new", "the drive can go", |status| {
+        status["not_backed_up"]["files"] == 0 && has_drive(status, "retired")
+    });
+}
+
+#[test]
+fn unknown_work_on_a_drive_that_is_added_later_can_be_left_out() {
+    let (mut cluster, drive) = lost_out_of_touch();
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    cluster.ask("new", &recover).done();
+    cluster.start("new");
+    cluster.ask("new", &words!["volume", "add", drive]).done();
+    cluster.ask("new", &words!["volume", "retire", drive]).done();
+    assert_eq!(cluster.status("new")["not_backed_up"]["files"], 1);
+    cluster.until("friend", "it knows that the drive is needed", |status| has_drive(status, "leaving"));
+    cluster.ask("new", &words!["watch", "leave-out", drive]).done();
+    cluster.until("friend", "the drive can go", |status| has_drive(status, "retired"));
 }
 
 #[test]

@@ -33,13 +33,13 @@ const ROWS: [(&str, &str); 13] = [
     (
         "machines",
         "Head.format Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
-         Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
+         Node.may_have_backlog Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
          JoinReply.refused Confirm.attended Confirm.site Refused.reason",
     ),
     (
         "drives",
         "Volume.media Volume.capacity Volume.free Volume.site Volume.device Volume.host Volume.trust_declared \
-         Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Retired.volume Retired.retired",
+         Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Volume.has_strays Retired.volume Retired.retired",
     ),
     (
         "buckets",

@@ -74,7 +74,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notice.clone().map(Advice::from));
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
-    document.warnings.extend(recover::remainder::warnings(app).await?);
+    document.warnings.extend(recover::remainder::warning(&app.store));
     document.warnings.extend(thin::rescue::notice(&app.store));
     document.warnings.extend(trash::doubles::notice(&app.store));
     document.warnings.extend(links::warnings(app).await);

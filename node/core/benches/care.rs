@@ -92,6 +92,7 @@ impl Library {
             inbox: 0,
             bucket: None,
             waits: 0,
+            has_strays: false,
         };
         self.say(node, Body::from(info))
     }

@@ -58,6 +58,8 @@ pub struct Engine {
     pub scrubs: Scrubs,
     /// Background tasks that a bug has ended.
     pub crashes: Crashes,
+    /// Whether this computer has files that the library lacks. Known only while it is being retired.
+    pub(crate) has_backlog: Mutex<Option<bool>>,
     pub(crate) alert_channels: AlertChannels,
     /// Set on the node of a bucket.
     pub(crate) tended: Option<Arc<Tended>>,

@@ -118,6 +118,7 @@ impl Running {
             gate: Gate::default(),
             scrubs: Scrubs::default(),
             crashes: Crashes::default(),
+            has_backlog: None.into(),
             alert_channels,
             tended: loaded.tended.take(),
             bucket_nodes: Default::default(),

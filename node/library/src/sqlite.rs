@@ -28,6 +28,16 @@ pub fn is_database(path: &Path) -> bool {
     File::open(path).and_then(|mut file| file.read_exact(&mut first)).is_ok() && first == *MAGIC
 }
 
+/// The length that the header of a database gives it; nothing for another file.
+pub fn declared_bytes(first: &[u8]) -> Option<u64> {
+    let header = first.first_chunk::<32>().filter(|header| header.starts_with(MAGIC))?;
+    let page_bytes = match u16::from_be_bytes([header[16], header[17]]) {
+        1 => 65_536,
+        bytes => u64::from(bytes),
+    };
+    Some(page_bytes * u64::from(u32::from_be_bytes(*header.last_chunk()?)))
+}
+
 /// The path of a file beside a database, such as its `-wal`.
 pub fn beside(database: &Path, ending: &str) -> PathBuf {
     let mut path = database.as_os_str().to_owned();

@@ -45,6 +45,7 @@ pub struct Details {
     pub line: Option<u64>,
     /// Its shoot showed this very version already, as when the pieces of that were out of reach.
     pub is_double: bool,
+    pub flaws: Flaws,
     /// Stands for the card or folder that it came from. Nothing where a version before 0.3.0 wrote the entry.
     pub source: Option<u64>,
     /// Nothing where such a version or a vault wrote it.
@@ -107,6 +108,22 @@ pub struct Sums {
     pub xxh64: u64,
 }
 
+/// Signs of damage. Sound files have them too, so they mean something only beside those of the version before.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Flaws {
+    /// Bytes in runs of [`Self::ZERO_RUN_BYTES`] zeros or more.
+    pub zeroed_bytes: u64,
+    /// It is neither text nor of a known format, or it is XML or SQLite and incomplete.
+    pub is_malformed: bool,
+    /// It lacks the end marker of its format; for text, a last line break.
+    pub lacks_end: bool,
+}
+
+impl Flaws {
+    /// A sector: the least that a crash or a failing disk zeroes.
+    pub const ZERO_RUN_BYTES: u64 = 512;
+}
+
 /// When a photo was taken, as its file tells.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Taken {
@@ -153,7 +170,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 267;
+    const NUMBERS_BYTES: usize = 285;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
@@ -195,6 +212,9 @@ impl Details {
             is_edit: self.is_edit,
             line: self.line,
             is_double: self.is_double,
+            zeroed_bytes: self.flaws.zeroed_bytes,
+            is_malformed: self.flaws.is_malformed,
+            lacks_end: self.flaws.lacks_end,
             source: self.source,
             ingested_ms: self.ingested_ms,
             marks: self.marks.as_deref().map(Marks::to_message),
@@ -237,6 +257,11 @@ impl Details {
             is_edit: told.is_edit,
             line: told.line,
             is_double: told.is_double,
+            flaws: Flaws {
+                zeroed_bytes: told.zeroed_bytes,
+                is_malformed: told.is_malformed,
+                lacks_end: told.lacks_end,
+            },
             source: told.source,
             ingested_ms: told.ingested_ms,
             marks: told
@@ -292,6 +317,7 @@ mod tests {
             is_edit: true,
             line: Some(u64::MAX),
             is_double: true,
+            flaws: Flaws { zeroed_bytes: u64::MAX, is_malformed: true, lacks_end: true },
             source: Some(u64::MAX),
             identity: Some(Identity {
                 file: FileId([3; 16]),

@@ -93,6 +93,8 @@ pub struct NodeInfo {
     pub ways: Vec<Way>,
     /// When its people last proved to have the recovery phrase, milliseconds since 1970; zero where that is not known.
     pub phrase_checked: u64,
+    /// It may have files that the library lacks. A studio says so until it is being retired and has found none.
+    pub may_have_backlog: bool,
 }
 
 /// A way in which a node sends messages to people.
@@ -156,6 +158,8 @@ pub struct VolumeInfo {
     pub inbox: u64,
     /// Bytes on it that are not asked for there any more, and stay until its owner agrees.
     pub waits: u64,
+    /// It came from another computer, and may hold work that the library does not know.
+    pub has_strays: bool,
     /// Set if it is a storage bucket.
     pub bucket: Option<BucketInfo>,
 }

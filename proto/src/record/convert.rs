@@ -161,6 +161,7 @@ fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
         refuses: b.refuses,
         inbox: b.inbox,
         waits: b.waits,
+        has_strays: b.has_strays,
         bucket: b.bucket.as_ref().map(bucket::to_schema),
     }
 }
@@ -182,6 +183,7 @@ fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
         refuses: b.refuses,
         inbox: b.inbox,
         waits: b.waits,
+        has_strays: b.has_strays,
         bucket: b.bucket.map(bucket::from_schema).transpose()?,
     })
 }

@@ -21,6 +21,7 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         process,
         ways: b.ways.iter().map(way).collect(),
         phrase_checked: b.phrase_checked,
+        may_have_backlog: b.may_have_backlog,
     }
 }
 
@@ -48,5 +49,12 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
     });
     within(b.ways.len(), limit::WAYS, "number of ways")?;
     let ways = b.ways.into_iter().map(way_from_schema).collect::<Result<_>>()?;
-    Ok(NodeInfo { name: b.name, addresses: b.addresses, process, ways, phrase_checked: b.phrase_checked })
+    Ok(NodeInfo {
+        name: b.name,
+        addresses: b.addresses,
+        process,
+        ways,
+        phrase_checked: b.phrase_checked,
+        may_have_backlog: b.may_have_backlog,
+    })
 }

@@ -32,6 +32,7 @@ fn bodies() -> Vec<Body> {
         inbox: 0,
         bucket: None,
         waits: 0,
+        has_strays: false,
     };
     vec![
         Body::Founding(Founding { reading_public: [5; 32] }),

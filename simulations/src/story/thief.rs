@@ -275,6 +275,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         inbox: 0,
         bucket: None,
         waits: 0,
+        has_strays: false,
     })]
 }
 

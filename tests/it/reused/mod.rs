@@ -9,6 +9,7 @@ use crate::support::moments::{state, until_moment};
 use crate::support::{Cluster, tree};
 use crate::words;
 
+mod damaged;
 mod names;
 mod unreadable;
 

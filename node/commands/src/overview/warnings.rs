@@ -13,6 +13,7 @@ use safelight_drive::volumes::State;
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::Leaver;
 
 use super::volumes::VolumeDoc;
 use super::{collisions, consent, members, newcomers, parcels};
@@ -29,6 +30,7 @@ pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(given_up(node));
+    warnings.extend(unconfirmed_leavers(node));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
@@ -152,7 +154,9 @@ fn stuck(node: &Node) -> Option<String> {
     let what = if shards == 1 { "1 piece".into() } else { format!("{shards} pieces") };
     (shards > 0).then(|| match names.is_empty() {
         false => format!("{what} can only be copied to this computer once {} is on", names.join(" or ")),
-        true => format!("{what} of photos are on no known drive. Look for missing drives, and plug them in"),
+        true => {
+            format!("No known drive has {what} of your photos. Look for missing drives, and plug them in")
+        }
     })
 }
 
@@ -230,4 +234,18 @@ pub fn coming(engine: &Engine) -> Vec<Advice> {
         Some(text.into())
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
+}
+
+/// Only a computer itself knows which of its files are not backed up.
+fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Advice> {
+    let manifest = node.manifest();
+    let others =
+        manifest.members().iter().map(|(id, _)| id).filter(|id| **id != node.id() && !manifest.is_lost(id));
+    others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
+        advice!(
+            "{} cannot go yet: it may have files that are not backed up. Keep it on. If this stays, look on that computer: {}",
+            node.name_of(id),
+            Step::Status.there()
+        )
+    })
 }

@@ -33,6 +33,7 @@ use safelight_engine::tending::Tending;
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{self, Restore};
+use safelight_library::salvage::strays;
 use safelight_library::store::with_store;
 use safelight_library::{Library, workers};
 use safelight_proto::id::NodeId;
@@ -157,6 +158,7 @@ pub async fn recover(
         let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
         let restored =
             restore_and_tell(&running.engine, &way, met, to.as_deref(), name_template, reporter).await?;
+        strays::tell(&opened, reporter).await;
         note_silent_studios(&running.engine, &restored.2).await;
         Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
     };

@@ -103,7 +103,10 @@ impl Action for Remove {
 }
 
 fn may_hold_unknown_work(node: &Node, member: NodeId) -> bool {
-    node.manifest().volumes().iter().any(|(id, (host, _))| *host == member && node.may_hold_unknown_work(id))
+    node.manifest()
+        .volumes()
+        .iter()
+        .any(|(id, (host, info))| *host == member && info.bucket.is_some() && node.may_hold_unknown_work(id))
 }
 
 async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {

@@ -177,7 +177,7 @@ impl Plan {
     }
 }
 
-/// Whether a file has nothing but zeros, as a crash during a save leaves it. Blocks.
+/// Whether a file has nothing but zeros, as a crash during a save leaves it. Entries of 0.4.0 record no flaws. Blocks.
 fn is_zeroed(content: Content) -> bool {
     let zeros = io::repeat(0).take(content.bytes);
     blake3::Hasher::new().update_reader(zeros).is_ok_and(|hasher| content.hash == hasher.finalize().into())

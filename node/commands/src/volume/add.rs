@@ -14,6 +14,7 @@ use safelight_drive::{DriveError, FsVolume, VolumeSpec};
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::{self, Claim, open, origin};
 use safelight_engine::workers::intake;
+use safelight_library::salvage::strays;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
@@ -87,6 +88,7 @@ impl Action for VolumeAdd {
         drives::check_drives(&app.engine, drives::trust_declared()).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;
         intake::take_in_shards(&app.engine, id, reporter).await?;
+        strays::tell(app, reporter).await;
         chosen(app, &BTreeSet::from([id])).await
     }
 }

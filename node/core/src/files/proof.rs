@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use safelight_proto::catalog::Entry;
+use safelight_proto::catalog::{Entry, Flaws};
 use safelight_proto::id::{Hash, RollId};
 
 use super::decide::is_frame;
@@ -165,6 +165,15 @@ struct Judge<'a> {
 
 impl Judge<'_> {
     fn proof(&self, earlier: &Version, later: &Version) -> Option<Proof> {
+        let proof = self.proof_if_sound(earlier, later)?;
+        Some(if proof > Proof::SavedOver && self.may_be_damaged(earlier, later) {
+            Proof::SavedOver
+        } else {
+            proof
+        })
+    }
+
+    fn proof_if_sound(&self, earlier: &Version, later: &Version) -> Option<Proof> {
         let is_saved_over = earlier.line() == later.line();
         if !later.counts.replaces(&earlier.counts) {
             return None;
@@ -195,6 +204,31 @@ impl Judge<'_> {
         let least_percent = if is_raw(split(self.name).1) { 100 } else { KEPT_PERCENT };
         let is_part = || is_below(UNCUT_PERCENT) && self.shares_bytes(later, earlier);
         later.traits.bytes == 0 || (is_frame(self.name) && (is_below(least_percent) || is_part()))
+    }
+
+    /// Whether the later version has a sign of damage that the earlier one lacks.
+    fn may_be_damaged(&self, earlier: &Version, later: &Version) -> bool {
+        let [old, new] = [earlier, later].map(|version| self.entry(version.places[0]).details.flaws);
+        // The pages of a catalog are full of zeros. SQLite has checked one that was seen being saved.
+        let is_checked = is_catalog(self.name) && !new.is_malformed && earlier.line() == later.line();
+        let is_zeroed = new.zeroed_bytes.saturating_sub(old.zeroed_bytes) >= Flaws::ZERO_RUN_BYTES;
+        let lost_end_marker = new.lacks_end && !old.lacks_end;
+        let is_cut = if later.traits.bytes < earlier.traits.bytes {
+            lost_end_marker || (self.shares_bytes(later, earlier) && !self.keeps_last_byte(earlier, later))
+        } else {
+            // Programs append to pictures, and people to texts.
+            lost_end_marker && is_frame(self.name) && !self.shares_bytes(earlier, later)
+        };
+        !is_checked && (is_zeroed || is_cut || (new.is_malformed && !old.is_malformed))
+    }
+
+    fn keeps_last_byte(&self, earlier: &Version, later: &Version) -> bool {
+        let end = |place: &Place| self.runs(*place).last().map(|(store, range)| (store, range.end));
+        earlier
+            .places
+            .iter()
+            .filter_map(end)
+            .any(|old| later.places.iter().filter_map(end).any(|new| new == old))
     }
 
     fn entry(&self, (list, at): Place) -> &Entry {

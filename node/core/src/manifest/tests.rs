@@ -103,6 +103,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         inbox: 0,
         bucket: None,
         waits: 0,
+        has_strays: false,
     };
     let mut records = membership();
     records.extend([say(2, 5, Body::from(info)), say(2, 6, holding(0)), say(1, 7, holding(1))]);

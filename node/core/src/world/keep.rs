@@ -164,5 +164,6 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         inbox: 0,
         bucket: None,
         waits: 0,
+        has_strays: false,
     }
 }

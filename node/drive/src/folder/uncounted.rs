@@ -1,5 +1,6 @@
 //! Whole shard files that nobody counts: on a drive that comes from another node, or of a disk that came late.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use safelight_proto::id::Hash;
@@ -46,6 +47,11 @@ impl FsVolume {
             Ok(found)
         };
         self.0.work(look).await
+    }
+
+    /// Where the file of a shard lies, if it is there.
+    pub fn shard_path(&self, hash: Hash) -> PathBuf {
+        self.0.folders.shard(hash)
     }
 
     /// Whether a shard was given up or withdrawn, and has not come back since.

@@ -34,7 +34,6 @@ struct Plan {
     course: IntakeProgress,
     /// People who wait for it: then it does not stand back.
     awaited: usize,
-    unknown_bytes: u64,
 }
 
 impl Intake {
@@ -56,15 +55,6 @@ impl Intake {
         };
         plan.next = Some((now + gap, gap));
         true
-    }
-
-    /// Bytes of the shards whose rolls the library did not know at the last scan.
-    pub fn unknown_bytes(&self) -> u64 {
-        self.plan.lock().unknown_bytes
-    }
-
-    pub fn set_unknown_bytes(&self, bytes: u64) {
-        self.plan.lock().unknown_bytes = bytes;
     }
 
     /// Starts counting progress towards these totals.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use safelight_core::event::Event;
 use safelight_proto::limit;
-use safelight_proto::record::{Body, NodeInfo};
+use safelight_proto::record::{Body, Leaver, NodeInfo};
 
 use crate::context::Engine;
 use crate::driver::Stopped;
@@ -32,11 +32,36 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let all = engine.net.addresses().into_iter().map(|address| address.to_string());
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
-    let info = NodeInfo { name: engine.name.clone(), addresses, ways, phrase_checked, process: None };
+    let may_have_backlog = may_have_backlog(engine).await?;
+    let info = NodeInfo {
+        name: engine.name.clone(),
+        addresses,
+        ways,
+        phrase_checked,
+        may_have_backlog,
+        process: None,
+    };
     let body = Body::from(info.clone());
     if !engine.core.ask(move |node| node.has_announced(&info)).await? {
         // Nobody waits for it: the network's news must not either, should the disk be full.
         engine.core.tell(Event::Say(vec![body])).await;
     }
     Ok(())
+}
+
+/// Tells everyone whether this node, which is being retired, has files that the library lacks.
+pub async fn publish_backlog(engine: &Arc<Engine>, has_backlog: bool) -> Result<(), Stopped> {
+    *engine.has_backlog.lock() = Some(has_backlog);
+    publish_node_record(engine).await
+}
+
+/// A studio says so in advance. Otherwise it would count as retired until its answer arrives.
+async fn may_have_backlog(engine: &Engine) -> Result<bool, Stopped> {
+    let found = *engine.has_backlog.lock();
+    let is_studio = engine.reading_key.is_some();
+    let asked = engine.core.ask(move |node| match node.manifest().is_retired(&Leaver::Node(node.id())) {
+        true => found.unwrap_or_else(|| node.may_have_backlog(&node.id())),
+        false => is_studio,
+    });
+    asked.await
 }

@@ -24,10 +24,7 @@ pub async fn take_in(engine: Arc<Engine>, id: VolumeId) {
     let Some(intake) = engine.volumes.intake(&id) else { return };
     let _turn = intake.turn.lock().await;
     let shards = match find(&engine, id).await {
-        Ok((shards, unknown_bytes)) => {
-            intake.set_unknown_bytes(unknown_bytes);
-            shards
-        }
+        Ok(shards) => shards,
         Err(error) => {
             tracing::warn!(volume = %id, "what a volume brought along cannot be looked at: {error}");
             return;
@@ -75,22 +72,15 @@ async fn verify(engine: &Engine, volume: &FsVolume, shard: Shard) -> bool {
 }
 
 /// The shards that are on the volume, belong to rolls that stand, and are not counted: first those of rolls that cannot be
-/// read without them. Also the bytes of those whose rolls are unknown.
-async fn find(engine: &Engine, id: VolumeId) -> Result<(Vec<Shard>, u64), DriveError> {
-    let Some(volume) = engine.volumes.get(&id) else { return Ok((Vec::new(), 0)) };
+/// read without them.
+async fn find(engine: &Engine, id: VolumeId) -> Result<Vec<Shard>, DriveError> {
+    let Some(volume) = engine.volumes.get(&id) else { return Ok(Vec::new()) };
     let found = volume.uncounted().await?;
     if found.is_empty() {
-        return Ok((Vec::new(), 0));
+        return Ok(Vec::new());
     }
-    let chosen = engine.core.ask(move |node| (choose(node, &found), unknown_bytes(node, &found))).await;
+    let chosen = engine.core.ask(move |node| choose(node, &found)).await;
     Ok(chosen.unwrap_or_default())
-}
-
-fn unknown_bytes(node: &Node, found: &[Uncounted]) -> u64 {
-    let manifest = node.manifest();
-    let is_unknown =
-        |file: &&Uncounted| manifest.body(&file.id.roll).is_none() && !manifest.is_entombed(&file.id.roll);
-    found.iter().filter(is_unknown).map(|file| file.bytes).sum()
 }
 
 fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {

@@ -142,6 +142,7 @@ impl Worker {
                 self.describer.begin(&source.path, first, Want::Facts);
                 let details = Details {
                     sums: file.details.sums,
+                    flaws: file.details.flaws,
                     thumbnail: known.thumbnail,
                     ..self.describer.finish(source).0
                 };

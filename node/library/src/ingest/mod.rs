@@ -32,6 +32,7 @@ mod describe;
 pub mod document;
 pub mod error;
 mod file;
+mod flaws;
 pub mod gaps;
 mod identify;
 mod known;

@@ -2,7 +2,7 @@
 
 use safelight_common::{Progress, Reporter};
 use safelight_media::Want;
-use safelight_proto::catalog::{Catalog, Entry, Sums};
+use safelight_proto::catalog::{Catalog, Entry, Flaws, Sums};
 use safelight_proto::id::{Hash, RollId, ShootId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,7 +86,7 @@ pub(super) fn glance(source: &Source, describer: &mut Describer, reporter: &Repo
     Some(reading.entry(
         source,
         [0; 16],
-        (Hash::of(&first), Sums { crc32: 0, xxh64: 0 }),
+        (Hash::of(&first), Sums { crc32: 0, xxh64: 0 }, Flaws::default()),
         describer.finish(source).0,
     ))
 }

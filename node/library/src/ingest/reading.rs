@@ -13,10 +13,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::{PositionedIo, open_without_waiting};
 use safelight_platform::fs::{direct, rights};
-use safelight_proto::catalog::{Details, Entry, Sums};
+use safelight_proto::catalog::{Details, Entry, Flaws, Sums};
 use safelight_proto::id::Hash;
 use safelight_proto::limit::SEGMENT;
 
+use super::flaws::FlawFinder;
 use super::survey::Source;
 
 /// Bytes read after which the page cache is asked to let them go.
@@ -69,12 +70,13 @@ pub struct Head {
     pub hasher: Hashers,
 }
 
-/// All checksums of a file, taken while its bytes are in the processor's cache.
-#[derive(Clone, Default)]
+/// All checksums and flaws of a file, taken while its bytes are in the processor's cache.
+#[derive(Clone)]
 pub struct Hashers {
     blake3: blake3::Hasher,
     crc32: crc32fast::Hasher,
     xxh64: twox_hash::XxHash64,
+    flaws: FlawFinder,
 }
 
 impl Hashers {
@@ -82,16 +84,23 @@ impl Hashers {
         self.blake3.update(bytes);
         self.crc32.update(bytes);
         self.xxh64.write(bytes);
+        self.flaws.update(bytes);
     }
 
-    pub fn finish(self) -> (Hash, Sums) {
-        (self.blake3.finalize().into(), Sums { crc32: self.crc32.finalize(), xxh64: self.xxh64.finish() })
+    pub fn finish(self) -> (Hash, Sums, Flaws) {
+        let sums = Sums { crc32: self.crc32.finalize(), xxh64: self.xxh64.finish() };
+        (self.blake3.finalize().into(), sums, self.flaws.finish())
     }
 }
 
 impl Head {
     fn of(first: &[u8]) -> Self {
-        let mut hasher = Hashers::default();
+        let mut hasher = Hashers {
+            blake3: blake3::Hasher::new(),
+            crc32: crc32fast::Hasher::new(),
+            xxh64: twox_hash::XxHash64::default(),
+            flaws: FlawFinder::new(first),
+        };
         hasher.update(first);
         let hash = hasher.blake3.finalize();
         Self { id: std::array::from_fn(|at| hash.as_bytes()[at]), hasher }
@@ -185,7 +194,7 @@ impl Reading {
         &self,
         source: &Source,
         head: [u8; 16],
-        (hash, sums): (Hash, Sums),
+        (hash, sums, flaws): (Hash, Sums, Flaws),
         details: Details,
     ) -> Entry {
         Entry {
@@ -197,7 +206,7 @@ impl Reading {
             modified_ns: self.modified_ns(),
             rights: rights::of(&self.file),
             extents: Vec::new(),
-            details: Details { sums: Some(sums), ..details },
+            details: Details { sums: Some(sums), flaws, ..details },
         }
     }
 
@@ -222,7 +231,11 @@ impl Reading {
     }
 
     /// Hashes the whole file, whose first bytes were read already, then goes back to behind those.
-    pub fn hash_ahead(&mut self, head: &Head, ended: impl Fn() -> bool) -> Result<(Hash, Sums), ReadError> {
+    pub fn hash_ahead(
+        &mut self,
+        head: &Head,
+        ended: impl Fn() -> bool,
+    ) -> Result<(Hash, Sums, Flaws), ReadError> {
         let mut hasher = head.hasher.clone();
         self.look_ahead(|bytes| hasher.update(bytes), ended)?;
         Ok(hasher.finish())

@@ -212,6 +212,7 @@ impl Lab {
             inbox: 0,
             bucket: None,
             waits: 0,
+            has_strays: false,
         };
         self.hear(&key, Body::from(info)).await;
         // Who has never answered is planned with only where nobody else will do.

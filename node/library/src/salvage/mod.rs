@@ -6,6 +6,7 @@
 mod error;
 mod files;
 mod journal;
+pub mod strays;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

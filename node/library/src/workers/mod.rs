@@ -1,6 +1,7 @@
 //! Background work with photos: watched and landing folders, packing, pending moves, search indexes.
 
 mod browse;
+mod departure;
 mod journal;
 pub mod landing;
 mod lists;
@@ -19,6 +20,7 @@ use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
 use crate::ingest::pieces;
+use crate::salvage::strays;
 
 const MEMORY_ROUND: Duration = Duration::from_secs(50);
 
@@ -36,6 +38,8 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.spawn("backing up watched and working folders", watch::run(Arc::clone(library)));
     tasks.spawn("storing photos from phones and browsers", landing::run(Arc::clone(library)));
     tasks.spawn("keeping search and thumbnails up to date", browse::run(Arc::clone(library)));
+    tasks.spawn("looking for unknown work on drives", strays::run(Arc::clone(library)));
+    tasks.spawn("checking whether this computer can be retired", departure::run(Arc::clone(library)));
     tasks.spawn("returning free memory", return_memory());
 }
 

@@ -21,6 +21,8 @@ pub enum Inlet {
     Uploads,
     /// Such a file that was damaged while it waited, by shoot and name.
     DamagedUpload(String),
+    /// Work that a drive brought along from another computer, by the id of its volume.
+    Drive(String),
 }
 
 /// A file or folder that should be in the library, and is not.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Taken};
+use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Flaws, Taken};
 use safelight_proto::id::{RollId, ShootId};
 use safelight_proto::record::Hlc;
 
@@ -134,4 +134,17 @@ fn a_cut_file_a_plain_background_and_an_unknown_format_prove_little() {
     assert_eq!(proof("a.tif", [on_white(1), on_white(2)]), Some(Proof::SavedOver));
     assert_eq!(proof("a.afphoto", [whole(), saved(2, &[(500, 100)])]), Some(Proof::SavedOver));
     assert_eq!(proof("a.txt", [whole(), saved(2, &[(500, 100)])]), Some(Proof::Edited));
+}
+
+#[test]
+fn the_version_before_a_new_flaw_stays() {
+    for flaws in [
+        Flaws { zeroed_bytes: 512, ..Flaws::default() },
+        Flaws { is_malformed: true, ..Flaws::default() },
+        Flaws { lacks_end: true, ..Flaws::default() },
+    ] {
+        let mut versions = [0, 1, 2, 3].map(|hour| Entry { bytes: 100 - hour, ..edit(hour, Some(7)) });
+        versions[2..].iter_mut().for_each(|version| version.details.flaws = flaws);
+        assert_eq!(outdated("a.xmp", &versions, |_| LONG_KNOWN), [0, 2], "{flaws:?}");
+    }
 }

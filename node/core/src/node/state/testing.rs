@@ -142,6 +142,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         inbox: 0,
         bucket: None,
         waits: 0,
+        has_strays: false,
     })
 }
 

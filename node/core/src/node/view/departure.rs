@@ -27,21 +27,28 @@ impl State {
         info.absent == GIVEN_UP || is_all_known && self.rolls_on(volume).all(is_safe)
     }
 
-    /// Whether the library needs nothing of `node` any more: none of its drives, and no bucket that it tends.
+    /// Whether the library needs nothing of `node` any more: none of its files or drives, and no bucket that it tends.
     pub(super) fn can_go(&self, node: &NodeId) -> bool {
         let own = self.manifest().each_volume().filter(|(host, info)| {
             let is_tended = info.bucket.as_ref().is_some_and(|bucket| bucket.tender == *node);
             host == node || is_tended && !self.manifest().is_lost(host)
         });
-        own.map(|(_, info)| &info.volume)
-            .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
+        !self.may_have_backlog(node)
+            && own
+                .map(|(_, info)| &info.volume)
+                .all(|volume| self.is_given_up(volume) || self.is_leaving(volume) && !self.is_missed(volume))
     }
 
-    /// Whether `volume` is a bucket with work that the library lacks, or one that cannot be looked into: another tender may have
+    /// Whether `node` has yet to confirm that the library has all of its files.
+    pub fn may_have_backlog(&self, node: &NodeId) -> bool {
+        self.manifest().node(node).is_some_and(|info| info.may_have_backlog)
+    }
+
+    /// Whether `volume` has work that the library lacks, or is a bucket that cannot be looked into: another tender may have
     /// written there. One that was still open when it was retired may be deleted afterwards.
     pub fn may_hold_unknown_work(&self, volume: &VolumeId) -> bool {
         let Some((host, info)) = self.manifest().volume(volume) else { return false };
-        let Some(bucket) = &info.bucket else { return false };
+        let Some(bucket) = &info.bucket else { return info.has_strays };
         let retired = [Leaver::Volume(*volume), Leaver::Node(host)]
             .iter()
             .find_map(|what| self.manifest().retired_at(what));

@@ -78,7 +78,7 @@ impl State {
     }
 
     /// Whether some roll on `volume` would be worse off once all leaving volumes have gone: they do not stand in for each other.
-    /// A bucket is also missed while it holds unknown work, or nobody can say whether it does.
+    /// It is also missed while it holds unknown work, or nobody can say whether it does.
     pub fn is_missed(&self, volume: &VolumeId) -> bool {
         let Some(host) = self.manifest().host_of(volume) else { return false };
         if self.may_hold_unknown_work(volume) || self.is_retired_unheard(&host) {

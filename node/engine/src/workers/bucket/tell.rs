@@ -102,6 +102,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         refuses: 0,
         inbox: 0,
         waits: 0,
+        has_strays: false,
         bucket: Some(bucket),
     };
     drives::publish(engine, info, true).await?;

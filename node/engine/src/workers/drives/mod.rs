@@ -7,6 +7,7 @@
 mod dead;
 mod open;
 pub mod origin;
+pub mod strays;
 mod tell;
 
 use std::collections::BTreeMap;

@@ -17,6 +17,7 @@ use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::open::{HEARING, copy_of};
+use super::strays::Strays;
 use crate::context::Engine;
 
 /// A computer that misses its drive so soon had only not noticed yet that it was taken, milliseconds.
@@ -51,11 +52,16 @@ async fn keep(engine: &Engine, id: VolumeId, origin: Origin) -> Result<(), Store
 
 /// Notes a drive that a new node brings along. Blocks.
 pub(crate) fn note_brought(store: &Store, id: VolumeId) -> Result<(), StoreError> {
+    Strays::Unlisted.keep(store, id)?;
     store.keep_document(&key(id), &Origin::Unknown)
 }
 
 /// Notes a drive that is added to a running node, and that no computer within reach uses.
 pub async fn note_added(engine: &Engine, id: VolumeId) -> Result<(), StoreError> {
+    if !engine.core.ask(move |node| node.manifest().host_of(&id) == Some(node.id())).await.unwrap_or(false) {
+        let store = Arc::clone(&engine.store);
+        blocking(move || Strays::Unlisted.keep(&store, id)).await?;
+    }
     let user = engine.core.ask(move |node| last_user(node, id)).await.ok().flatten();
     match (user, origin(engine, id)) {
         (Some(user), _) => keep(engine, id, Origin::From(user.0)).await,

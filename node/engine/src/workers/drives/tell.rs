@@ -12,6 +12,7 @@ use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, VolumeInfo};
 
+use super::strays::Strays;
 use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::settings::inbox;
@@ -70,6 +71,7 @@ pub(super) async fn volume(
         refuses: 0,
         inbox: 0,
         waits: 0,
+        has_strays: Strays::on(engine, marker.volume) != Strays::None,
         bucket: None,
     };
     publish(engine, info, volume.capacity().is_some()).await

@@ -102,6 +102,15 @@ pub async fn run(library: Arc<Library>) {
     }
 }
 
+/// Whether some folder has not been scanned yet, or has changes that wait to be stored.
+pub(super) fn is_busy(library: &Library) -> bool {
+    let jobs = Job::all(&library.store);
+    let is_gathering = !library.watches.gathering.borrow().is_empty();
+    let states = library.watches.courses.lock();
+    let waits = |job: &Job| states.get(&job.subject()).is_none_or(|state| state.tally.waiting > 0);
+    is_gathering || jobs.iter().filter(|job| job.folder().is_some()).any(waits)
+}
+
 /// Drops the backlog, gathered edits and alarms of the folders that have no job.
 async fn forget_others(library: &Arc<Library>, jobs: &[Job]) {
     let folders = jobs.iter().filter(|job| job.folder().is_some());
