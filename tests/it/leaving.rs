@@ -275,6 +275,9 @@ fn a_studio_with_files_that_are_not_backed_up_is_not_retired() {
     assert!(!is_retired(&status) && warns(&status, "laptop cannot go yet"), "{status:#}");
     cluster.ask("laptop", &words!["watch", "leave-out"]).done();
     cluster.until("studio", "it can go", is_retired);
-    write(&exports, "back.jpg", b"one more");
+    write(&exports, "cover.jpg", b"edited once more");
     cluster.until("studio", "it is needed again", |status| !is_retired(status));
+    let added = cluster.ask("laptop", &words!["volume", "add", cluster.volume("laptop", "ssd")]);
+    assert!(added.err.contains("no longer being retired"), "{added:#?}");
+    assert_eq!(added.done()["volumes"][0]["state"], "ok");
 }

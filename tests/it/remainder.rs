@@ -65,6 +65,47 @@ fn unknown_work_on_a_drive_that_is_added_later_can_be_left_out() {
 }
 
 #[test]
+fn a_drive_that_was_lent_comes_back_with_unknown_work() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.stop("studio");
+    cluster.start("laptop");
+    let drive = cluster.volume("studio", "hdd");
+    cluster.ask("laptop", &words!["volume", "eject", cluster.volume("laptop", "ssd")]).done();
+    cluster.ask("laptop", &words!["volume", "add", drive]).done();
+    one(&cluster.place("card"), "A.CR3", 752, 20_000);
+    cluster.ingest("laptop", &cluster.place("card"), "Road");
+    cluster.stop("laptop");
+    cluster.start("studio");
+    cluster.until("studio", "the work is named", |status| {
+        status["not_backed_up"].to_string().contains("'Road'")
+    });
+    let retired = cluster.ask("studio", &words!["volume", "retire", drive]).done();
+    assert!(has_drive(&retired, "leaving"), "{retired}");
+
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    cluster.until("studio", "the drive can go", |status| has_drive(status, "retired"));
+    let added = cluster.ask("studio", &words!["volume", "add", drive]);
+    assert!(!added.err.contains("Road"), "the choice lasts: {added:#?}");
+}
+
+#[test]
+fn files_that_went_with_a_lost_computer_have_a_way_out() {
+    let mut cluster = Cluster::easily_safe();
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "hdd")]).done();
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    one(&cluster.place("card"), "A.CR3", 753, 20_000);
+    cluster.ingest("laptop", &cluster.place("card"), "Road");
+    cluster.until("studio", "it has heard of it", |status| status["shoots"][0]["verdict"] == "safe");
+    cluster.stop("laptop");
+    cluster.until_away("studio", "laptop");
+    assert!(!warns(&cluster.status("studio"), "without a lost computer"));
+    cluster.ask("studio", &words!["lost", "laptop"]).json();
+    cluster.until("studio", "the way out is named", |status| warns(status, "without a lost computer"));
+}
+
+#[test]
 fn the_studio_that_burnt_is_replaced_though_a_stolen_one_once_stood_in_for_it() {
     let (mut cluster, _) = studio_and_friend();
     cluster.join_studio("laptop", &["ssd"]);

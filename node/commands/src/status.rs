@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use safelight_common::{Advice, Failure, Outcome, Reporter, Step, Verdict, advice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
+use safelight_engine::workers::drives::origin;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
 
@@ -15,6 +16,7 @@ use crate::app::App;
 use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
+use crate::overview::nodes::NodeState;
 use crate::overview::{buckets, home, journal, library, warnings};
 use crate::{links, recover, thin, trash, unreadable};
 
@@ -57,6 +59,7 @@ pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
 pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a received file which is stored meanwhile is warned of or judged.
     let landing = app.landing.warnings();
+    let unread = origin::unread(app);
     catalogs::measure_deleted(&app.engine).await?;
     let worker = Arc::clone(app);
     let local = local_state(app);
@@ -67,6 +70,10 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     });
     let mut document = asked.await??;
     document.verdict = document.verdict.max(app.crashes.verdict());
+    if !unread.is_empty() {
+        document.verdict = document.verdict.max(Verdict::CatchingUp);
+        document.warnings.extend(unread);
+    }
     journal::tell(app, &mut document).await?;
     document.warnings.extend(app.crashes.warnings());
     tell_of_buckets(app, &mut document).await?;
@@ -75,6 +82,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
     document.warnings.extend(recover::remainder::warning(&app.store));
+    document.warnings.extend(gone_for_good(&document));
     document.warnings.extend(thin::rescue::notice(&app.store));
     document.warnings.extend(trash::doubles::notice(&app.store));
     document.warnings.extend(links::warnings(app).await);
@@ -88,6 +96,20 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
         document.warnings.insert(0, warning);
     }
     Ok(document)
+}
+
+/// The way out where files cannot be read, and no computer is expected back.
+fn gone_for_good(document: &StatusDoc) -> Option<Advice> {
+    let is_any_lost = document.nodes.iter().any(|node| node.state == NodeState::Lost);
+    let is_stuck =
+        is_any_lost && document.silent.is_empty() && document.shoots.iter().any(|shoot| !shoot.readable_now);
+    is_stuck.then(|| {
+        advice!(
+            "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names them, and brings back the \
+             others. If none of its drives survived, take those files in again from their cards, or delete them from the shoot",
+            Step::Restore
+        )
+    })
 }
 
 async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {

@@ -76,7 +76,7 @@ impl BacklogDoc {
 /// A gap of one file that needs the owner.
 pub fn file_gap(reason: impl Into<String>, shoot: Option<&str>) -> Gap {
     let (reason, shoot) = (reason.into(), shoot.map(normal_name));
-    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false }
+    Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None }
 }
 
 /// The gaps that an ingest left.
@@ -184,7 +184,8 @@ impl State {
         for (path, gap) in &mut gaps {
             let old = before.remove(path);
             // The owner's choice holds for the trouble that they were shown, and for no other.
-            let left_out = old.as_ref().filter(|old| old.is_left_out);
+            let left_out =
+                old.as_ref().filter(|old| old.is_left_out && (old.mark.is_none() || old.mark == gap.mark));
             gap.is_left_out |= left_out.is_some_and(|old| old.reason == gap.reason && old.files >= gap.files);
             changed.extend((old.as_ref() != Some(gap)).then(|| path.clone()));
         }

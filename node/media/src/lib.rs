@@ -46,6 +46,8 @@ pub struct Examined {
     pub thumbnail: Option<Vec<u8>>,
     /// Present for every XMP sidecar, and for a photo or film whose own XMP has any.
     pub marks: Option<Marks>,
+    /// The file is shorter than its own structure says.
+    pub is_cut_short: bool,
 }
 
 /// Rating, colour label and keywords, from XMP.
@@ -83,4 +85,9 @@ pub fn is_media(first_bytes: &[u8]) -> bool {
 /// Checks whether a file begins like an XMP sidecar, of which only the [`Marks`] are read.
 pub fn is_sidecar(first_bytes: &[u8]) -> bool {
     formats::xmp::is_sidecar(first_bytes)
+}
+
+/// Checks whether a file is of a format for which [`Examined::is_cut_short`] is found out.
+pub fn declares_length(first_bytes: &[u8]) -> bool {
+    formats::length::check_for(first_bytes).is_some()
 }

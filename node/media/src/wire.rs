@@ -109,6 +109,8 @@ struct Facts {
     label: String,
     #[prost(string, repeated)]
     keywords: Vec<String>,
+    #[prost(bool)]
+    is_cut_short: bool,
 }
 
 pub fn encode_facts(facts: Examined) -> Vec<u8> {
@@ -135,6 +137,7 @@ pub fn encode_facts(facts: Examined) -> Vec<u8> {
         stars,
         label: label.unwrap_or_default(),
         keywords,
+        is_cut_short: facts.is_cut_short,
     };
     facts.encode_to_vec()
 }
@@ -162,6 +165,7 @@ pub fn decode_facts(frame: &[u8], file_bytes: u64) -> Option<Examined> {
         position: is_place.then_some(position),
         embedded: is_inside.then_some((facts.embedded_offset, facts.embedded_length)),
         thumbnail: None,
+        is_cut_short: facts.is_cut_short,
         marks: facts.stars.map(|stars| Marks {
             stars: stars.min(5) as u8,
             label: tidy(&facts.label),

@@ -113,15 +113,22 @@ pub struct Sums {
 pub struct Flaws {
     /// Bytes in runs of [`Self::ZERO_RUN_BYTES`] zeros or more.
     pub zeroed_bytes: u64,
-    /// It is neither text nor of a known format, or it is XML or SQLite and incomplete.
+    /// It is neither text nor of a known format.
     pub is_malformed: bool,
     /// It lacks the end marker of its format; for text, a last line break.
     pub lacks_end: bool,
+    /// It is shorter than its own structure says.
+    pub is_cut_short: bool,
 }
 
 impl Flaws {
     /// A sector: the least that a crash or a failing disk zeroes.
     pub const ZERO_RUN_BYTES: u64 = 512;
+
+    /// These flaws, and cut short also where another reader of the file found that.
+    pub fn or_cut_short(self, other: Self) -> Self {
+        Self { is_cut_short: self.is_cut_short || other.is_cut_short, ..self }
+    }
 }
 
 /// When a photo was taken, as its file tells.
@@ -170,7 +177,7 @@ impl Position {
 
 impl Details {
     /// Bytes that they take in a catalog at most, beside their texts.
-    const NUMBERS_BYTES: usize = 285;
+    const NUMBERS_BYTES: usize = 288;
     /// Bytes that any take in a catalog at most, beside their identity.
     pub const MOST_BYTES: usize = Self::NUMBERS_BYTES + 6 * DETAIL_BYTES + Marks::MOST_BYTES;
 
@@ -215,6 +222,7 @@ impl Details {
             zeroed_bytes: self.flaws.zeroed_bytes,
             is_malformed: self.flaws.is_malformed,
             lacks_end: self.flaws.lacks_end,
+            is_cut_short: self.flaws.is_cut_short,
             source: self.source,
             ingested_ms: self.ingested_ms,
             marks: self.marks.as_deref().map(Marks::to_message),
@@ -261,6 +269,7 @@ impl Details {
                 zeroed_bytes: told.zeroed_bytes,
                 is_malformed: told.is_malformed,
                 lacks_end: told.lacks_end,
+                is_cut_short: told.is_cut_short,
             },
             source: told.source,
             ingested_ms: told.ingested_ms,
@@ -317,7 +326,7 @@ mod tests {
             is_edit: true,
             line: Some(u64::MAX),
             is_double: true,
-            flaws: Flaws { zeroed_bytes: u64::MAX, is_malformed: true, lacks_end: true },
+            flaws: Flaws { zeroed_bytes: u64::MAX, is_malformed: true, lacks_end: true, is_cut_short: true },
             source: Some(u64::MAX),
             identity: Some(Identity {
                 file: FileId([3; 16]),

@@ -51,6 +51,11 @@ impl Counts {
         self != other && other.0.iter().all(|(writer, count)| self.of(*writer) >= *count)
     }
 
+    /// Whether `writer` made this version, and all that lead to it.
+    pub fn is_only_by(&self, writer: u64) -> bool {
+        self.0.keys().eq([&writer])
+    }
+
     /// How many versions lead to this one, itself included.
     pub fn total(&self) -> u64 {
         self.0.values().copied().map(u64::from).sum()

@@ -7,7 +7,7 @@ libfuzzer_sys::fuzz_target!(|file: &[u8]| {
     let facts = fuzzing::examine(file, Want::Facts);
     if !is_media(&file[..file.len().min(512)]) {
         let marks = facts.marks.clone().filter(|_| is_sidecar(file));
-        assert_eq!(facts, Examined { marks, ..Examined::default() });
+        assert_eq!(facts, Examined { marks, is_cut_short: facts.is_cut_short, ..Examined::default() });
     }
     let marks = facts.marks.clone().unwrap_or_default();
     assert!(marks.stars <= 5);

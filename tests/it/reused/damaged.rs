@@ -9,7 +9,7 @@ use crate::words;
 
 type Damage = fn(&mut Vec<u8>);
 
-const SAVES: [(&str, Damage); 9] = [
+const SAVES: [(&str, Damage); 10] = [
     ("headless.lrcat", |file| file[..4096].fill(0)),
     ("cut.xmp", |file| file.truncate(file.len() * 6 / 10)),
     ("zeroed.xmp", |file| file[30..60].fill(0)),
@@ -18,6 +18,10 @@ const SAVES: [(&str, Damage); 9] = [
     ("holed.tif", |file| file[500_000..500_512].fill(0)),
     ("cut-scan.tif", |file| file.truncate(file.len() - 4096)),
     ("cut-export.jpg", |file| file.truncate(file.len() - 4096)),
+    ("grown.webp", |file| {
+        file[7] = 1;
+        file.extend([1; 4096]);
+    }),
     ("blank.psd", |file| file.fill(0)),
 ];
 
@@ -32,6 +36,7 @@ fn sound(cluster: &Cluster, number: usize, save: u8) -> Vec<u8> {
         .into(),
         "pp3" => format!("[Exposure]\nCompensation={save}\nContrast=10\n").into(),
         "tif" => [b"II*\0\x08\0\0\0", &[save][..], &pixels()].concat(),
+        "webp" => [b"RIFF", &1_000_001_u32.to_le_bytes()[..], &[save], &pixels()].concat(),
         "psd" => [b"8BPS", &[save][..], &pixels()].concat(),
         "jpg" => [b"\xff\xd8\xff\xe0", &[save][..], &pixels(), b"\xff\xd9"].concat(),
         _ => {
@@ -69,7 +74,7 @@ fn the_save_before_a_damaged_one_stays_and_comes_back() {
     wanted.extend(contents(&job));
 
     // Two saves of each of the four that are no pictures; of the others the first stays as the original.
-    assert_eq!(thin_all(&cluster)["versions"], 13);
+    assert_eq!(thin_all(&cluster)["versions"], 14);
     let back = cluster.place("back");
     cluster.ask("studio", &words!["restore", "Job", "--latest", "--to", back]).done();
     assert!(contents(&back) == wanted, "{:#?}", crate::support::tree(&back).keys());

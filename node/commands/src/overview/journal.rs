@@ -40,7 +40,7 @@ fn conflict((shoot, files): (&String, &Vec<String>)) -> Option<Advice> {
         String::new()
     };
     Some(advice!(
-        "{}{} of {} had two edits that knew nothing of each other. Both are kept. Delete the one that you do not need; `{}` lists them",
+        "{}{} of {} had two edits that knew nothing of each other. Both are kept. Open both, then delete the one that you do not need; `{}` lists them",
         plain(file),
         others,
         plain(shoot),

@@ -87,10 +87,26 @@ impl Action for VolumeAdd {
         }
         drives::check_drives(&app.engine, drives::trust_declared()).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;
+        stay(&app.engine, id, reporter).await?;
         intake::take_in_shards(&app.engine, id, reporter).await?;
         strays::tell(app, reporter).await;
         chosen(app, &BTreeSet::from([id])).await
     }
+}
+
+/// A studio that is being retired stays once it is given a drive. Its other drives go on leaving.
+async fn stay(engine: &Arc<Engine>, added: VolumeId, reporter: &Reporter) -> Result<(), Failure> {
+    let me = Leaver::Node(engine.me);
+    if engine.reading_key.is_some() && engine.core.ask(move |node| node.manifest().is_retired(&me)).await? {
+        for other in engine.volumes.ids().into_iter().filter(|id| *id != added) {
+            say_retired(engine, Leaver::Volume(other), true).await?;
+        }
+        say_retired(engine, me, false).await?;
+        reporter.notice(
+            "This computer is no longer being retired. Its other drives are, until you add them again.",
+        );
+    }
+    Ok(())
 }
 
 /// A node needs so long to find out that a drive was taken from it, and to say so.

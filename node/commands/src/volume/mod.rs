@@ -11,6 +11,7 @@ use safelight_common::{Failure, Outcome, Progress, Reporter, Verdict, VolumeName
 use safelight_core::event::Event;
 use safelight_engine::rights;
 use safelight_engine::workers::drives;
+use safelight_library::salvage::strays;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
@@ -116,9 +117,14 @@ pub struct VolumeRetire {
 impl Action for VolumeRetire {
     type Document = VolumesDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
         let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
         let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        if app.volumes.get(&id).is_some() {
+            // Its record has to tell of unknown work before anybody can list it as retired.
+            strays::tell(app, reporter).await;
+            drives::check_drives(&app.engine, drives::trust_declared()).await?;
+        }
         say_retired(&app.engine, Leaver::Volume(id), true).await?;
         chosen(app, &BTreeSet::from([id])).await
     }

@@ -42,7 +42,7 @@ use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{RollId, ShootId};
 use safelight_proto::record::Hlc;
 pub use shelf::Shelf;
-pub use versions::Stored;
+pub use versions::{MIN_SHARING_BYTES, Stored};
 
 /// The list of files of one roll, with what its record tells.
 #[derive(Debug, Clone, Copy)]

@@ -10,7 +10,7 @@ use super::decide::is_frame;
 use super::endings::{Rank, is_catalog, is_document, is_raw, is_recording, split};
 use super::evidence::Evidence;
 use super::shelf::{Arrival, File, Shelf, Version};
-use super::{FileList, Place};
+use super::{FileList, MIN_SHARING_BYTES, Place};
 
 /// An edit is looked for among so many of the following versions.
 const MAX_LOOKAHEAD: usize = 16;
@@ -22,7 +22,7 @@ const CATALOG_SHARED_PERCENT: u128 = 50;
 const KEPT_PERCENT: u128 = 75;
 /// The same for a picture that has next to no new bytes. Edits of its keywords change its length less.
 const UNCUT_PERCENT: u128 = 99;
-/// A sidecar or catalog that is left with less than this may be cut short or reset, so the state before is not thinned.
+/// A sidecar that is left with less than this may be cut short or reset, so the state before is not thinned.
 const STATE_KEPT_PERCENT: u128 = 50;
 
 /// How well it is known that a later version took the place of an earlier one. The more is at stake, the more it takes.
@@ -180,16 +180,16 @@ impl Judge<'_> {
         }
         let (old, new) = (&earlier.traits, &later.traits);
         let is_from_same_folder = !old.is_edit && old.source == new.source && old.card == new.card;
-        let is_next_state = (is_saved_over && is_catalog(self.name))
-            || (self.is_of_one_photo && (is_saved_over || new.is_edit || is_from_same_folder));
+        // Two copies that were edited apart share most of their bytes, too.
+        let is_same_copy = is_saved_over || new.is_edit || is_from_same_folder;
+        let is_small_catalog = is_catalog(self.name) && old.bytes < MIN_SHARING_BYTES;
+        let is_next_state = self.is_of_one_photo || (is_saved_over && is_small_catalog);
         if self.may_be_cut_short(earlier, later) {
             (is_saved_over || new.is_edit).then_some(Proof::Followed)
-        } else if is_next_state || self.shares_bytes(earlier, later) {
-            Some(if reaches(new.bytes, STATE_KEPT_PERCENT, old.bytes) {
-                Proof::Certain
-            } else {
-                Proof::Edited
-            })
+        } else if is_same_copy && (is_next_state || self.shares_bytes(earlier, later)) {
+            // A catalog shrinks only when it is optimised, or when an older one is put in its place.
+            let least_percent = if is_catalog(self.name) { 100 } else { STATE_KEPT_PERCENT };
+            Some(if reaches(new.bytes, least_percent, old.bytes) { Proof::Certain } else { Proof::Edited })
         } else if !is_saved_over {
             new.is_edit.then_some(Proof::Followed)
         } else if is_document(self.name) || self.is_same_picture(earlier, later) {
@@ -210,8 +210,11 @@ impl Judge<'_> {
     fn may_be_damaged(&self, earlier: &Version, later: &Version) -> bool {
         let [old, new] = [earlier, later].map(|version| self.entry(version.places[0]).details.flaws);
         // The pages of a catalog are full of zeros. SQLite has checked one that was seen being saved.
-        let is_checked = is_catalog(self.name) && !new.is_malformed && earlier.line() == later.line();
+        let is_checked = is_catalog(self.name)
+            && !(new.is_malformed || new.is_cut_short)
+            && earlier.line() == later.line();
         let is_zeroed = new.zeroed_bytes.saturating_sub(old.zeroed_bytes) >= Flaws::ZERO_RUN_BYTES;
+        let is_broken = (new.is_malformed && !old.is_malformed) || (new.is_cut_short && !old.is_cut_short);
         let lost_end_marker = new.lacks_end && !old.lacks_end;
         let is_cut = if later.traits.bytes < earlier.traits.bytes {
             lost_end_marker || (self.shares_bytes(later, earlier) && !self.keeps_last_byte(earlier, later))
@@ -219,7 +222,7 @@ impl Judge<'_> {
             // Programs append to pictures, and people to texts.
             lost_end_marker && is_frame(self.name) && !self.shares_bytes(earlier, later)
         };
-        !is_checked && (is_zeroed || is_cut || (new.is_malformed && !old.is_malformed))
+        !is_checked && (is_zeroed || is_cut || is_broken)
     }
 
     fn keeps_last_byte(&self, earlier: &Version, later: &Version) -> bool {

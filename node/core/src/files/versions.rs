@@ -8,6 +8,9 @@ use safelight_proto::id::Hash;
 use super::shelf::{File, Shelf};
 use super::{Place, split};
 
+/// A shorter file shares no bytes with the version before: it is not worth a second roll to depend on.
+pub const MIN_SHARING_BYTES: u64 = 128 << 10;
+
 /// The content of a version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stored {

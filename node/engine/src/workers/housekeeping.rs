@@ -49,9 +49,9 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     Ok(())
 }
 
-/// Tells everyone whether this node, which is being retired, has files that the library lacks.
-pub async fn publish_backlog(engine: &Arc<Engine>, has_backlog: bool) -> Result<(), Stopped> {
-    *engine.has_backlog.lock() = Some(has_backlog);
+/// Tells everyone whether this node has files that the library lacks; nothing once it is no longer being retired.
+pub async fn publish_backlog(engine: &Arc<Engine>, has_backlog: Option<bool>) -> Result<(), Stopped> {
+    *engine.has_backlog.lock() = has_backlog;
     publish_node_record(engine).await
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use safelight_media::{Examined, Examiner, Want};
 use safelight_platform::device::label;
-use safelight_proto::catalog::{Details, Marks, Position, Taken};
+use safelight_proto::catalog::{Details, Flaws, Marks, Position, Taken};
 
 use super::options::Options;
 use super::survey::Source;
@@ -51,7 +51,8 @@ impl Describer {
     /// Begins with the file whose `first` bytes these are; whether it is a photo or a film.
     pub fn begin(&mut self, path: &Path, first: &[u8], want: Want) -> bool {
         let is_media = safelight_media::is_media(first);
-        self.is_examining = is_media || safelight_media::is_sidecar(first);
+        self.is_examining =
+            is_media || safelight_media::is_sidecar(first) || safelight_media::declares_length(first);
         if self.is_examining {
             self.examiner.begin(path, want);
         }
@@ -70,6 +71,7 @@ impl Describer {
             orientation: found.orientation,
             position: found.position.and_then(|(north, east)| Position::from_degrees(north, east)),
             embedded: found.embedded,
+            flaws: Flaws { is_cut_short: found.is_cut_short, ..Flaws::default() },
             client: self.options.client.clone().unwrap_or_default(),
             photographer: self.options.photographer.clone().or(found.artist).unwrap_or_default(),
             card: self.cards.get(source.root).cloned().unwrap_or_default(),

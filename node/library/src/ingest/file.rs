@@ -140,11 +140,12 @@ impl Worker {
             }
             Listed::Elsewhere if self.batch.may_refer(&known.extents) => {
                 self.describer.begin(&source.path, first, Want::Facts);
+                let described = self.describer.finish(source).0;
                 let details = Details {
                     sums: file.details.sums,
-                    flaws: file.details.flaws,
+                    flaws: file.details.flaws.or_cut_short(described.flaws),
                     thumbnail: known.thumbnail,
-                    ..self.describer.finish(source).0
+                    ..described
                 };
                 self.copier.copy(&source.path, hash);
                 self.add(Entry { extents: known.extents, details, ..file.clone() }, source);

@@ -1,4 +1,6 @@
 //! Finds signs of damage in a file while it is read: what a crash, a full disk or a failing one leaves of a save.
+//!
+//! The structure of pictures and films is followed by the child process that describes them.
 
 use safelight_proto::catalog::Flaws;
 use safelight_proto::limit::SEGMENT;
@@ -24,6 +26,7 @@ const OTHER_SIGNATURES: [&[u8]; 6] = [b"8BPS", b"II+\0", b"MM\0+", b"RIFF", b"GI
 enum Shape {
     EndMarker(&'static [u8]),
     MinBytes(u64),
+    Unclosed,
     Lines,
     AnyEnd,
     Malformed,
@@ -71,7 +74,8 @@ impl FlawFinder {
         let mut flaws = Flaws { zeroed_bytes: self.zeroed_bytes, ..Flaws::default() };
         match self.shape {
             Shape::EndMarker(marker) => flaws.lacks_end = !contains(&self.tail, marker),
-            Shape::MinBytes(bytes) => flaws.is_malformed = self.bytes < bytes,
+            Shape::MinBytes(bytes) => flaws.is_cut_short = self.bytes < bytes,
+            Shape::Unclosed => flaws.is_cut_short = true,
             Shape::Lines => flaws.lacks_end = !matches!(self.tail.last(), Some(b'\n' | b'}' | b'>')),
             Shape::AnyEnd => {}
             Shape::Malformed => flaws.is_malformed = true,
@@ -93,9 +97,11 @@ fn shape_of(first: &[u8]) -> Shape {
     } else if first.iter().any(|byte| *byte < b'\t') {
         Shape::Malformed
     } else if unmarked.starts_with(b"<") && first.len() < SEGMENT {
-        if closes_its_root(unmarked) { Shape::AnyEnd } else { Shape::Malformed }
-    } else {
+        if closes_its_root(unmarked) { Shape::AnyEnd } else { Shape::Unclosed }
+    } else if first.contains(&b'\n') {
         Shape::Lines
+    } else {
+        Shape::AnyEnd
     }
 }
 
@@ -138,9 +144,11 @@ mod tests {
         database[..18].copy_from_slice(b"SQLite format 3\0\x02\0");
         database[28..32].copy_from_slice(&2_u32.to_be_bytes());
         let xmp = "\u{feff}<?xpacket?>\n<x:xmpmeta a='b'>\n<rdf:RDF/>\n</x:xmpmeta>".as_bytes();
-        for file in [xmp, b"<a b='c'/>", b"\xff\xd8\xff\xe0 pixels \xff\xd9", b"Exposure=2\n", &database] {
+        for file in [xmp, b"<a b='c'/>", b"\xff\xd8\xff\xe0 pixels \xff\xd9", b"[A]\nExposure=2\n", &database]
+        {
             assert_eq!(flaws(file, 5), Flaws::default());
-            for bytes in 0..file.len() {
+            // Fewer bytes pass for a line of text.
+            for bytes in if file == database { 16 } else { 5 }..file.len() {
                 assert_ne!(flaws(&file[..bytes], 5), Flaws::default(), "{}", file[..bytes].escape_ascii());
             }
         }

@@ -12,7 +12,7 @@ use safelight_core::files::{Evidence, Shelf};
 use safelight_platform::fs::rights;
 use safelight_platform::path::from_bytes;
 use safelight_proto::catalog::Catalog;
-use safelight_proto::id::Hash;
+use safelight_proto::id::{Hash, NodeId};
 use walkdir::WalkDir;
 
 use super::options::Options;
@@ -114,7 +114,7 @@ impl Worker {
             .map(|source| ((self.describer.mark(source), source.name_bytes()), source.path.as_path()));
         let evidence =
             Gathered { identifier: &self.identifier, options: &self.options, paths: paths.collect() };
-        shelf.take_in(catalog, first_number(&self.library.me.0).max(1), &evidence, &clock_of);
+        shelf.take_in(catalog, writer_of(&self.library.me), &evidence, &clock_of);
         self.identifier.shelf = Some(shelf);
         Ok(())
     }
@@ -213,4 +213,9 @@ fn is_same_card(one: &Path, other: &Path) -> bool {
         );
         head_of(film.path(), bytes).is_some_and(|head| head_of(&twin, bytes) == Some(head))
     })
+}
+
+/// What stands for a node in version vectors.
+pub(crate) fn writer_of(node: &NodeId) -> u64 {
+    first_number(&node.0).max(1)
 }

@@ -34,7 +34,7 @@ pub mod error;
 mod file;
 mod flaws;
 pub mod gaps;
-mod identify;
+pub(crate) mod identify;
 mod known;
 pub mod listed;
 mod named;

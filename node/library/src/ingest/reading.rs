@@ -206,7 +206,7 @@ impl Reading {
             modified_ns: self.modified_ns(),
             rights: rights::of(&self.file),
             extents: Vec::new(),
-            details: Details { sums: Some(sums), flaws, ..details },
+            details: Details { sums: Some(sums), flaws: flaws.or_cut_short(details.flaws), ..details },
         }
     }
 

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use safelight_common::Failure;
-use safelight_core::files::{Stored, is_film, is_raw, split};
+use safelight_core::files::{MIN_SHARING_BYTES, Stored, is_film, is_raw, split};
 use safelight_core::frame;
 use safelight_proto::catalog::{Extent, Inflated};
 use safelight_proto::id::Hash;
@@ -20,8 +20,6 @@ use crate::chunks::{Chunks, Run, fits_frames, runs};
 use crate::restore::files::Part;
 use crate::restore::slices::{Slice, SliceReader};
 
-/// A shorter file is not worth a second roll to depend on.
-const MIN_SHARING_BYTES: u64 = 128 << 10;
 /// A file that has grown by more than this factor has too little to gain.
 const MAX_GROWTH: u64 = 8;
 /// The version before is read in windows of this length.

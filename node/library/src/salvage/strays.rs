@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use safelight_common::units::plain;
@@ -13,7 +13,7 @@ use safelight_core::restore::salvage::Salvage;
 use safelight_drive::FsVolume;
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::strays::{Stray, Strays};
-use safelight_proto::catalog::Entry;
+use safelight_proto::catalog::{Entry, Identity};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::journal::is_journal;
 use safelight_store::db::backlog::{Gap, Inlet};
@@ -23,12 +23,15 @@ use super::name_of;
 use crate::backlog::{Gaps, file_gap};
 use crate::context::Library;
 use crate::index::catch_up;
+use crate::ingest::identify::writer_of;
 use crate::store::with_store;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// After a slow check the pause is so many times as long, up to [`MAX_CHECK_INTERVAL`].
 const PAUSE_FACTOR: u32 = 20;
 const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// A command waits so long for the check, since a drive may hang.
+const MAX_WAIT: Duration = Duration::from_secs(30);
 const MAX_NAMED_SHOOTS: usize = 5;
 
 static CHECKING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
@@ -41,79 +44,92 @@ struct Lacking {
     files: u64,
 }
 
-/// Keeps the backlog up to date until the node stops.
+/// Keeps the backlog up to date until the node stops. Drives are searched whenever one is opened: it may have been lent.
 pub(crate) async fn run(library: Arc<Library>) {
+    let mut searched: Vec<Weak<FsVolume>> = Vec::new();
     while library.reading_key.is_some() {
         let begun = Instant::now();
-        if let Err(failure) = check(&library).await {
-            tracing::warn!(%failure, "drives cannot be checked for unknown work");
+        let open: Vec<_> = library.volumes.open().iter().map(Arc::downgrade).collect();
+        let searches = open.iter().any(|volume| !searched.iter().any(|known| known.ptr_eq(volume)));
+        match check(&library, searches).await {
+            Ok(_) => searched = open,
+            Err(failure) => tracing::warn!(%failure, "drives cannot be checked for unknown work"),
         }
         tokio::time::sleep((begun.elapsed() * PAUSE_FACTOR).clamp(CHECK_INTERVAL, MAX_CHECK_INTERVAL)).await;
     }
 }
 
-/// Checks now, and names each drive that has such work.
+/// Searches the drives now, and names each that has such work.
 pub async fn tell(library: &Library, reporter: &Reporter) {
-    match check(library).await {
-        Ok(gaps) => gaps.iter().for_each(|(drive, gap)| reporter.notice(format!("{drive}: {}", gap.reason))),
-        Err(failure) => reporter
-            .notice(format!("Keep your drives: they could not be checked for unknown work. {failure}")),
+    if library.reading_key.is_none() {
+        return;
+    }
+    match tokio::time::timeout(MAX_WAIT, check(library, true)).await {
+        Ok(Ok(gaps)) => {
+            gaps.iter().for_each(|(drive, gap)| reporter.notice(format!("{drive}: {}", gap.reason)))
+        }
+        _ => reporter.notice(format!(
+            "Keep your drives: they are still being checked for unknown work. Next: {}",
+            Step::Status
+        )),
     }
 }
 
 /// Gives the gaps of the open drives. Those of absent ones stay as they are.
-async fn check(library: &Library) -> Result<Gaps, Failure> {
+async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
     let _alone = CHECKING.lock().await;
     let mut drives = Vec::new();
+    let mut shards = Vec::new();
     for volume in library.volumes.open() {
-        drives.extend(strays_on(library, &volume).await?.map(|strays| (volume, strays)));
+        let before = Strays::on(library, volume.id());
+        if searches || before.may_hold_work() {
+            let found = unknown_on(library, &volume, &before, searches).await?;
+            shards
+                .extend(found.iter().map(|stray| (RollId(stray.roll), volume.shard_path(Hash(stray.shard)))));
+            drives.push((volume.id(), volume.dir().display().to_string(), before, found));
+        }
+    }
+    let mut lacks = BTreeMap::new();
+    if !shards.is_empty() {
+        catch_up(&library.engine).await?;
+        let engine = Arc::clone(&library.engine);
+        lacks = blocking(move || lacking(&engine, &shards)).await;
     }
     let mut all = Gaps::new();
-    if drives.is_empty() {
-        return Ok(all);
-    }
-    catch_up(&library.engine).await?;
-    let shards = drives.iter().flat_map(|(volume, strays)| {
-        strays.iter().map(|stray| (RollId(stray.roll), volume.shard_path(Hash(stray.shard))))
-    });
-    let shards: Vec<_> = shards.collect();
-    let engine = Arc::clone(&library.engine);
-    let mut lacking = blocking(move || lacking(&engine, &shards)).await;
-    for (volume, mut strays) in drives {
-        let id = volume.id();
+    for (id, path, before, found) in drives {
         let inlet = Inlet::Drive(id.to_string());
         let is_left_out = library.backlog.gaps(&inlet).values().any(|gap| gap.is_left_out);
-        strays.retain(|stray| !is_left_out && lacking.contains_key(&RollId(stray.roll)));
-        let gaps =
-            Gaps::from_iter(gap(&strays, &mut lacking).map(|gap| (volume.dir().display().to_string(), gap)));
+        let after = sort_out(&before, found, &lacks, is_left_out);
+        let gaps = Gaps::from_iter(gap(&after.counted, &mut lacks).map(|gap| (path, gap)));
         all.extend(gaps.clone());
         library.backlog.report(vec![(inlet, gaps)]).await;
-        let left = if strays.is_empty() { Strays::None } else { Strays::Listed(strays) };
-        if left != Strays::on(library, id) {
-            with_store(library, move |store| left.keep(store, id)).await?;
+        if after != before {
+            with_store(library, move |store| after.keep(store, id)).await?;
         }
     }
     Ok(all)
 }
 
-/// The strays whose rolls are still unknown. Nothing for a drive that needs no check.
-async fn strays_on(engine: &Engine, volume: &FsVolume) -> Result<Option<Vec<Stray>>, Failure> {
-    let mut strays = match Strays::on(engine, volume.id()) {
-        Strays::None => return Ok(None),
-        Strays::Listed(strays) => strays,
-        Strays::Unlisted => {
-            let found = volume.uncounted().await;
-            let found =
-                found.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-            found.iter().map(|file| Stray { roll: file.id.roll.0, shard: file.hash.0 }).collect()
-        }
-    };
+/// The shards on a drive whose rolls are neither known nor settled.
+async fn unknown_on(
+    engine: &Engine,
+    volume: &FsVolume,
+    before: &Strays,
+    searches: bool,
+) -> Result<BTreeSet<Stray>, Failure> {
+    let mut strays = before.counted.clone();
+    if searches || before.is_unread {
+        let files = volume.uncounted().await;
+        let files = files.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+        strays.extend(files.iter().map(|file| Stray { roll: file.id.roll.0, shard: file.hash.0 }));
+        strays.retain(|stray| !before.settled.contains(&stray.roll));
+    }
     let unknown = engine.core.ask(move |node| {
         let is_known = |roll| node.manifest().body(&roll).is_some() || node.manifest().is_entombed(&roll);
         strays.retain(|stray| !is_known(RollId(stray.roll)));
         strays
     });
-    Ok(Some(unknown.await?))
+    Ok(unknown.await?)
 }
 
 /// The rolls of these shards that may list a file which the library lacks. Blocks.
@@ -123,11 +139,14 @@ fn lacking(engine: &Engine, shards: &[(RollId, PathBuf)]) -> BTreeMap<RollId, La
     let reads = Arc::new(Reads::new(&[]));
     for (_, path) in shards {
         let len = path.metadata().map_or(0, |meta| meta.len());
-        // Without an unreadable shard the catalog may not open, and then its roll counts.
+        // A shard that is refused shows below, if the catalog needs it.
         let _ = salvage.add(ShardFile { path: path.clone(), len, dir: 0, reads: Arc::clone(&reads) });
     }
+    // What this computer's own interrupted ingests left is in the backlog by its source.
+    let is_own = |identity: &Identity| identity.counts.is_only_by(writer_of(&engine.me));
     let is_lacking = |entry: &&Entry| {
-        !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
+        !entry.details.identity.as_ref().is_some_and(is_own)
+            && !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
     };
     let rolls: BTreeSet<RollId> = shards.iter().map(|(roll, _)| *roll).collect();
     let examine = |roll| match salvage.catalog(roll) {
@@ -141,8 +160,28 @@ fn lacking(engine: &Engine, shards: &[(RollId, PathBuf)]) -> BTreeMap<RollId, La
     rolls.into_iter().filter_map(examine).collect()
 }
 
+/// Decides which of the strays that were `found` count.
+fn sort_out(
+    before: &Strays,
+    found: BTreeSet<Stray>,
+    lacking: &BTreeMap<RollId, Lacking>,
+    is_left_out: bool,
+) -> Strays {
+    let mut after = Strays { settled: before.settled.clone(), ..Strays::default() };
+    for stray in found {
+        let was_counted = before.counted.contains(&stray);
+        match lacking.get(&RollId(stray.roll)).filter(|_| !(is_left_out && was_counted)) {
+            None => _ = after.settled.insert(stray.roll),
+            // On this computer's own drive, a part of a roll is what an interrupted ingest left.
+            Some(Lacking { shoot: None, .. }) if !(was_counted || before.is_unread) => {}
+            Some(_) => _ = after.counted.insert(stray),
+        }
+    }
+    after
+}
+
 /// The gap of one drive. It takes the files out of `lacking`, so that those on several drives count once.
-fn gap(strays: &[Stray], lacking: &mut BTreeMap<RollId, Lacking>) -> Option<Gap> {
+fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Option<Gap> {
     let mut files = 0;
     let mut shoots = BTreeSet::new();
     for stray in strays {
@@ -152,12 +191,17 @@ fn gap(strays: &[Stray], lacking: &mut BTreeMap<RollId, Lacking>) -> Option<Gap>
     }
     let names: Vec<String> =
         shoots.iter().take(MAX_NAMED_SHOOTS).map(|shoot| format!("'{}'", plain(shoot))).collect();
-    let what =
-        if names.is_empty() { "a part of some work".into() } else { format!("work on {}", names.join(", ")) };
-    let reason = format!(
-        "this drive holds {what} that your library does not know, and may be its only copy. Keep the drive. Take in the cards again, \
-         or what this gets out of the old computer's drives: {}",
-        Step::SalvageDrives
-    );
+    let reason = if names.is_empty() {
+        "this drive holds a part of some work that your library does not know: too little to name or rebuild it. Add the old \
+         computer's other drives. If they are gone, take in its last cards again, then leave this out"
+            .into()
+    } else {
+        format!(
+            "this drive holds work on {} that your library does not know, and may be its only copy. Keep the drive. Take in the \
+             cards again, or what this gets out of the old computer's drives: {}",
+            names.join(", "),
+            Step::SalvageDrives
+        )
+    };
     (!strays.is_empty()).then(|| Gap { files, ..file_gap(reason, shoots.first().map(String::as_str)) })
 }

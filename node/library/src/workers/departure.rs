@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_engine::driver::Stopped;
 use safelight_engine::workers::housekeeping::publish_backlog;
 use safelight_proto::record::Leaver;
 
@@ -14,21 +15,28 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const QUIET_CHECKS: u32 = 3;
 
 pub async fn run(library: Arc<Library>) {
-    let me = Leaver::Node(library.me);
-    let mut quiet_checks = 0_u32;
-    loop {
+    // Only a node that stops ends it.
+    while report_while_leaving(&library).await.is_ok() {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        if !library.core.ask(move |node| node.manifest().is_retired(&me)).await.unwrap_or(false) {
-            quiet_checks = 0;
-            continue;
-        }
-        let has_backlog = watch::is_busy(&library)
+    }
+}
+
+async fn report_while_leaving(library: &Library) -> Result<(), Stopped> {
+    let me = Leaver::Node(library.me);
+    let is_leaving = || library.core.ask(move |node| node.manifest().is_retired(&me));
+    if !is_leaving().await? {
+        return Ok(());
+    }
+    let mut quiet_checks = 0_u32;
+    while is_leaving().await? {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        let has_backlog = watch::is_busy(library)
             || library.landing.waiting(|_| true) > 0
             || library.backlog.document(None).files > 0;
         quiet_checks = if has_backlog { 0 } else { quiet_checks.saturating_add(1) };
-        let is_known = has_backlog || quiet_checks >= QUIET_CHECKS;
-        if is_known && publish_backlog(&library.engine, has_backlog).await.is_err() {
-            return;
+        if has_backlog || quiet_checks >= QUIET_CHECKS {
+            publish_backlog(&library.engine, Some(has_backlog)).await?;
         }
     }
+    publish_backlog(&library.engine, None).await
 }

@@ -16,7 +16,6 @@ const MODEL: u16 = 0x110;
 const ORIENTATION: u16 = 0x112;
 const MODIFIED: u16 = 0x132;
 const ARTIST: u16 = 0x13b;
-const SUBDIRECTORIES: u16 = 0x14a;
 const XMP: u16 = 0x2bc;
 const SHOT_DIRECTORY: u16 = 0x8769;
 const GPS_DIRECTORY: u16 = 0x8825;
@@ -91,7 +90,8 @@ pub fn read_block<'a>(block: Span<'a>, found: &mut Findings<'a>) -> Option<Vec<D
     let mut images: Vec<_> =
         iter::successors(Some(main.clone()), Directory::next).take(DIRECTORIES_MAX).collect();
     images.extend(
-        (0..DIRECTORIES_MAX as u64).filter_map(|index| main.at(main.nth_number(SUBDIRECTORIES, index)?)),
+        (0..DIRECTORIES_MAX as u64)
+            .filter_map(|index| main.at(main.nth_number(tiff::SUBDIRECTORIES, index)?)),
     );
     for image in &images {
         add_pictures(image, found);

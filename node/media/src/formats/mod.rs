@@ -10,6 +10,7 @@ pub mod findings;
 mod h264;
 pub mod heif;
 pub mod jpeg;
+pub mod length;
 mod maker_note;
 mod movie;
 mod mts;
@@ -50,6 +51,7 @@ pub fn read(file: Span) -> Findings {
     } else if xmp::is_sidecar(&first) {
         found.marks = xmp::text_of(file).map(|xml| xmp::marks(&xml));
     }
+    found.is_cut_short = length::check_for(&first).is_some_and(|check| check(file).is_none());
     found
 }
 

@@ -17,6 +17,9 @@ pub const ROWS_PER_STRIP: u16 = 0x116;
 pub const STRIP_LENGTHS: u16 = 0x117;
 pub const PLANAR_LAYOUT: u16 = 0x11c;
 pub const PREDICTOR: u16 = 0x13d;
+pub const TILE_OFFSETS: u16 = 0x144;
+pub const TILE_LENGTHS: u16 = 0x145;
+pub const SUBDIRECTORIES: u16 = 0x14a;
 pub const SAMPLE_FORMAT: u16 = 0x153;
 pub const JPEG_OFFSET: u16 = 0x201;
 pub const JPEG_LENGTH: u16 = 0x202;
@@ -65,7 +68,12 @@ impl<'a> Directory<'a> {
     }
 
     pub fn next(&self) -> Option<Self> {
-        self.at(self.endian.number(&self.base.array::<4>(self.entries_at + self.entries.len() as u64)?))
+        self.at(self.next_offset()?)
+    }
+
+    /// Zero for the last of a chain.
+    pub fn next_offset(&self) -> Option<u64> {
+        Some(self.endian.number(&self.base.array::<4>(self.entries_at + self.entries.len() as u64)?))
     }
 
     /// The directory that a tag points to or, as in old Olympus notes, holds.
@@ -80,13 +88,28 @@ impl<'a> Directory<'a> {
 
     /// A tag's values as far as the file has them, and how many bytes each takes.
     fn values(&self, tag: u16) -> Option<(Span<'a>, u64)> {
+        let (at, length, each) = self.locate(self.entry(tag)?)?;
+        Some((self.base.skip(at)?.head(length), each))
+    }
+
+    /// The offset and length of an entry's values, and the length of each.
+    fn locate(&self, (index, entry): (usize, &[u8])) -> Option<(u64, u64, u64)> {
         const BYTES_BY_TYPE: [u64; 14] = [1, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4];
-        let (index, entry) = self.entry(tag)?;
         let each = *BYTES_BY_TYPE.get(self.endian.number(&entry[2..4]) as usize)?;
         let length = each * self.endian.number(&entry[4..8]);
         let inline_at = self.entries_at + (index * ENTRY_BYTES) as u64 + 8;
         let at = if length <= 4 { inline_at } else { self.endian.number(&entry[8..]) };
-        Some((self.base.skip(at)?.head(length), each))
+        Some((at, length, each))
+    }
+
+    pub fn has_all_values(&self) -> bool {
+        let entries = self.entries.chunks_exact(ENTRY_BYTES).enumerate();
+        entries.filter_map(|entry| self.locate(entry)).all(|(at, length, _)| at + length <= self.base.length)
+    }
+
+    pub fn last_number(&self, tag: u16) -> Option<u64> {
+        let (values, each) = self.values(tag)?;
+        self.nth_number(tag, (values.length / each).checked_sub(1)?)
     }
 
     pub fn span(&self, tag: u16) -> Option<Span<'a>> {

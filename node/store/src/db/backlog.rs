@@ -38,6 +38,9 @@ pub struct Gap {
     pub is_under_way: bool,
     /// The owner has said that it need not be backed up.
     pub is_left_out: bool,
+    /// Changes with each write to the file, where that is known.
+    #[serde(default)]
+    pub mark: Option<u64>,
 }
 
 impl Store {

@@ -141,10 +141,27 @@ fn the_version_before_a_new_flaw_stays() {
     for flaws in [
         Flaws { zeroed_bytes: 512, ..Flaws::default() },
         Flaws { is_malformed: true, ..Flaws::default() },
+        Flaws { is_cut_short: true, ..Flaws::default() },
         Flaws { lacks_end: true, ..Flaws::default() },
     ] {
         let mut versions = [0, 1, 2, 3].map(|hour| Entry { bytes: 100 - hour, ..edit(hour, Some(7)) });
         versions[2..].iter_mut().for_each(|version| version.details.flaws = flaws);
         assert_eq!(outdated("a.xmp", &versions, |_| LONG_KNOWN), [0, 2], "{flaws:?}");
     }
+}
+
+#[test]
+fn a_copy_that_was_edited_elsewhere_and_another_catalog_are_no_edits() {
+    let edited_here = Entry { details: edit(1, None).details, ..scan(1, 2) };
+    let forked = [scan(0, 0), edited_here, scan(2, 4)];
+    assert_eq!(on_shelf("a.tif", &forked, &[], |shelf, lists| shelf.successions(lists)[&(1, 0)].proof), None);
+
+    let catalog = |hour, offset: u64, mebibytes: u64| Entry {
+        bytes: mebibytes << 20,
+        extents: vec![Extent::plain(Some(RollId([9; 32])), offset << 20, mebibytes << 20)],
+        ..edit(hour, Some(7))
+    };
+    // It grows, an older state is put back, and another job's takes its name.
+    let states = [catalog(0, 0, 9), catalog(1, 0, 10), catalog(2, 0, 8), catalog(3, 50, 8)];
+    assert_eq!(outdated("a.lrcat", &states, |_| LONG_KNOWN), [0]);
 }

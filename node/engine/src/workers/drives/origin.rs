@@ -52,7 +52,7 @@ async fn keep(engine: &Engine, id: VolumeId, origin: Origin) -> Result<(), Store
 
 /// Notes a drive that a new node brings along. Blocks.
 pub(crate) fn note_brought(store: &Store, id: VolumeId) -> Result<(), StoreError> {
-    Strays::Unlisted.keep(store, id)?;
+    Strays::note_unread(store, id)?;
     store.keep_document(&key(id), &Origin::Unknown)
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn note_brought(store: &Store, id: VolumeId) -> Result<(), StoreError
 pub async fn note_added(engine: &Engine, id: VolumeId) -> Result<(), StoreError> {
     if !engine.core.ask(move |node| node.manifest().host_of(&id) == Some(node.id())).await.unwrap_or(false) {
         let store = Arc::clone(&engine.store);
-        blocking(move || Strays::Unlisted.keep(&store, id)).await?;
+        blocking(move || Strays::note_unread(&store, id)).await?;
     }
     let user = engine.core.ask(move |node| last_user(node, id)).await.ok().flatten();
     match (user, origin(engine, id)) {
@@ -137,6 +137,20 @@ pub(super) async fn check(engine: &Engine, id: VolumeId, path: &Path) -> Result<
 /// Whether a drive still waits to hear if it is a copy.
 pub fn is_any_unknown(engine: &Engine) -> bool {
     engine.volumes.ids().into_iter().any(|id| origin(engine, id) == Origin::Unknown)
+}
+
+/// One warning for each drive from another computer that is about to be looked through. One that stays away is missed like any other.
+pub fn unread(engine: &Engine) -> Vec<Advice> {
+    let is_starting = engine.volumes.started.elapsed() < 2 * HEARING;
+    let unread = engine.volumes.all().into_iter().filter(|(id, (_, state))| {
+        Strays::on(engine, *id).is_unread
+            && !matches!(origin(engine, *id), Origin::Copy { .. })
+            && (is_starting || !matches!(state, State::Unavailable(_)))
+    });
+    let warning = |path: &Path| {
+        format!("{} is still being checked for work that your library does not know", path.display())
+    };
+    unread.map(|(_, (path, _))| warning(&path).into()).collect()
 }
 
 /// One warning for each copy that is plugged in.

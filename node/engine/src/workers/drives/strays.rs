@@ -1,6 +1,6 @@
-//! Strays are shards that a drive brought along from another computer, and whose rolls the library does not know.
-//!
-//! They are listed once, when the drive comes. Later ones are what this computer's own interrupted ingests have left.
+//! Strays are shards that another computer wrote to a drive, and whose rolls the library does not know.
+
+use std::collections::BTreeSet;
 
 use safelight_proto::id::VolumeId;
 use safelight_store::{Store, StoreError};
@@ -8,17 +8,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::context::Engine;
 
+/// What is known of the strays on one drive.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Strays {
-    #[default]
-    None,
-    Unlisted,
+pub struct Strays {
+    /// The drive has come from another computer, and was not looked through yet.
+    pub is_unread: bool,
     /// Those that may hold files which the library lacks.
-    Listed(Vec<Stray>),
+    pub counted: BTreeSet<Stray>,
+    /// Rolls whose files the library has had, or that the owner left out.
+    pub settled: BTreeSet<[u8; 32]>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Stray {
     pub roll: [u8; 32],
     pub shard: [u8; 32],
@@ -27,12 +28,21 @@ pub struct Stray {
 impl Strays {
     /// None on a vault, which cannot tell what they hold.
     pub fn on(engine: &Engine, id: VolumeId) -> Self {
-        if engine.reading_key.is_some() { engine.store.document(&key(id)) } else { Self::None }
+        if engine.reading_key.is_some() { engine.store.document(&key(id)) } else { Self::default() }
+    }
+
+    pub fn may_hold_work(&self) -> bool {
+        self.is_unread || !self.counted.is_empty()
     }
 
     /// Blocks.
     pub fn keep(&self, store: &Store, id: VolumeId) -> Result<(), StoreError> {
         store.keep_document(&key(id), self)
+    }
+
+    /// Blocks.
+    pub(super) fn note_unread(store: &Store, id: VolumeId) -> Result<(), StoreError> {
+        Self { is_unread: true, ..store.document(&key(id)) }.keep(store, id)
     }
 }
 

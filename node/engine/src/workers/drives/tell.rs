@@ -71,7 +71,7 @@ pub(super) async fn volume(
         refuses: 0,
         inbox: 0,
         waits: 0,
-        has_strays: Strays::on(engine, marker.volume) != Strays::None,
+        has_strays: Strays::on(engine, marker.volume).may_hold_work(),
         bucket: None,
     };
     publish(engine, info, volume.capacity().is_some()).await

@@ -109,7 +109,10 @@ impl<'a> Account<'a> {
         let was_late = before.get(&queue.0).is_some_and(|gap| gap.reason == QUEUED);
         for (path, delay) in settling.delays(Instant::now()) {
             match (delay, before.remove_entry(&path.display().to_string())) {
-                (Delay::Failed(why), _) => gaps.extend([self.gap(path, why)]),
+                (Delay::Failed(why), _) => {
+                    let (shown, gap) = self.gap(path, why);
+                    gaps.insert(shown, Gap { mark: settling.mark(path), ..gap });
+                }
                 (Delay::Restless, _) => gaps.extend([under_way(self.gap(path, RESTLESS), 1)]),
                 (_, Some(earlier)) => gaps.extend([earlier]),
                 (Delay::Usual, None) if !was_late => tally.count(Fate::Waiting, 1),

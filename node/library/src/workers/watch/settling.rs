@@ -102,6 +102,10 @@ impl Settling {
         })
     }
 
+    pub fn mark(&self, path: &Path) -> Option<u64> {
+        self.files.get(path).map(|pending| pending.mark)
+    }
+
     pub fn waits(&self) -> bool {
         self.files.values().any(|file| !file.was_given)
     }

@@ -1,0 +1,120 @@
+//! Whether a file has all the bytes that its own structure announces.
+
+use super::boxes;
+use super::tiff::{self, Directory};
+use crate::span::{Endian, Span};
+
+/// Pages or layers of a TIFF that are followed. Their chain may be a circle.
+const DIRECTORIES_MAX: usize = 256;
+const SUBDIRECTORIES_MAX: u64 = 8;
+const PHOTOSHOP_HEADER_BYTES: u64 = 26;
+/// Its table of rows is read in pieces of this length.
+const TABLE_PIECE_BYTES: u64 = 16 << 10;
+
+/// Gives nothing where a part is missing.
+type Check = fn(Span) -> Option<()>;
+
+pub fn check_for(first_bytes: &[u8]) -> Option<Check> {
+    Some(match first_bytes.get(..8)?.split_at(4) {
+        (b"II*\0" | b"MM\0*", _) => whole_tiff,
+        (b"8BPS", _) => whole_photoshop,
+        (b"RIFF", _) => |file| file.part(8, file.le::<4>(4)?).map(drop),
+        (_, b"ftyp" | b"moov" | b"mdat" | b"wide") => whole_boxes,
+        _ => return None,
+    })
+}
+
+fn whole_tiff(file: Span) -> Option<()> {
+    let mut pending = vec![Directory::first(file)?];
+    for _ in 0..DIRECTORIES_MAX {
+        let Some(image) = pending.pop() else { break };
+        image.has_all_values().then_some(())?;
+        for (offsets, lengths) in
+            [(tiff::STRIP_OFFSETS, tiff::STRIP_LENGTHS), (tiff::TILE_OFFSETS, tiff::TILE_LENGTHS)]
+        {
+            if let Some((at, length)) = image.last_number(offsets).zip(image.last_number(lengths)) {
+                file.part(at, length)?;
+            }
+        }
+        let below = (0..SUBDIRECTORIES_MAX).map_while(|index| image.nth_number(tiff::SUBDIRECTORIES, index));
+        for offset in below.chain([image.next_offset()?]).filter(|offset| *offset != 0) {
+            pending.push(image.at(offset)?);
+        }
+    }
+    Some(())
+}
+
+/// Three sections that begin with their lengths, then the flattened picture. PSB has wider lengths than PSD.
+fn whole_photoshop(file: Span) -> Option<()> {
+    let count_bytes = if file.be::<2>(4)? == 2 { 4 } else { 2 };
+    let mut rest = file.skip(PHOTOSHOP_HEADER_BYTES)?;
+    for length_bytes in [4, 4, 2 * count_bytes] {
+        let length = Endian::Big.number(&rest.part(0, length_bytes)?.bytes()?);
+        rest = rest.skip(length_bytes)?.skip(length)?;
+    }
+    let rows = file.be::<2>(12)? * file.be::<4>(14)?;
+    let row_bytes = (file.be::<4>(18)? * file.be::<2>(22)?).div_ceil(8);
+    let mut picture = rest.skip(2)?;
+    match rest.be::<2>(0)? {
+        // Uncompressed.
+        0 => picture.skip(rows.checked_mul(row_bytes)?).map(drop),
+        // Run-length coded, behind a table of the rows' lengths.
+        1 => {
+            let table = picture.part(0, rows * count_bytes)?;
+            for at in (0..table.length).step_by(TABLE_PIECE_BYTES as usize) {
+                let counts = table.skip(at)?.head(TABLE_PIECE_BYTES).bytes()?;
+                picture = picture
+                    .skip(counts.chunks(count_bytes as usize).map(|count| Endian::Big.number(count)).sum())?;
+            }
+            picture.skip(table.length).map(drop)
+        }
+        _ => Some(()),
+    }
+}
+
+/// Programs append what is no box, so only those with the content and its index are asked for.
+fn whole_boxes(file: Span) -> Option<()> {
+    let mut has_index = false;
+    let mut at = 0;
+    for (name, body) in boxes::children(file) {
+        let length = match file.be::<4>(at)? {
+            1 => file.be::<8>(at + 8)?,
+            length => length,
+        };
+        let is_index = matches!(&name, b"moov" | b"meta");
+        if is_index || &name == b"mdat" {
+            file.part(at, length)?;
+        }
+        has_index |= is_index;
+        at = body.offset + body.length - file.offset;
+    }
+    has_index.then_some(())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Want;
+    use crate::fuzzing::examine;
+
+    #[test]
+    fn a_file_is_cut_short_wherever_it_is_cut() {
+        let entry = |tag: u8, value: u8| [tag, 1, 4, 0, 1, 0, 0, 0, value, 0, 0, 0];
+        let tiff =
+            [&b"II*\0\x08\0\0\0\x02\0"[..], &entry(0x11, 38), &entry(0x17, 6), b"\0\0\0\0pixels"].concat();
+        // One channel, two rows of three bytes.
+        let photoshop = |version: u8, rest: &[u8]| {
+            [&b"8BPS\0"[..], &[version], &[0; 6], b"\0\x01\0\0\0\x02\0\0\0\x03\0\x08\0\x01", &[0; 8], rest]
+                .concat()
+        };
+        let psd = photoshop(1, b"\0\0\0\x06layers\0\0pixels");
+        let psb = photoshop(2, b"\0\0\0\0\0\0\0\x06layers\0\x01\0\0\0\x02\0\0\0\x04pixels");
+        let film = b"\0\0\0\x08ftyp\0\0\0\x0emdatframes\0\0\0\x0dmoovindex";
+        for file in [&tiff[..], &psd, &psb, film, b"RIFF\x09\0\0\0WAVEsound"] {
+            assert!(!examine(&[file, b"and a trailer"].concat(), Want::Facts).is_cut_short);
+            for bytes in 8..=file.len() {
+                let part = &file[..bytes];
+                assert_eq!(examine(part, Want::Facts).is_cut_short, part != file, "{}", part.escape_ascii());
+            }
+        }
+    }
+}
