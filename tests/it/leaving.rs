@@ -281,3 +281,21 @@ fn a_studio_with_files_that_are_not_backed_up_is_not_retired() {
     assert!(added.err.contains("no longer being retired"), "{added:#?}");
     assert_eq!(added.done()["volumes"][0]["state"], "ok");
 }
+
+#[test]
+fn a_computer_is_not_retired_while_its_unplugged_drive_is_needed() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    handful(&cluster.place("card"), 70);
+    cluster
+        .ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Adams", "--wait", "safe"])
+        .done();
+    fs::rename(cluster.volume("friend", "nas"), cluster.place("drawer")).expect("unplugged");
+    cluster.until("studio", "it is missed", |status| {
+        volume_state(status, &node_id(status, "friend")) == Some("unavailable")
+    });
+    cluster.ask("studio", &words!["retire", "friend"]).done();
+    assert_eq!(column(&cluster.status("studio")["nodes"], "state"), ["online"; 2]);
+}

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::support::moments::{fire, studio_and_friend};
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
+use crate::support::{Cluster, assert_same, column, disk, eventually, tree, warns};
 use crate::words;
 
 /// The studio takes in "Smith" while its friend is off, and is lost but for one drive. Gives that drive.
@@ -50,12 +50,17 @@ fn a_shoot_that_only_a_surviving_drive_has_counts_until_it_is_taken_in() {
 }
 
 #[test]
-fn unknown_work_on_a_drive_that_is_added_later_can_be_left_out() {
+fn unknown_work_on_a_damaged_drive_that_is_added_later_can_be_left_out() {
     let (mut cluster, drive) = lost_out_of_touch();
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
     recover.extend(cluster.volume_words("new", &["ssd"]));
     cluster.ask("new", &recover).done();
     cluster.start("new");
+    for shard in disk::shards(&drive) {
+        let mut headless = fs::read(&shard).expect("there");
+        headless[..4096].fill(0);
+        fs::remove_file(&shard).and_then(|()| fs::write(&shard, headless)).expect("damaged");
+    }
     cluster.ask("new", &words!["volume", "add", drive]).done();
     cluster.ask("new", &words!["volume", "retire", drive]).done();
     assert_eq!(cluster.status("new")["not_backed_up"]["files"], 1);
@@ -87,6 +92,23 @@ fn a_drive_that_was_lent_comes_back_with_unknown_work() {
     cluster.until("studio", "the drive can go", |status| has_drive(status, "retired"));
     let added = cluster.ask("studio", &words!["volume", "add", drive]);
     assert!(!added.err.contains("Road"), "the choice lasts: {added:#?}");
+}
+
+#[test]
+fn a_database_from_a_backup_finds_the_newer_work_on_its_drive() {
+    let mut cluster = Cluster::easily_safe();
+    let database = cluster.home("studio").join("node.redb");
+    cluster.stop("studio");
+    let backup = fs::read(&database).expect("there");
+    cluster.start("studio");
+    one(&cluster.place("card"), "A.CR3", 754, 20_000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.stop("studio");
+    fs::write(&database, backup).expect("put back");
+    cluster.start("studio");
+    cluster.until("studio", "the work is named", |status| {
+        status["not_backed_up"].to_string().contains("'Smith'")
+    });
 }
 
 #[test]

@@ -45,6 +45,16 @@ pub fn beside(database: &Path, ending: &str) -> PathBuf {
     path.into()
 }
 
+/// Fails if a program may have this catalog open: it would go on writing to the file that was replaced.
+pub fn check_closed(database: &Path) -> io::Result<()> {
+    match [".lock", "-shm"].into_iter().find(|ending| beside(database, ending).exists()) {
+        Some(ending) => Err(io::Error::other(format!(
+            "this catalog is open. Close its program. If that is not running, delete the {ending} file beside the catalog"
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// The logs of a database that have anything in them, by the ends of their names.
 pub fn logs(database: &Path) -> Vec<(&'static str, Metadata)> {
     let found =

@@ -184,6 +184,32 @@ fn a_copy_on_another_studio_is_replaced_only_by_what_was_saved_over_it() {
 }
 
 #[test]
+fn an_open_catalog_is_not_replaced_under_its_editor() {
+    let cluster = Cluster::easily_safe();
+    let work = cluster.place("work");
+    let drive = cluster.place("drive");
+    work_in(&cluster, "studio", &work);
+    let edit = |folder: &PathBuf, statements: &str| {
+        let editor = rusqlite::Connection::open(folder.join("Job.cosessiondb")).expect("opened");
+        editor.execute_batch(statements).expect("saved");
+        editor
+    };
+    fs::create_dir(&drive).expect("made");
+    edit(&drive, "PRAGMA journal_mode = wal; CREATE TABLE edits AS SELECT randomblob(600000)");
+    cluster.ingest("studio", &drive, "Job");
+    let catalog = work.join("Job/Job.cosessiondb");
+    let before = fs::read(&catalog).expect("copied");
+    let editor = edit(&work.join("Job"), "SELECT count(*) FROM edits");
+    edit(&drive, "CREATE TABLE more(settings)");
+    let again = cluster.ask("studio", &words!["ingest", drive, "--shoot", "Job"]);
+    assert!(again.out.contains("this catalog is open"), "{again:#?}");
+    assert!(fs::read(&catalog).expect("there") == before);
+    drop(editor);
+    cluster.ask("studio", &words!["working", "restore", "Job"]).done();
+    assert_eq!(contents(&work.join("Job")), contents(&drive));
+}
+
+#[test]
 fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
     let shim =
         PathBuf::from(format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", std::env::consts::ARCH));

@@ -37,6 +37,7 @@ impl Shelf {
                 all.iter().for_each(|one| self.alias(one.derived_id(), file));
                 self.by_name.insert(guessed.path.clone(), file);
                 self.files[file].versions.push(Version {
+                    has_returned: false,
                     hash: latest.hash,
                     counts: Counts::default().with(UNRECORDED, count),
                     traits: latest.traits,

@@ -83,16 +83,18 @@ impl Shelf {
         let is_sidecar = Rank::of(&file.name) == Rank::Sidecar && !is_recording(split(&file.name).1);
         let judge = Judge {
             name: &file.name,
+            versions: &file.versions,
             lists,
             is_of_one_photo: is_sidecar && !self.has_several_pictures(file, lists),
         };
         let link = |(at, version): (usize, &&'a Version)| {
             let mut later = versions.iter().enumerate().skip(at + 1).take(MAX_LOOKAHEAD);
-            // Once another file has had the name, a version without a line may be an edit of that.
+            // Once another file or an older copy has had the name, a version without a line may be an edit of that.
             let mut is_interrupted = false;
             let next = later.find_map(|(at, later)| {
                 let is_other_line = later.line() != version.line();
-                is_interrupted |= is_other_line && later.traits.line.is_some();
+                is_interrupted |=
+                    is_other_line && (later.traits.line.is_some() || later.is_dated_before(version));
                 if is_interrupted && is_other_line { None } else { Some((at, judge.proof(version, later)?)) }
             });
             Link { version, next }
@@ -146,6 +148,10 @@ impl File {
 }
 
 impl Version {
+    fn is_dated_before(&self, other: &Self) -> bool {
+        self.traits.modified_ns.zip(other.traits.modified_ns).is_some_and(|(own, other)| own < other)
+    }
+
     fn line(&self) -> u64 {
         self.traits.line.unwrap_or(line_from(self.hash))
     }
@@ -158,6 +164,7 @@ fn line_from(first: Hash) -> u64 {
 /// Compares the versions of one file.
 struct Judge<'a> {
     name: &'a [u8],
+    versions: &'a [Version],
     lists: &'a [FileList<'a>],
     /// It is a sidecar, and all of its versions can describe only one picture.
     is_of_one_photo: bool,
@@ -165,15 +172,33 @@ struct Judge<'a> {
 
 impl Judge<'_> {
     fn proof(&self, earlier: &Version, later: &Version) -> Option<Proof> {
-        let proof = self.proof_if_sound(earlier, later)?;
-        Some(if proof > Proof::SavedOver && self.may_be_damaged(earlier, later) {
+        let proof = self.proof_at_best(earlier, later)?;
+        let most = if self.may_be_damaged(earlier, later) || self.ends_conflict(earlier, later) {
             Proof::SavedOver
+        } else if later.has_returned || later.is_dated_before(earlier) {
+            // An older state that is put back is the latest, but has none of the work since.
+            Proof::Edited
         } else {
-            proof
-        })
+            Proof::Certain
+        };
+        Some(proof.min(most))
     }
 
-    fn proof_if_sound(&self, earlier: &Version, later: &Version) -> Option<Proof> {
+    /// Whether the later version also follows a rival of the earlier one. Nothing records which of the two it was made from.
+    fn ends_conflict(&self, earlier: &Version, later: &Version) -> bool {
+        let is_rival = |other: &Version| {
+            other.hash != earlier.hash
+                && !other.counts.replaces(&earlier.counts)
+                && !earlier.counts.replaces(&other.counts)
+        };
+        later.counts.total() > earlier.counts.total() + 1
+            && self
+                .versions
+                .iter()
+                .any(|other| !other.is_hidden && is_rival(other) && later.counts.replaces(&other.counts))
+    }
+
+    fn proof_at_best(&self, earlier: &Version, later: &Version) -> Option<Proof> {
         let is_saved_over = earlier.line() == later.line();
         if !later.counts.replaces(&earlier.counts) {
             return None;

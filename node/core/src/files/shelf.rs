@@ -55,6 +55,8 @@ pub(super) struct Version {
     pub places: Vec<Place>,
     pub traits: Traits,
     pub is_hidden: bool,
+    /// It was put back after a later version.
+    pub has_returned: bool,
     /// Its name for when it is not the latest. It gets one as soon as another version comes, and keeps it.
     pub earlier_name: Option<Vec<u8>>,
     /// When it was last taken in.
@@ -312,6 +314,7 @@ impl Shelf {
         match (versions.iter_mut().find(|version| version.hash == arrival.hash), arrival.place) {
             (Some(same), place) => {
                 let is_news = counts.replaces(&same.counts);
+                same.has_returned |= is_news || same.counts.replaces(counts);
                 same.counts.join(counts);
                 same.ingested_ms = same.ingested_ms.max(arrival.ingested_ms);
                 if let Some(place) = place {
@@ -329,6 +332,7 @@ impl Shelf {
                 places: vec![place],
                 traits: arrival.traits.clone(),
                 is_hidden: arrival.is_hidden,
+                has_returned: false,
                 earlier_name: None,
                 ingested_ms: arrival.ingested_ms,
             }),

@@ -1,10 +1,12 @@
 //! Whole shard files that nobody counts: on a drive that comes from another node, or of a disk that came late.
 
+use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
-use safelight_proto::shard::ShardId;
+use safelight_proto::shard::{BLOCK, Footer, ShardId};
 
 use super::condition::shard_files;
 use super::volume::{FsVolume, Inner};
@@ -17,7 +19,7 @@ pub struct Uncounted {
     pub hash: Hash,
     /// Length in bytes.
     pub bytes: u64,
-    /// The shard's identity according to its header.
+    /// The shard's identity according to its header, or else its footer.
     pub id: ShardId,
 }
 
@@ -41,12 +43,22 @@ impl FsVolume {
             let mut found = Vec::new();
             for (hash, bytes) in files {
                 volume.0.goes_on()?;
-                // One without a header is no shard of ours, or damaged beyond telling what it is of.
-                found.extend(volume.header(hash).ok().map(|id| Uncounted { hash, bytes, id }));
+                // One with neither is no shard of ours, or damaged beyond telling what it is of.
+                let id = volume.header(hash).ok().or_else(|| volume.id_in_footer(hash, bytes));
+                found.extend(id.map(|id| Uncounted { hash, bytes, id }));
             }
             Ok(found)
         };
         self.0.work(look).await
+    }
+
+    fn id_in_footer(&self, hash: Hash, bytes: u64) -> Option<ShardId> {
+        let mut block = [0; BLOCK];
+        File::open(self.shard_path(hash))
+            .ok()?
+            .read_exact_at(&mut block, bytes.checked_sub(BLOCK as u64)?)
+            .ok()?;
+        Footer::from_block(&block).ok().map(|footer| footer.id)
     }
 
     /// Where the file of a shard lies, if it is there.

@@ -184,6 +184,8 @@ impl Comparison {
                 recorded(file).map(|now| now.content).filter(|now| kept.contains(&now.hash) && !file.has_log);
             if file.lock.is_some()
                 || look.skipped.contains(&sqlite::beside(as_path(file.source.name_bytes()), ".lock"))
+                || (!file.has_log
+                    && look.skipped.contains(&sqlite::beside(as_path(file.source.name_bytes()), "-shm")))
             {
                 return Err(FolderError::CatalogIsOpen { path: name }.into());
             }

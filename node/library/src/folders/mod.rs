@@ -222,7 +222,8 @@ impl Explain for FolderError {
     fn next(&self) -> Option<Advice> {
         Some(match self {
             Self::CatalogIsOpen { .. } => {
-                "close that program. If it is not running, delete the .lock file beside the catalog".into()
+                "close that program. If it is not running, delete the .lock or -shm file beside the catalog"
+                    .into()
             }
             _ => advice!(
                 "`{}` lists the folders and their moments; `{}` brings back the photos by shoot",

@@ -93,7 +93,15 @@ async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
     if !shards.is_empty() {
         catch_up(&library.engine).await?;
         let engine = Arc::clone(&library.engine);
-        lacks = blocking(move || lacking(&engine, &shards)).await;
+        let was_interrupted =
+            library.backlog.inlets().iter().any(|inlet| matches!(inlet, Inlet::Card(_) | Inlet::Import(_)));
+        let is_counted = |roll: &RollId| drives.iter().any(|(_, _, before, _)| before.counts(roll));
+        let leftovers = shards
+            .iter()
+            .map(|(roll, _)| *roll)
+            .filter(|roll| was_interrupted && !is_counted(roll))
+            .collect();
+        lacks = blocking(move || lacking(&engine, &shards, &leftovers)).await;
     }
     let mut all = Gaps::new();
     for (id, path, before, found) in drives {
@@ -132,8 +140,12 @@ async fn unknown_on(
     Ok(unknown.await?)
 }
 
-/// The rolls of these shards that may list a file which the library lacks. Blocks.
-fn lacking(engine: &Engine, shards: &[(RollId, PathBuf)]) -> BTreeMap<RollId, Lacking> {
+/// The rolls of these shards that may list a file which the library lacks. `leftovers` may be those of an interrupted ingest. Blocks.
+fn lacking(
+    engine: &Engine,
+    shards: &[(RollId, PathBuf)],
+    leftovers: &BTreeSet<RollId>,
+) -> BTreeMap<RollId, Lacking> {
     let Some(key) = engine.reading_key.clone() else { return BTreeMap::new() };
     let mut salvage = Salvage::new(engine.library_id, key);
     let reads = Arc::new(Reads::new(&[]));
@@ -142,17 +154,19 @@ fn lacking(engine: &Engine, shards: &[(RollId, PathBuf)]) -> BTreeMap<RollId, La
         // A shard that is refused shows below, if the catalog needs it.
         let _ = salvage.add(ShardFile { path: path.clone(), len, dir: 0, reads: Arc::clone(&reads) });
     }
-    // What this computer's own interrupted ingests left is in the backlog by its source.
     let is_own = |identity: &Identity| identity.counts.is_only_by(writer_of(&engine.me));
-    let is_lacking = |entry: &&Entry| {
-        !entry.details.identity.as_ref().is_some_and(is_own)
+    let is_lacking = |roll: &RollId, entry: &Entry| {
+        // Its card or the working folder answers for such a file. Other own ones were forgotten with a data folder.
+        let has_source = (leftovers.contains(roll) || entry.details.is_edit)
+            && entry.details.identity.as_ref().is_some_and(is_own);
+        !has_source
             && !engine.store.rolls_listing(entry.bytes, entry.hash).is_ok_and(|rolls| !rolls.is_empty())
     };
     let rolls: BTreeSet<RollId> = shards.iter().map(|(roll, _)| *roll).collect();
     let examine = |roll| match salvage.catalog(roll) {
         Ok(catalog) if is_journal(catalog.shoot) => None,
         Ok(catalog) => {
-            let files = catalog.entries.iter().filter(is_lacking).count() as u64;
+            let files = catalog.entries.iter().filter(|entry| is_lacking(&roll, entry)).count() as u64;
             (files > 0).then(|| (roll, Lacking { shoot: Some(name_of(&catalog)), files }))
         }
         Err(_) => Some((roll, Lacking { shoot: None, files: 1 })),
@@ -197,7 +211,7 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
             .into()
     } else {
         format!(
-            "this drive holds work on {} that your library does not know, and may be its only copy. Keep the drive. Take in the \
+            "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. Take in the \
              cards again, or what this gets out of the old computer's drives: {}",
             names.join(", "),
             Step::SalvageDrives

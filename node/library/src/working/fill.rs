@@ -364,8 +364,8 @@ impl Job {
                 "the log of another state of this catalog lies beside it. Close its program",
             ));
         }
-        if placing.found.is_some() && sqlite::beside(&path, ".lock").exists() {
-            return Err(io::Error::other("this catalog is open. Close its program"));
+        if placing.found.is_some() {
+            sqlite::check_closed(&path)?;
         }
         match placing.found {
             Some(earlier) if Content::read(&path)?.hash == earlier => file::rename(staged, &path)?,

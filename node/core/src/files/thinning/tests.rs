@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Flaws, Taken};
-use safelight_proto::id::{RollId, ShootId};
+use safelight_proto::catalog::{Catalog, Counts, Details, Entry, Extent, Flaws, Identity, Taken};
+use safelight_proto::id::{FileId, RollId, ShootId};
 use safelight_proto::record::Hlc;
 
 use super::*;
@@ -164,4 +164,32 @@ fn a_copy_that_was_edited_elsewhere_and_another_catalog_are_no_edits() {
     // It grows, an older state is put back, and another job's takes its name.
     let states = [catalog(0, 0, 9), catalog(1, 0, 10), catalog(2, 0, 8), catalog(3, 50, 8)];
     assert_eq!(outdated("a.lrcat", &states, |_| LONG_KNOWN), [0]);
+}
+
+#[test]
+fn what_an_older_copy_displaced_stays() {
+    let dated = |entry, ns| Entry { modified_ns: Some(ns), ..entry };
+    let imported = [(0, 1), (1, 5), (2, 3), (3, 9)].map(|(hour, ns)| dated(scan(hour, 0), ns));
+    assert_eq!(
+        on_shelf("a.xmp", &imported, &[], |shelf, lists| shelf.successions(lists)[&(1, 0)].proof),
+        None
+    );
+    let saved = [(0, 1), (1, 5), (2, 3), (3, 9)].map(|(hour, ns)| dated(edit(hour, Some(7)), ns));
+    assert_eq!(outdated("a.xmp", &saved, |_| LONG_KNOWN), [0, 2]);
+    let mut undone = [0, 1, 2].map(|hour| edit(hour, Some(7)));
+    undone[2].hash = undone[0].hash;
+    assert!(outdated("a.xmp", &undone, |_| LONG_KNOWN).is_empty());
+}
+
+#[test]
+fn both_sides_of_a_conflict_outlast_the_next_save() {
+    let versions = [(0, 1, 0), (1, 2, 0), (2, 1, 1), (3, 3, 1)].map(|(hour, desk, road)| {
+        let file = FileId([1; 16]);
+        let counts = Counts::default().with(1, desk).with(2, road);
+        let mut entry = edit(hour, Some(7));
+        entry.details.identity =
+            Some(Identity { file, photo: file, name: Vec::new(), number: 0, counts, displaces: false });
+        entry
+    });
+    assert_eq!(outdated("a.xmp", &versions, |_| LONG_KNOWN), [0]);
 }

@@ -207,12 +207,21 @@ impl State {
 
     /// Returns `rolls` as if every claim of a vault that nobody has put to the proof yet were
     /// proven. A vault's own shards are among them for a moment after it took photos in.
-    pub fn assuming_audits_pass(&self, mut rolls: Vec<RollView>) -> Vec<RollView> {
+    pub fn assuming_audits_pass(&self, rolls: Vec<RollView>) -> Vec<RollView> {
+        self.with_unaudited(rolls, |volume| self.volume_counts(volume))
+    }
+
+    /// The same, for the volumes that `counts` chooses.
+    pub(super) fn with_unaudited(
+        &self,
+        mut rolls: Vec<RollView>,
+        counts: impl Fn(&VolumeId) -> bool,
+    ) -> Vec<RollView> {
         for view in &mut rolls {
             let held = self.manifest().holdings(&view.roll);
             for (coding, id) in view.codings.iter_mut().zip(self.manifest().codings(&view.roll).keys()) {
                 let unproven = held.get(id).into_iter().flatten().filter(|(volume, _)| {
-                    self.volume_counts(volume) && self.manifest().audited(&view.roll, volume).is_none()
+                    counts(volume) && self.manifest().audited(&view.roll, volume).is_none()
                 });
                 for (volume, indexes) in unproven {
                     let claimed =

@@ -85,7 +85,12 @@ impl State {
             return true;
         }
         // One that is away is needed no less for that.
-        let with = self.topology_of(|host, info| info.volume == *volume || self.shards_count(host, info));
+        let counts = |other: &VolumeId| {
+            other == volume
+                || self.volume_counts(other)
+                || (self.is_leaving(other) && !self.is_given_up(other))
+        };
+        let with = self.topology_of(|_, info| counts(&info.volume));
         let without = self.without_leaving(&with);
         self.rolls_on(volume).any(|roll| {
             let rule = self.rule_of(roll);
@@ -95,8 +100,9 @@ impl State {
                 (standing.readable, standing.offsite, standing.copies.survives_volumes, standing.media)
             };
             let is_better = |claimed: &RollView| standing(&with, claimed) != standing(&without, &proven);
+            let held = || self.view_of(roll, &self.manifest().holdings(&roll.roll), counts);
             !meets(&without, &rule, &proven)
-                && self.assuming_audits_pass(vec![proven.clone()]).iter().any(is_better)
+                && self.with_unaudited(vec![held()], counts).iter().any(is_better)
         })
     }
 

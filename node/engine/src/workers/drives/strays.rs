@@ -1,8 +1,8 @@
-//! Strays are shards that another computer wrote to a drive, and whose rolls the library does not know.
+//! Strays are shards whose rolls the library does not know: their records were lost with a computer, or with its data folder.
 
 use std::collections::BTreeSet;
 
-use safelight_proto::id::VolumeId;
+use safelight_proto::id::{RollId, VolumeId};
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
@@ -33,6 +33,11 @@ impl Strays {
 
     pub fn may_hold_work(&self) -> bool {
         self.is_unread || !self.counted.is_empty()
+    }
+
+    pub fn counts(&self, roll: &RollId) -> bool {
+        let shards = Stray { roll: roll.0, shard: [0; 32] }..=Stray { roll: roll.0, shard: [0xff; 32] };
+        self.counted.range(shards).next().is_some()
     }
 
     /// Blocks.
