@@ -210,6 +210,25 @@ fn an_open_catalog_is_not_replaced_under_its_editor() {
 }
 
 #[test]
+fn a_save_straight_after_going_back_is_no_edit_of_the_work_that_was_undone() {
+    let cluster = Cluster::easily_safe();
+    let work = cluster.place("work");
+    work_in(&cluster, "studio", &work);
+    write(&cluster.place("card"), "IMG_1.xmp", b"as shot");
+    cluster.ingest("studio", &cluster.place("card"), "Job");
+    let first = recorded(&cluster, &work);
+    write(&work, "Job/IMG_1.xmp", b"finished");
+    recorded(&cluster, &work);
+    let finished = contents(&work.join("Job"));
+    cluster.ask("studio", &words!["working", "restore", "--as-of", first]).done();
+    write(&work, "Job/IMG_1.xmp", b"another try");
+    recorded(&cluster, &work);
+    thin_all(&cluster);
+    cluster.ask("studio", &words!["restore", "Job", "--to", cluster.place("back")]).done();
+    assert!(contents(&cluster.place("back")).is_superset(&finished));
+}
+
+#[test]
 fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
     let shim =
         PathBuf::from(format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", std::env::consts::ARCH));

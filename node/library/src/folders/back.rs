@@ -112,6 +112,14 @@ pub async fn go_back(
     Ok((changes, refilled))
 }
 
+/// Stands for the time of change in a record whose file has gone back, until that is taken in. It matches no file.
+const GONE_BACK_NS: i64 = i64::MIN + 1;
+
+/// Whether `file` was saved over an earlier content than its `record` names.
+pub(crate) fn was_saved_after_going_back(record: &WorkingFile, file: &WorkingFile) -> bool {
+    record.times.changed_ns == GONE_BACK_NS && record.times.modified_ns != file.times.modified_ns
+}
+
 /// Has the files that got an earlier content taken in as edits, so that their shoots go back, too. `before` are their later records.
 async fn as_edits(library: &Library, mut before: Vec<WorkingFile>) -> Result<(), Failure> {
     let mut fillings = library.working.lock().await;
@@ -120,7 +128,9 @@ async fn as_edits(library: &Library, mut before: Vec<WorkingFile>) -> Result<(),
         let now = store.working_files(|file| file.presence == Presence::There)?;
         before.retain(|file| record_of(&now, &file.path).is_some_and(|now| now.content != file.content));
         for file in &mut before {
-            (file.presence, file.times.changed_ns) = (Presence::There, i64::MIN);
+            let restored = record_of(&now, &file.path).map_or(file.times, |now| now.times);
+            file.presence = Presence::There;
+            file.times = Times { changed_ns: GONE_BACK_NS, ..restored };
         }
         store.note_working_files(&before, &[])
     })

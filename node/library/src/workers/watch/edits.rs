@@ -8,6 +8,7 @@ use safelight_proto::id::Hash;
 use safelight_store::db::working::{Presence, WorkingFile};
 
 use super::round::{Round, read};
+use crate::folders::back::was_saved_after_going_back;
 use crate::folders::look::{Seen, record_of};
 use crate::ingest::options::Options;
 use crate::ingest::survey::Source;
@@ -197,7 +198,8 @@ impl<'r, 'a> Edits<'r, 'a> {
         let before = |(_, file): &(Source, WorkingFile)| {
             let here = record_of(self.round.known, &file.path).filter(was_there);
             let before = here.or_else(|| moved.get(&(&file.shoot, &file.name)).copied())?;
-            Some(((file.name.clone(), file.content.hash), before.content.hash))
+            let saved = (file.name.clone(), file.content.hash);
+            (!was_saved_after_going_back(before, file)).then_some((saved, before.content.hash))
         };
         files.iter().filter_map(before).collect()
     }
