@@ -19,6 +19,7 @@ use crate::app::App;
 use crate::links::{self, recall};
 use crate::takeover::copy::WAYS;
 use crate::takeover::others::{Other, share_recalls, withdrawn_anywhere};
+use crate::takeover::unsent;
 use crate::withdrawn::{self, Mark, Withdrawn};
 
 /// Between two looks for news of other studios.
@@ -73,6 +74,7 @@ impl Action for Lockout {
         .await?;
         recall::tell_gateways(app).await?;
         let mut to_do = recall::still_open(app).await?;
+        to_do.extend(unsent::warning(app).await?);
         to_do.extend(on_other_studios(app).await?);
         let by_hand = [
             (

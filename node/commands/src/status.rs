@@ -18,6 +18,7 @@ pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
 use crate::overview::{buckets, home, journal, library, warnings};
+use crate::takeover::TakeoverDoc;
 use crate::{links, recover, thin, trash, unreadable};
 
 /// Says whether every shoot is safe, or one.
@@ -82,6 +83,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
     document.warnings.extend(recover::remainder::warning(&app.store));
+    document.warnings.extend(TakeoverDoc::unwatched(&app.store));
     document.warnings.extend(gone_for_good(&document));
     document.warnings.extend(thin::rescue::notice(&app.store));
     document.warnings.extend(trash::doubles::notice(&app.store));

@@ -42,6 +42,19 @@ impl Withdrawn {
     pub fn here(store: &Store) -> Self {
         store.document(KEY)
     }
+
+    pub fn add_thefts(&mut self, stolen: BTreeMap<String, u64>) {
+        for (studio, at_ms) in stolen {
+            self.stolen.entry(studio).or_insert(at_ms);
+        }
+    }
+
+    /// Whether an `earlier` record of this computer has more, as after its data folder was put back from a backup.
+    pub fn has_forgotten(&self, earlier: &Self) -> bool {
+        let own = BTreeSet::from_iter(&self.marks);
+        (self.marks.len() < MAX_MARKS && earlier.marks.iter().any(|mark| !own.contains(mark)))
+            || earlier.stolen.keys().any(|studio| !self.stolen.contains_key(studio))
+    }
 }
 
 /// Records marks durably. Blocks.
@@ -58,6 +71,12 @@ pub fn record_theft(store: &Store, studio: NodeId) -> Result<(), StoreError> {
     change_document(store, KEY, |all: &mut Withdrawn| {
         all.stolen.entry(studio.to_string()).or_insert_with(wall_millis);
     })
+}
+
+/// Records all of an `earlier` record again, durably. Blocks.
+pub fn record_again(store: &Store, earlier: Withdrawn) -> Result<(), StoreError> {
+    record(store, earlier.marks)?;
+    change_document(store, KEY, |all: &mut Withdrawn| all.add_thefts(earlier.stolen))
 }
 
 /// Changes a document durably, and writes nothing if it stays the same. Blocks.

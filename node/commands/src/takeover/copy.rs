@@ -20,12 +20,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
+use super::unsent;
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
 use crate::app::App;
 use crate::links::{self, recall, sent::Sent};
 use crate::unreadable;
-use crate::withdrawn::{self, Mark};
+use crate::withdrawn::{self, Mark, Withdrawn};
 
 /// Keys beside those of the settings. A link has its id behind the last two.
 pub const PEOPLE: &str = "people";
@@ -177,6 +178,7 @@ pub async fn keep(app: Arc<App>) {
         if done != now && !app.home.is_full() {
             let problem = write(&app).await.err().map(|failure| failure.message);
             done = now.filter(|_| problem.is_none());
+            unsent::account(&app, problem.is_none()).await;
             *app.setup_problem.lock() = problem;
         }
         tokio::time::sleep(if done.is_none() {
@@ -198,6 +200,26 @@ async fn write(app: &Arc<App>) -> Result<(), Failure> {
     // What cannot be read here stays as the library has it.
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
-    let sound = move |before| changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect();
-    Log::SETUP.record(&app.engine, None, sound).await
+    let store = Arc::clone(&app.store);
+    let decide = move |before: Tree| {
+        let [recorded, own] = [&before, &now].map(|tree| withdrawn_in(&store, tree));
+        if is_sound(withdrawn::KEY.as_bytes()) && own.has_forgotten(&recorded) {
+            // That changes the store, so the next round writes the set-up with all withdrawals.
+            if let Err(error) = withdrawn::record_again(&store, recorded) {
+                tracing::warn!(%error, "earlier withdrawals are recorded again later");
+            }
+            return Vec::new();
+        }
+        changes(before, now).into_iter().filter(|(key, _)| is_sound(key)).collect()
+    };
+    Log::SETUP.record(&app.engine, None, decide).await
+}
+
+/// Blocks.
+fn withdrawn_in(store: &Store, setup: &Tree) -> Withdrawn {
+    let part = setup.get(withdrawn::KEY.as_bytes()).map(|item| (withdrawn::KEY.into(), item.clone()));
+    Parts::open(store, Tree::from_iter(part))
+        .ok()
+        .and_then(|parts| parts.get(withdrawn::KEY))
+        .unwrap_or_default()
 }

@@ -7,6 +7,7 @@ mod apply;
 pub(crate) mod copy;
 pub(crate) mod damage;
 pub(crate) mod others;
+pub(crate) mod unsent;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use safelight_library::folders::refill::Goal;
 use safelight_library::journal::{PREDECESSORS, histories, lineage, read_new, succeed};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
+use safelight_library::watches::WatchSettings;
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Subject;
 use safelight_store::Store;
@@ -83,6 +85,16 @@ impl TakeoverDoc {
         let Kept { at_ms, mut done, steps } = store.document::<Option<Kept>>(KEY)?;
         done.to_do.iter_mut().zip(steps).for_each(|(advice, steps)| advice.steps = steps);
         (wall_millis() < at_ms + SHOWN_MS).then_some(done)
+    }
+
+    /// One warning for each watched folder of that studio whose shoot has none here yet.
+    pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Advice> + use<> {
+        let watched = WatchSettings::of(store).folders;
+        let is_open = move |step: &Step| matches!(step, Step::WatchFolder { shoot } if watched.iter().all(|folder| folder.shoot != *shoot));
+        Self::last(store)
+            .into_iter()
+            .flat_map(|done| done.to_do)
+            .filter(move |advice| advice.steps.iter().any(&is_open))
     }
 }
 

@@ -21,20 +21,21 @@ use crate::withdrawn::{self, Mark, Withdrawn};
 
 /// What any studio has withdrawn, as far as that has arrived. Thefts are also recorded here. Blocks.
 pub fn withdrawn_anywhere(store: &Store) -> Result<BTreeSet<Mark>, StoreError> {
-    let mut marks = BTreeSet::from_iter(Withdrawn::here(store).marks);
-    let mut thefts = Vec::new();
+    let Withdrawn { marks, stolen } = withdrawn_in_journal(store)?;
+    withdrawn::change_document(store, withdrawn::KEY, |own: &mut Withdrawn| own.add_thefts(stolen))?;
+    Ok(marks.into_iter().chain(Withdrawn::here(store).marks).collect())
+}
+
+/// Blocks.
+pub(super) fn withdrawn_in_journal(store: &Store) -> Result<Withdrawn, StoreError> {
+    let mut all = Withdrawn::default();
     for history in store.histories(|history| history.subject == Subject::Setup, 1)? {
         let parts = Parts::open(store, store.items(history.id, &[withdrawn::KEY.into()])?)?;
         let theirs: Withdrawn = parts.get(withdrawn::KEY).unwrap_or_default();
-        marks.extend(theirs.marks);
-        thefts.extend(theirs.stolen);
+        all.marks.extend(theirs.marks);
+        all.add_thefts(theirs.stolen);
     }
-    withdrawn::change_document(store, withdrawn::KEY, |own: &mut Withdrawn| {
-        for (studio, at_ms) in thefts {
-            own.stolen.entry(studio).or_insert(at_ms);
-        }
-    })?;
-    Ok(marks)
+    Ok(all)
 }
 
 /// Takes on the recalls of `ended` links that other studios still owe their gateways: they may never come back. Blocks.

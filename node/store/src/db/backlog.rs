@@ -23,6 +23,8 @@ pub enum Inlet {
     DamagedUpload(String),
     /// Work that a drive brought along from another computer, by the id of its volume.
     Drive(String),
+    /// Ended links and sign-ins that the journal lacks.
+    Withdrawals,
 }
 
 /// A file or folder that should be in the library, and is not.

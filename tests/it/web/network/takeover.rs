@@ -137,5 +137,6 @@ fn after_a_theft_no_secret_is_taken_over_and_a_missing_path_is_named() {
     fs::remove_dir(cluster.place("goes")).expect("removed");
     let again = cluster.ask("new", &words!["takeover", "studio", "--stolen"]).done();
     assert!(again["to_do"].to_string().contains("goes is not on this computer"), "{again}");
+    assert!(cluster.status("new")["warnings"].to_string().contains("goes is not on this computer"));
     cluster.ask("new", &words!["takeover", "nobody"]).refused(&["no set-up"]);
 }

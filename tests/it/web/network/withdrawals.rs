@@ -25,12 +25,16 @@ pub fn restart(cluster: &mut Cluster, node: &str, other: &str) {
 
 /// Waits until the laptop has the studio's set-up. No command shows that, so a later shoot stands in for it.
 pub fn until_heard(cluster: &Cluster) {
+    until_safe_for(cluster, "laptop");
+}
+
+fn until_safe_for(cluster: &Cluster, node: &str) {
     // A change of the set-up is written down within a second or two.
     std::thread::sleep(Duration::from_secs(3));
     shoot(&cluster.place("later"), "IMG_9", "Z8", "2022:01:01 10:00:00");
     cluster.ingest("studio", &cluster.place("later"), "Later");
-    cluster.until_safe("laptop", "Later");
-    cluster.until("laptop", "all lists are here", |status| !warns(status, "on their way"));
+    cluster.until_safe(node, "Later");
+    cluster.until(node, "all lists are here", |status| !warns(status, "on their way"));
 }
 
 fn two_studios() -> Cluster {
@@ -104,4 +108,52 @@ fn neither_an_earlier_set_up_nor_the_old_studio_brings_back_what_was_ended() {
         });
         assert_eq!(listed(&cluster, node, "links", "id"), [stays.as_str()]);
     }
+}
+
+#[test]
+fn a_database_from_a_backup_learns_what_was_ended_since() {
+    let mut cluster = two_studios();
+    add_person(&cluster, "assistant");
+    let link = send(&cluster, &["Smith"])["id"].as_str().expect("an id").to_owned();
+    until("the laptop has the link", || {
+        cluster.ask("laptop", &words!["takeover", "studio"]);
+        (listed(&cluster, "laptop", "links", "id").len() == 1).then_some(())
+    });
+    // It would record the withdrawals, too.
+    cluster.stop("laptop");
+    cluster.stop("studio");
+    let database = cluster.home("studio").join("node.redb");
+    let backup = std::fs::read(&database).expect("there");
+    restart(&mut cluster, "studio", "friend");
+    cluster.ask("studio", &words!["links", "end", link]).done();
+    cluster.ask("studio", &words!["people", "remove", "assistant"]).done();
+    until_safe_for(&cluster, "studio");
+    cluster.stop("studio");
+    std::fs::write(&database, backup).expect("put back");
+    restart(&mut cluster, "studio", "friend");
+    until("both have ended again", || {
+        let left =
+            [("links", "id"), ("people", "name")].map(|(what, key)| listed(&cluster, "studio", what, key));
+        left.concat().is_empty().then_some(())
+    });
+}
+
+#[test]
+fn a_withdrawal_that_no_drive_can_store_is_told_and_counts() {
+    let cluster = two_studios();
+    let drive = cluster.volume("laptop", "ssd");
+    send(&cluster, &["Smith"]);
+    until_heard(&cluster);
+    cluster.ask("laptop", &words!["volume", "retire", drive]).done();
+    until("the lockout says why it does not travel", || {
+        cluster
+            .ask("laptop", &words!["lockout"])
+            .out
+            .contains("cannot hear what you have ended")
+            .then_some(())
+    });
+    cluster.until("laptop", "it counts", |status| status["not_backed_up"]["files"] == 1);
+    cluster.ask("laptop", &words!["volume", "add", drive]).done();
+    cluster.until("laptop", "it is stored", |status| status["not_backed_up"]["files"] == 0);
+    until("the link has ended", || listed(&cluster, "studio", "links", "id").is_empty().then_some(()));
 }

@@ -59,6 +59,7 @@ pub fn adopt(page: &Page, folder: &str) -> Markup {
             section.card.stack.hint {
                 h2 { "Before you edit" }
                 p { "Point your editing program to " (folder) ". What you change there is not backed up until it is your working folder." }
+                p { "Other folders that came back, such as a catalog's, are backed up only once you watch them again." }
                 (page.button("Make it my working folder", HERE, &[("working", folder)]))
             }
         }

@@ -1,0 +1,43 @@
+//! Withdrawals that only this computer knows. They travel with the set-up, which needs a drive here that takes it.
+
+use std::collections::BTreeSet;
+
+use safelight_common::{Advice, Failure};
+use safelight_library::backlog::{Gaps, file_gap};
+use safelight_library::store::with_store;
+use safelight_store::db::backlog::Inlet;
+use safelight_store::{Store, StoreError};
+
+use super::others::withdrawn_in_journal;
+use crate::app::App;
+use crate::withdrawn::Withdrawn;
+
+/// With less room on every drive, a page of the journal may not fit.
+const MIN_ROOM_BYTES: u64 = 1 << 20;
+const NAME: &str = "The list of ended links and sign-ins";
+const REASON: &str = "your other computers cannot hear what you have ended here, because no drive of this one can store that news. Plug in \
+                      or add a drive with room here";
+
+/// Has them count in the verdict while the set-up cannot be written. That also keeps this computer from being retired.
+pub(super) async fn account(app: &App, is_written: bool) {
+    let count = if is_written { 0 } else { with_store(app, count).await.unwrap_or(1) };
+    let mut gap = file_gap(REASON, None);
+    gap.mark = Some(count as u64);
+    let gaps = Gaps::from_iter((count > 0).then(|| (NAME.to_owned(), gap)));
+    app.backlog.report(vec![(Inlet::Withdrawals, gaps)]).await;
+}
+
+/// For a command that has just withdrawn something.
+pub(crate) async fn warning(app: &App) -> Result<Option<Advice>, Failure> {
+    if app.reading_key.is_none() || with_store(app, count).await? == 0 {
+        return Ok(None);
+    }
+    let has_room = app.rooms().await?.values().any(|(_, room)| *room >= MIN_ROOM_BYTES);
+    Ok((!has_room).then(|| REASON.into()))
+}
+
+/// Blocks.
+fn count(store: &Store) -> Result<usize, StoreError> {
+    let sent = BTreeSet::from_iter(withdrawn_in_journal(store)?.marks);
+    Ok(Withdrawn::here(store).marks.iter().filter(|mark| !sent.contains(mark)).count())
+}
