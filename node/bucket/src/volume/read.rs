@@ -112,14 +112,17 @@ impl Bucket {
         if !error.is_damage() {
             return error;
         }
-        if version.role == Role::Kept && error == BucketError::ObjectDamaged {
-            *self.state.lock().damages.entry(hash).or_default() += 1;
-        }
+        // Several readers may find the same damage at once. Only the first counts it.
+        let mut was_kept = false;
         self.inventory.lock().change(Name::Shard(hash), &version.id, |version| {
+            was_kept = version.role == Role::Kept;
             if !matches!(version.role, Role::Released(_)) {
                 version.role = Role::Damaged(block);
             }
         });
+        if was_kept && error == BucketError::ObjectDamaged {
+            *self.state.lock().damages.entry(hash).or_default() += 1;
+        }
         // Rows that cannot be saved now stay marked, and go with the next save.
         let _ = self.save().await;
         error
