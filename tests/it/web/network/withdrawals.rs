@@ -25,15 +25,15 @@ pub fn restart(cluster: &mut Cluster, node: &str, other: &str) {
 
 /// Waits until the laptop has the studio's set-up. No command shows that, so a later shoot stands in for it.
 pub fn until_heard(cluster: &Cluster) {
-    until_safe_for(cluster, "laptop");
+    until_safe_for(cluster, "laptop", "Later");
 }
 
-fn until_safe_for(cluster: &Cluster, node: &str) {
+fn until_safe_for(cluster: &Cluster, node: &str, name: &str) {
     // A change of the set-up is written down within a second or two.
     std::thread::sleep(Duration::from_secs(3));
     shoot(&cluster.place("later"), "IMG_9", "Z8", "2022:01:01 10:00:00");
-    cluster.ingest("studio", &cluster.place("later"), "Later");
-    cluster.until_safe(node, "Later");
+    cluster.ingest("studio", &cluster.place("later"), name);
+    cluster.until_safe(node, name);
     cluster.until(node, "all lists are here", |status| !warns(status, "on their way"));
 }
 
@@ -112,22 +112,19 @@ fn neither_an_earlier_set_up_nor_the_old_studio_brings_back_what_was_ended() {
 
 #[test]
 fn a_database_from_a_backup_learns_what_was_ended_since() {
-    let mut cluster = two_studios();
+    let (mut cluster, _) = studio_and_friend();
+    shoot(&cluster.place("card"), "IMG_1", "Z8", "2021:11:21 14:30:05");
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
     add_person(&cluster, "assistant");
     let link = send(&cluster, &["Smith"])["id"].as_str().expect("an id").to_owned();
-    until("the laptop has the link", || {
-        cluster.ask("laptop", &words!["takeover", "studio"]);
-        (listed(&cluster, "laptop", "links", "id").len() == 1).then_some(())
-    });
-    // It would record the withdrawals, too.
-    cluster.stop("laptop");
+    until_safe_for(&cluster, "studio", "Before");
     cluster.stop("studio");
     let database = cluster.home("studio").join("node.redb");
     let backup = std::fs::read(&database).expect("there");
     restart(&mut cluster, "studio", "friend");
     cluster.ask("studio", &words!["links", "end", link]).done();
     cluster.ask("studio", &words!["people", "remove", "assistant"]).done();
-    until_safe_for(&cluster, "studio");
+    until_safe_for(&cluster, "studio", "After");
     cluster.stop("studio");
     std::fs::write(&database, backup).expect("put back");
     restart(&mut cluster, "studio", "friend");
