@@ -111,6 +111,26 @@ fn scans_with_the_same_numbers_all_stay_with_their_sidecars() {
 }
 
 #[test]
+fn the_sidecars_of_two_cameras_that_share_a_download_folder_all_stay() {
+    let cluster = Cluster::easily_safe();
+    let downloads = cluster.place("downloads");
+    let take_in = |name: &str, bytes: &[u8]| {
+        write(&downloads, name, bytes);
+        cluster.ingest("studio", &downloads, "Smith");
+        let came = contents(&downloads);
+        fs::remove_file(downloads.join(name)).expect("cleared");
+        came
+    };
+    let mut all = take_in("IMG_1.JPG", &jpeg("Z8", TAKEN));
+    all.extend(take_in("IMG_1.JPG", &jpeg("Z6", "2021:11:21 16:00:00")));
+    for edit in ["Z8 as shot", "Z8 finished", "Z6 finished"] {
+        all.extend(take_in("IMG_1.xmp", edit.as_bytes()));
+    }
+    assert_eq!(thin_all(&cluster)["versions"], 0);
+    assert_eq!(contents(&cluster.restore_all("studio", "latest", &["--latest"])), all);
+}
+
+#[test]
 fn a_scan_that_another_was_saved_over_keeps_its_sidecar() {
     let cluster = Cluster::easily_safe();
     let work = cluster.place("work");

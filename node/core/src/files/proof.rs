@@ -86,6 +86,7 @@ impl Shelf {
             versions: &file.versions,
             lists,
             is_of_one_photo: is_sidecar && !self.has_several_pictures(file, lists),
+            has_namesake: is_sidecar && self.has_namesake(file),
         };
         let link = |(at, version): (usize, &&'a Version)| {
             let mut later = versions.iter().enumerate().skip(at + 1).take(MAX_LOOKAHEAD);
@@ -100,6 +101,18 @@ impl Shelf {
             Link { version, next }
         };
         versions.iter().enumerate().map(link).collect()
+    }
+
+    /// Whether another photo came from the same folder under the same name as a sidecar's own, as from a second camera.
+    fn has_namesake(&self, sidecar: &File) -> bool {
+        let photo = self.leader(sidecar.photo);
+        let is_from_same_folder = |other: &File| {
+            let is_shared = |source| sidecar.versions.iter().any(|own| own.traits.source == source);
+            other.versions.iter().any(|version| is_shared(version.traits.source))
+        };
+        self.candidates(&photo.card_stem)
+            .filter(|stem| *stem != split(&sidecar.name).0)
+            .any(|stem| self.set(stem).any(|other| is_frame(&other.name) && is_from_same_folder(other)))
     }
 
     /// Whether the name of a sidecar's photo stands for different pictures, so that its versions may describe different ones.
@@ -168,6 +181,8 @@ struct Judge<'a> {
     lists: &'a [FileList<'a>],
     /// It is a sidecar, and all of its versions can describe only one picture.
     is_of_one_photo: bool,
+    /// It is a sidecar, and a version that was only put with its photo by name may belong to another.
+    has_namesake: bool,
 }
 
 impl Judge<'_> {
@@ -208,7 +223,8 @@ impl Judge<'_> {
         // Two copies that were edited apart share most of their bytes, too.
         let is_same_copy = is_saved_over || new.is_edit || is_from_same_folder;
         let is_small_catalog = is_catalog(self.name) && old.bytes < MIN_SHARING_BYTES;
-        let is_next_state = self.is_of_one_photo || (is_saved_over && is_small_catalog);
+        let is_next_sidecar = self.is_of_one_photo && (is_saved_over || !self.has_namesake);
+        let is_next_state = is_next_sidecar || (is_saved_over && is_small_catalog);
         if self.may_be_cut_short(earlier, later) {
             (is_saved_over || new.is_edit).then_some(Proof::Followed)
         } else if is_same_copy && (is_next_state || self.shares_bytes(earlier, later)) {
