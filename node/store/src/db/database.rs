@@ -156,7 +156,7 @@ impl Database {
         let io = |error| StoreError::Io { path: self.path.clone(), error };
         let file = File::options().read(true).write(true).open(&self.path).map_err(io)?;
         if file.metadata().map_err(io)?.len() == 0 {
-            return Err(StoreError::Damaged("file: it is empty"));
+            return Err(StoreError::Corrupt("its file is empty".into()));
         }
         // After a failed fsync the system's memory may have what the disk has not: only the disk is to be believed.
         durable::sync(&file).and_then(|()| drop_cache(&file)).map_err(io)?;

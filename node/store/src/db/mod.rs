@@ -59,7 +59,7 @@ pub enum StoreError {
     /// The database failed: mostly the disk below it.
     #[error("Safelight's database failed: {0}")]
     Database(#[from] Box<redb::Error>),
-    /// Its checksums do not hold.
+    /// Its checksums do not hold, or its file is no database.
     #[error(
         "Safelight's database is damaged ({0}). The photos on your drives are not harmed. Check this disk and move the data folder \
          away; then recover the library on a studio, or join it again on any other computer, and name the same drives"
@@ -117,6 +117,7 @@ macro_rules! from_redb {
             fn from(error: $error) -> Self {
                 match error.into() {
                     redb::Error::Corrupted(why) => Self::Corrupt(why),
+                    redb::Error::Io(why) if why.kind() == std::io::ErrorKind::InvalidData => Self::Corrupt(why.to_string()),
                     error => Self::Database(Box::new(error)),
                 }
             }

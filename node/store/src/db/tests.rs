@@ -45,6 +45,18 @@ fn a_home_remembers_who_it_is() {
 }
 
 #[test]
+fn an_empty_or_overwritten_database_is_called_damaged_and_left_as_it_is() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("node.redb");
+    for bytes in [&[][..], b"red", &[0; 8192]] {
+        std::fs::write(&path, bytes).expect("written");
+        let error = Store::open(&path).err();
+        assert!(matches!(error, Some(StoreError::Corrupt(_))), "{error:?}");
+        assert_eq!(std::fs::read(&path).expect("there"), bytes);
+    }
+}
+
+#[test]
 fn a_home_that_was_half_made_is_made_anew() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("node.redb");
