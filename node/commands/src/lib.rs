@@ -17,6 +17,7 @@ pub mod bucket;
 pub mod cards;
 mod command;
 pub mod config;
+mod departure;
 pub mod doctor;
 pub mod eject;
 pub mod files;

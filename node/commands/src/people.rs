@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::accounts::{Person, Role, passwords};
 use crate::action::Action;
 use crate::app::App;
+use crate::withdrawn;
 
 const MAX_PEOPLE: usize = 100;
 pub const MIN_PASSWORD_CHARS: usize = 10;
@@ -67,8 +68,9 @@ impl Action for PeopleAdd {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<PeopleDoc>, Failure> {
         let person = self.person().await?;
+        let mut ends_password = false;
         let added = app.people.change(|roster| {
-            roster.remove(&person.name);
+            ends_password = roster.remove(&person.name);
             if roster.people.len() >= MAX_PEOPLE {
                 return Err(PeopleError::TooManyPeople { most: MAX_PEOPLE }.into());
             }
@@ -76,6 +78,9 @@ impl Action for PeopleAdd {
             Ok(())
         });
         added.await?;
+        if ends_password {
+            withdrawn::tell_if_stuck(app, reporter).await?;
+        }
         PeopleList {}.perform(app, reporter).await
     }
 }
@@ -102,6 +107,7 @@ impl Action for PeopleRemove {
             false => Err(PeopleError::NoSuchPerson { name: self.name }.into()),
         });
         removed.await?;
+        withdrawn::tell_if_stuck(app, reporter).await?;
         PeopleList {}.perform(app, reporter).await
     }
 }

@@ -1,8 +1,5 @@
 //! Starts and stops a node: the engine, then the library, then alerts.
 
-use crate::lockout;
-use crate::takeover;
-use crate::thin;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -15,12 +12,11 @@ use safelight_net::Endpoint;
 use safelight_store::home::Home;
 
 use crate::accounts::People;
-use crate::alerting;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
-use crate::trash;
 use crate::web_server::WebServer;
+use crate::{alerting, departure, lockout, takeover, thin, trash};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -66,6 +62,9 @@ impl RunningApp {
         running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
         running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
         running.tasks.spawn("ending what other studios have withdrawn", lockout::follow(Arc::clone(&app)));
+        running
+            .tasks
+            .spawn("checking whether this computer can be retired", departure::run(Arc::clone(&app.library)));
         Ok((Self { app, running }, web))
     }
 

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
-use safelight_common::wall_millis;
+use safelight_common::{Failure, Reporter, wall_millis};
+use safelight_engine::Engine;
 use safelight_proto::id::NodeId;
 use safelight_store::{Store, StoreError};
 use serde::de::DeserializeOwned;
@@ -14,6 +15,10 @@ use serde::{Deserialize, Serialize};
 pub const KEY: &str = "withdrawn";
 /// Beyond so many marks the oldest are forgotten.
 const MAX_MARKS: usize = 20_000;
+/// With less room on every drive, a page of the journal may not fit.
+const MIN_ROOM_BYTES: u64 = 1 << 20;
+pub(crate) const UNSENT: &str = "your other computers cannot hear what you have ended here, because no drive of this one can store that news. Plug in \
+                                 or add a drive with room here";
 
 /// Held from reading a document until it is written.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -77,6 +82,19 @@ pub fn record_theft(store: &Store, studio: NodeId) -> Result<(), StoreError> {
 pub fn record_again(store: &Store, earlier: Withdrawn) -> Result<(), StoreError> {
     record(store, earlier.marks)?;
     change_document(store, KEY, |all: &mut Withdrawn| all.add_thefts(earlier.stolen))
+}
+
+/// Whether this is a studio whose withdrawals cannot travel, since none of its drives takes its set-up.
+pub(crate) async fn is_stuck_here(engine: &Engine) -> Result<bool, Failure> {
+    Ok(engine.reading_key.is_some() && engine.rooms().await?.values().all(|(_, room)| *room < MIN_ROOM_BYTES))
+}
+
+/// For a command that has just withdrawn something.
+pub(crate) async fn tell_if_stuck(engine: &Engine, reporter: &Reporter) -> Result<(), Failure> {
+    if is_stuck_here(engine).await? {
+        reporter.notice(format!("Note that {UNSENT}."));
+    }
+    Ok(())
 }
 
 /// Changes a document durably, and writes nothing if it stays the same. Blocks.

@@ -49,9 +49,13 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
     assert_eq!(cluster.status("laptop")["buckets"][0]["retired"], false, "nobody has looked into it");
 
     cluster.start("vm");
-    cluster.ask("vm", &server.add_words("photos", &["--invite", &cluster.invite("laptop")])).done();
-    cluster.ask("vm", &words!["bucket", "check"]).exit(3);
     cluster.introduce("vm", "laptop");
+    cluster.until("vm", "it has heard", |status| {
+        status["nodes"].as_array().expect("nodes").iter().any(|node| node["leaving"] == true)
+    });
+    let taken = cluster.ask("vm", &server.add_words("photos", &["--invite", &cluster.invite("laptop")]));
+    assert!(taken.code == Some(0) && taken.err.contains("in use again"), "{taken:#?}");
+    cluster.ask("vm", &words!["bucket", "check"]).exit(3);
     cluster.until("laptop", "it is told", |status| warns(status, "Do not delete the bucket"));
 
     assert_eq!(

@@ -99,7 +99,13 @@ impl Action for BucketAdd {
                         moment(&rfc3339(from))
                     ));
                 }
-                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?
+                let volume = marker.volume;
+                let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
+                let node = enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?;
+                if was_leaving {
+                    reporter.notice("This bucket was being given up, and is now in use again. Retire it once more before you delete it.");
+                }
+                node
             }
         };
         let buckets = buckets::all(app).await?.into_iter().filter(|bucket| bucket.node == node.to_string());

@@ -114,6 +114,7 @@ impl Action for LinkEnd {
             None if recalled().is_some() => {}
             None => return Err(LinkError::NoLink { id: self.id.clone() }.into()),
         }
+        withdrawn::tell_if_stuck(app, reporter).await?;
         recall::tell_gateways(app).await?;
         if let Some(recall) = recalled() {
             return Err(LinkError::StillAtGateway { until: rfc3339(recall.expires_ms) }.into());

@@ -243,7 +243,8 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Advice> {
         manifest.members().iter().map(|(id, _)| id).filter(|id| **id != node.id() && !manifest.is_lost(id));
     others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
         advice!(
-            "{} cannot go yet: it may have files that are not backed up. Keep it on. If this stays, look on that computer: {}",
+            "{} cannot go yet: it may have files that are not backed up, or deliveries to withdraw. Keep it on. If this \
+             stays, look on that computer: {}",
             node.name_of(id),
             Step::Status.there()
         )

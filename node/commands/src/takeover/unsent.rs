@@ -10,30 +10,23 @@ use safelight_store::{Store, StoreError};
 
 use super::others::withdrawn_in_journal;
 use crate::app::App;
-use crate::withdrawn::Withdrawn;
+use crate::withdrawn::{UNSENT, Withdrawn, is_stuck_here};
 
-/// With less room on every drive, a page of the journal may not fit.
-const MIN_ROOM_BYTES: u64 = 1 << 20;
 const NAME: &str = "The list of ended links and sign-ins";
-const REASON: &str = "your other computers cannot hear what you have ended here, because no drive of this one can store that news. Plug in \
-                      or add a drive with room here";
 
 /// Has them count in the verdict while the set-up cannot be written. That also keeps this computer from being retired.
 pub(super) async fn account(app: &App, is_written: bool) {
     let count = if is_written { 0 } else { with_store(app, count).await.unwrap_or(1) };
-    let mut gap = file_gap(REASON, None);
+    let mut gap = file_gap(UNSENT, None);
     gap.mark = Some(count as u64);
     let gaps = Gaps::from_iter((count > 0).then(|| (NAME.to_owned(), gap)));
     app.backlog.report(vec![(Inlet::Withdrawals, gaps)]).await;
 }
 
-/// For a command that has just withdrawn something.
+/// For a command that may have withdrawn something.
 pub(crate) async fn warning(app: &App) -> Result<Option<Advice>, Failure> {
-    if app.reading_key.is_none() || with_store(app, count).await? == 0 {
-        return Ok(None);
-    }
-    let has_room = app.rooms().await?.values().any(|(_, room)| *room >= MIN_ROOM_BYTES);
-    Ok((!has_room).then(|| REASON.into()))
+    let is_unsent = is_stuck_here(app).await? && with_store(app, count).await? > 0;
+    Ok(is_unsent.then(|| UNSENT.into()))
 }
 
 /// Blocks.

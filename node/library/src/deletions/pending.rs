@@ -108,7 +108,7 @@ pub enum MoveError {
     NameTaken { name: String },
     #[error("no file of the shoot fits {what}; nothing was changed")]
     NothingFits { what: String },
-    #[error("the new list of files cannot be stored: {reason}. The old shoot still has every photo")]
+    #[error("the new list of files cannot be stored: {reason}. No stored photo is affected")]
     ListNotStored { reason: String },
     #[error("'{into}' cannot be protected well enough now, so the photos stay in '{shoot}', too")]
     InBoth { shoot: String, into: String },

@@ -1,7 +1,6 @@
 //! Background work with photos: watched and landing folders, packing, pending moves, search indexes.
 
 mod browse;
-mod departure;
 mod journal;
 pub mod landing;
 mod lists;
@@ -39,8 +38,14 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.spawn("storing photos from phones and browsers", landing::run(Arc::clone(library)));
     tasks.spawn("keeping search and thumbnails up to date", browse::run(Arc::clone(library)));
     tasks.spawn("looking for unknown work on drives", strays::run(Arc::clone(library)));
-    tasks.spawn("checking whether this computer can be retired", departure::run(Arc::clone(library)));
     tasks.spawn("returning free memory", return_memory());
+}
+
+/// Whether files were handed to this computer that the library does not have yet.
+pub fn has_backlog(library: &Library) -> bool {
+    watch::is_busy(library)
+        || library.landing.waiting(|_| true) > 0
+        || library.backlog.document(None).files > 0
 }
 
 /// A start reads all records at once, and forgetting lets go of many.

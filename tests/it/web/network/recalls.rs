@@ -9,7 +9,7 @@ use super::deposits::Scene;
 use super::until;
 use super::withdrawals::{add_laptop, restart, until_heard};
 use crate::support::http::Http;
-use crate::support::warns;
+use crate::support::{column, warns};
 use crate::words;
 
 const STILL_OPEN: &str = "still open at the gateway";
@@ -88,4 +88,23 @@ fn another_studio_finishes_the_withdrawals_of_one_that_died() {
     scene.cluster.until_away("laptop", "studio");
     scene.cluster.ask("laptop", &words!["lost", "studio"]).done();
     until("the deleted photo is withdrawn", || (!is_there(&scene, &emptied)).then_some(()));
+}
+
+#[test]
+fn a_studio_is_not_retired_before_the_gateway_has_confirmed_its_withdrawals() {
+    let mut scene = Scene::new();
+    add_laptop(&mut scene.cluster);
+    let emptied = leave(&scene, "*.NEF");
+    let cluster = &mut scene.cluster;
+    let is_retired = |status: &Value| column(&status["nodes"], "state").contains(&"retired".into());
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.until("studio", "it can go", is_retired);
+    cluster.stop("friend");
+    cluster.ask("studio", &words!["delete", "Smith", "*.NEF"]).done();
+    let status = cluster.until("laptop", "it is needed", |status| warns(status, "studio cannot go yet"));
+    assert!(!is_retired(&status), "{status:#}");
+    restart(cluster, "friend", "studio");
+    cluster.until("studio", "it can go again", is_retired);
+    assert!(!is_there(&scene, &emptied));
 }

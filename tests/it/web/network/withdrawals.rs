@@ -136,6 +136,21 @@ fn a_database_from_a_backup_learns_what_was_ended_since() {
 }
 
 #[test]
+fn ending_a_link_or_removing_a_person_says_when_that_cannot_travel() {
+    let cluster = two_studios();
+    let link = send(&cluster, &["Smith"]);
+    signed_in(&cluster, "assistant");
+    let person = listed(&cluster, "studio", "people", "name").remove(0);
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    for command in
+        [words!["links", "end", link["id"].as_str().expect("an id")], words!["people", "remove", person]]
+    {
+        let said = cluster.ask("studio", &command);
+        assert!(said.code == Some(0) && said.err.contains("cannot hear what you have ended"), "{said:#?}");
+    }
+}
+
+#[test]
 fn a_withdrawal_that_no_drive_can_store_is_told_and_counts() {
     let cluster = two_studios();
     let drive = cluster.volume("laptop", "ssd");

@@ -1,14 +1,14 @@
-//! A computer that is being retired tells the others whether the library has all of its files.
+//! A computer that is being retired tells the others whether it still has files to back up or deliveries to withdraw.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_engine::driver::Stopped;
 use safelight_engine::workers::housekeeping::publish_backlog;
+use safelight_library::{Library, workers};
 use safelight_proto::record::Leaver;
 
-use super::watch;
-use crate::context::Library;
+use crate::links::recall;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Checks in a row that have to find nothing, since a save takes a moment to be noticed.
@@ -30,9 +30,8 @@ async fn report_while_leaving(library: &Library) -> Result<(), Stopped> {
     let mut quiet_checks = 0_u32;
     while is_leaving().await? {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let has_backlog = watch::is_busy(library)
-            || library.landing.waiting(|_| true) > 0
-            || library.backlog.document(None).files > 0;
+        let is_all_withdrawn = recall::still_open(library).await.is_ok_and(|open| open.is_empty());
+        let has_backlog = workers::has_backlog(library) || !is_all_withdrawn;
         quiet_checks = if has_backlog { 0 } else { quiet_checks.saturating_add(1) };
         if has_backlog || quiet_checks >= QUIET_CHECKS {
             publish_backlog(&library.engine, Some(has_backlog)).await?;
