@@ -288,3 +288,39 @@ fn a_save_that_a_crash_left_as_zeros_thins_nothing() {
     assert_eq!(thin_all(&cluster)["versions"], 1);
     assert!(contents(&cluster.restore_all("studio", "back", &[])).contains(blake3::hash(b"ONE").as_bytes()));
 }
+
+#[test]
+fn an_old_copy_in_the_new_working_folder_is_named_and_hides_no_work() {
+    let (mut cluster, work) = studio_and_friend();
+    write(&work, "Job/untouched.xmp", b"as shot");
+    for edit in ["first look", "finished"] {
+        write(&work, "Job/IMG_1.xmp", edit.as_bytes());
+        recorded(&cluster, &work);
+    }
+    let finished = contents(&work.join("Job"));
+    fire(&mut cluster, &[]);
+    let new = cluster.place("from the drawer");
+    write(&new, "Job/IMG_1.xmp", b"first look");
+    work_in(&cluster, "new", &new);
+    eventually(|| {
+        let folder = cluster.ask("new", &words!["working"]).exit(3);
+        if folder["files"] == 1 { Ok(()) } else { Err(folder.to_string()) }
+    });
+    let said = cluster.ask("new", &words!["working", "restore"]);
+    assert!(said.err.contains("under these names: 'Job/IMG_1.xmp'."), "{said:#?}");
+    assert!(contents(&cluster.restore_all("new", "latest", &["--latest"])).is_superset(&finished));
+}
+
+#[test]
+fn exports_that_come_one_by_one_keep_their_folder_in_the_shoot() {
+    let cluster = Cluster::easily_safe();
+    let work = cluster.place("work");
+    work_in(&cluster, "studio", &work);
+    for name in ["a", "b"] {
+        for look in ["Print", "Web"] {
+            write(&work, &format!("Job/{look}/{name}.jpg"), &export(&format!("{look} {name}")));
+        }
+        recorded(&cluster, &work);
+    }
+    assert_same(&tree(&work.join("Job")), &cluster.restore_all("studio", "back", &[]).join("Job"));
+}

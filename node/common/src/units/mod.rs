@@ -57,6 +57,17 @@ pub fn listed(names: &[String]) -> String {
     }
 }
 
+/// The same for people's own names of any number: the first ten, and a count of the rest.
+pub fn sample(names: &[String]) -> String {
+    const MAX_NAMED: usize = 10;
+    let mut named: Vec<String> =
+        names.iter().take(MAX_NAMED).map(|name| format!("'{}'", plain(name))).collect();
+    if names.len() > MAX_NAMED {
+        named.push(format!("{} more", number((names.len() - MAX_NAMED) as u64)));
+    }
+    listed(&named)
+}
+
 /// A small chance as people compare them: "about 1 in 30,000".
 pub fn odds(chance: f64) -> String {
     match chance {

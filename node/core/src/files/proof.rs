@@ -188,15 +188,11 @@ struct Judge<'a> {
 impl Judge<'_> {
     fn proof(&self, earlier: &Version, later: &Version) -> Option<Proof> {
         let proof = self.proof_at_best(earlier, later)?;
-        let most = if self.may_be_damaged(earlier, later) || self.ends_conflict(earlier, later) {
-            Proof::SavedOver
-        } else if later.has_returned || later.is_dated_before(earlier) {
-            // An older state that is put back is the latest, but has none of the work since.
-            Proof::Edited
-        } else {
-            Proof::Certain
-        };
-        Some(proof.min(most))
+        // An older state that is put back is the latest, but has none of the work since.
+        let is_older = later.has_returned || later.is_dated_before(earlier);
+        let is_in_doubt =
+            is_older || self.may_be_damaged(earlier, later) || self.ends_conflict(earlier, later);
+        Some(if is_in_doubt { proof.min(Proof::SavedOver) } else { proof })
     }
 
     /// Whether the later version also follows a rival of the earlier one. Nothing records which of the two it was made from.

@@ -1,11 +1,12 @@
 //! Puts the files that are missing in the working folder back at their paths. After a recovery that is all of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, Reporter, blocking};
+use safelight_common::units::sample;
+use safelight_common::{Content, Failure, Reporter, Step, advice, blocking};
 use safelight_core::files::history::Tree;
 use safelight_engine::settings::working_folder;
 use safelight_platform::fs::rights;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::contents::{NOT_IN_LIBRARY, Sources};
 use super::fit::{fit_records, fitted};
+use super::look::record_of;
 use super::record::{item_of, log_of, record_from};
 use super::{TOP, confined, files, left_out, stand_ins};
 use crate::context::Library;
@@ -69,7 +71,7 @@ pub async fn inherit(library: &Library) -> Result<(), Failure> {
     *fillings += 1;
     with_store(library, move |store| {
         let own = store.working_files(|_| true)?;
-        let new = files(&tree).filter(|(path, _)| super::look::record_of(&own, path).is_none());
+        let new = files(&tree).filter(|(path, _)| record_of(&own, path).is_none());
         let mut new: Vec<WorkingFile> = new.map(|(path, file)| record_from(path, file)).collect();
         new.iter_mut()
             .filter(|file| file.presence == Presence::There)
@@ -110,11 +112,56 @@ pub async fn refill(
     }
     let coming = missing(library).await?.into_iter().chain(freed).filter(|file| turn(file).is_some());
     let (coming, renamed) = fit_records(library, coming.collect()).await?;
+    let mut wanted = coming.clone();
+    if let Some(goal) = Goal::of(&library.store) {
+        // A path that was taken early has the record of what lies there, so it is not missing.
+        let (tree, _) = goal.tree(library).await?;
+        let then = files(&tree).map(|(path, file)| record_from(path, file));
+        wanted.extend(then.filter(|file| file.presence == Presence::There && turn(file).is_some()));
+    }
     let freed = coming.into_iter().filter(|file| file.presence != Presence::Missing).map(|file| (file, None));
     let replacing = stand_ins::wishes(library).await?.into_iter().chain(freed).collect();
     let mut refilled = refill_with(library, &copy, replacing, turn, reporter).await?;
     refilled.renamed.extend(renamed);
+    if !reporter.is_cancelled() {
+        tell_taken_paths(library, copy.folder()?, wanted, reporter).await?;
+    }
     Ok(refilled)
+}
+
+/// Names the `wanted` files that did not come back because something else lies at their paths.
+async fn tell_taken_paths(
+    library: &Library,
+    folder: PathBuf,
+    wanted: Vec<WorkingFile>,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    let told: BTreeSet<_> =
+        stand_ins::wishes(library).await?.into_iter().map(|(file, _)| file.path).collect();
+    let taken: BTreeSet<String> = with_store(library, move |store| {
+        let there = store.working_files(|file| file.presence == Presence::There)?;
+        let is_taken = |file: &&WorkingFile| {
+            record_of(&there, &file.path).is_none_or(|record| record.content.hash != file.content.hash)
+                && !told.contains(&file.path)
+                && folder.join(as_path(&file.path)).symlink_metadata().is_ok()
+        };
+        Ok(wanted
+            .iter()
+            .filter(is_taken)
+            .map(|file| String::from_utf8_lossy(&file.path).into_owned())
+            .collect())
+    })
+    .await?;
+    if !taken.is_empty() {
+        let advice = advice!(
+            "Not put back, because the folder has different files under these names: {}. Nothing was overwritten. To \
+             get your earlier files as well: {}",
+            sample(&Vec::from_iter(taken)),
+            Step::RestoreAll
+        );
+        reporter.notice(advice.text);
+    }
+    Ok(())
 }
 
 async fn missing(library: &Library) -> Result<Vec<WorkingFile>, Failure> {

@@ -98,7 +98,8 @@ impl<'a> Origins<'a> {
     async fn by_its_folder(&mut self, path: &[u8]) -> Result<(String, Vec<u8>), Failure> {
         let mut named = folders(path).filter(|folder| !is_year_or_month(folder));
         if let Some(folder) = named.clone().find(|folder| self.by_folder.contains_key(folder)) {
-            return Ok((self.shoot_of(folder).await?, path[folder.len() + 1..].to_vec()));
+            let name = path[self.name_offset(folder)..].to_vec();
+            return Ok((self.shoot_of(folder).await?, name));
         }
         Ok(match named.next_back() {
             Some(folder) => {
@@ -112,6 +113,13 @@ impl<'a> Origins<'a> {
             }
             None => (LOOSE.to_owned(), path.to_vec()),
         })
+    }
+
+    /// Where the name begins in the path of a new file in `folder`. Beside `Web/a.jpg` it is `Web/b.jpg`, however much later it comes.
+    fn name_offset(&self, folder: &[u8]) -> usize {
+        let neighbour = self.by_folder[folder].last().filter(|file| !file.is_guest);
+        let top = neighbour.and_then(|file| file.path.strip_suffix(file.name.as_slice()));
+        top.filter(|top| top.ends_with(b"/")).map_or(folder.len() + 1, <[u8]>::len)
     }
 
     /// The shoot that most of a folder's files are in now. One of them may have been split off, or be a logo that many shoots have.

@@ -179,6 +179,10 @@ fn what_an_older_copy_displaced_stays() {
     let mut undone = [0, 1, 2].map(|hour| edit(hour, Some(7)));
     undone[2].hash = undone[0].hash;
     assert!(outdated("a.xmp", &undone, |_| LONG_KNOWN).is_empty());
+    for versions in [&saved[..], &undone] {
+        let proof = on_shelf("a.xmp", versions, &[], |shelf, lists| shelf.successions(lists)[&(1, 0)].proof);
+        assert_eq!(proof, Some(Proof::SavedOver), "no restore leaves it out");
+    }
 }
 
 #[test]
