@@ -9,6 +9,7 @@ use crate::support::folders::{text, until_files};
 use crate::support::moments::{fire, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
+use crate::web::client::{Client, send};
 use crate::words;
 
 const DAY: &str = "2021/2021-11-21 Smith";
@@ -162,6 +163,11 @@ fn two_edits_of_one_version_are_both_kept_and_told() {
     let mut edits: Vec<_> = sidecars.map(|name| fs::read_to_string(back.join(name)).expect("read")).collect();
     edits.sort();
     assert_eq!(edits, ["edited on the laptop", "edited on the studio"]);
+    let client = Client::open(&cluster, &send(&cluster, &["Smith", "*.xmp"]));
+    assert!(
+        String::from_utf8_lossy(&client.get("/zip").body).contains("IMG_1 (other edit"),
+        "a client gets the same names"
+    );
 }
 
 #[test]

@@ -1,18 +1,29 @@
-//! A computer that is being retired tells the others whether it still has files to back up or deliveries to withdraw.
+//! What the others are told of a retirement: that it began, and whether the computer still has files to back up or deliveries to withdraw.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::Failure;
+use safelight_core::event::Event;
+use safelight_engine::Engine;
 use safelight_engine::driver::Stopped;
 use safelight_engine::workers::housekeeping::publish_backlog;
 use safelight_library::{Library, workers};
-use safelight_proto::record::Leaver;
+use safelight_proto::record::{Body, Leaver, Retired};
 
 use crate::links::recall;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Checks in a row that have to find nothing, since a save takes a moment to be noticed.
 const QUIET_CHECKS: u32 = 3;
+
+/// Begins a retirement, or takes it back.
+pub(crate) async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {
+    if engine.core.ask(move |node| node.manifest().is_retired(&what)).await? != retired {
+        engine.core.settle(Event::Say(vec![Body::Retired(Retired { what, retired })])).await?;
+    }
+    Ok(())
+}
 
 pub async fn run(library: Arc<Library>) {
     // Only a node that stops ends it.

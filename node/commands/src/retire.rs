@@ -3,19 +3,23 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter};
-use safelight_core::event::Event;
+use safelight_common::units::counted;
+use safelight_common::{Failure, Outcome, Reporter, Step, advice};
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::RightsError;
-use safelight_proto::id::VolumeId;
-use safelight_proto::record::{Body, Leaver, Retired};
+use safelight_engine::settings::web::WebSettings;
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::departure::say_retired;
+use crate::links;
 use crate::status::{Shoots, snapshot};
+use crate::takeover::others::Other;
 use crate::volumes::VolumesDoc;
 
 /// Lets a node leave, once it is emptied.
@@ -28,12 +32,20 @@ pub struct Retire {
 impl Action for Retire {
     type Document = VolumesDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
         let id = node_named(&app.engine, &self.node).await?;
         if app.reading_key.is_none() && id != app.me {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
         say_retired(&app.engine, Leaver::Node(id), true).await?;
+        if app.reading_key.is_some()
+            && let Err(failure) = tell_links(&app.engine, id, reporter).await
+        {
+            reporter.notice(format!(
+                "Client links may need that computer. That could not be checked: {}",
+                failure.message
+            ));
+        }
         let own = app.core.ask(move |node| {
             let all = node.manifest().volumes().into_iter();
             all.filter(|(_, (host, _))| *host == id).map(|(volume, _)| volume).collect()
@@ -42,9 +54,27 @@ impl Action for Retire {
     }
 }
 
-pub(crate) async fn say_retired(engine: &Arc<Engine>, what: Leaver, retired: bool) -> Result<(), Failure> {
-    if engine.core.ask(move |node| node.manifest().is_retired(&what)).await? != retired {
-        engine.core.settle(Event::Say(vec![Body::Retired(Retired { what, retired })])).await?;
+/// Counts the client links that stop working without `leaver`.
+async fn tell_links(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+    let own = (engine.me, WebSettings::of(&engine.store).gateway, links::working(engine).await?);
+    let others =
+        Other::all(engine).await?.into_iter().map(|other| (other.studio, other.parts.gateway(), other.links));
+    for (studio, gateway, links) in others.chain([own]) {
+        let count = links.iter().filter(|link| !links::has_expired(link)).count() as u64;
+        let next = match count {
+            1.. if studio == leaver => {
+                advice!("Before it goes, use `{}` on a studio that stays", Step::Takeover)
+            }
+            1.. if gateway == Some(leaver) => {
+                "Choose another gateway, and send your clients the new addresses".into()
+            }
+            _ => continue,
+        };
+        reporter.notice(format!(
+            "{} that computer. {}.",
+            counted(count, "client link needs", "client links need"),
+            next.text
+        ));
     }
     Ok(())
 }

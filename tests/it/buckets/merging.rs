@@ -136,3 +136,14 @@ fn a_former_tender_does_not_call_the_bucket_retired() {
     cluster.ask("studio", &words!["retire", "photos"]).done();
     assert_eq!(cluster.status("studio")["buckets"][0]["retired"], false);
 }
+
+#[test]
+fn adding_a_retired_bucket_again_puts_it_back_in_use() {
+    let Some(server) = Server::start() else { return };
+    let cluster = first_evening(&server, &[]);
+    cluster.ask("studio", &words!["retire", "photos"]).done();
+    let added = cluster.ask("studio", &server.add_words("photos", &[]));
+    assert!(added.err.contains("in use again"), "{added:#?}");
+    wedding(&cluster);
+    cluster.until_safe("studio", "Wedding");
+}

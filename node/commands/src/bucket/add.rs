@@ -17,7 +17,7 @@ use safelight_engine::resolve::nodes_named;
 use safelight_engine::tending::{MAX_BUCKETS, Tending};
 use safelight_library::store::with_store;
 use safelight_proto::id::{NodeId, VolumeId};
-use safelight_proto::record::{Admit, Body, Hlc, Record};
+use safelight_proto::record::{Admit, Body, Hlc, Leaver, Record};
 use safelight_proto::vocabulary::{Role, Site};
 use safelight_store::{Identity, Store};
 use schemars::JsonSchema;
@@ -27,6 +27,7 @@ use super::error::TendingError;
 use super::{BucketsDoc, NewTerms, open};
 use crate::action::Action;
 use crate::app::App;
+use crate::departure::say_retired;
 use crate::join;
 use crate::overview::buckets;
 
@@ -82,11 +83,17 @@ impl Action for BucketAdd {
         let is_same = |node: &Engine| {
             node.me == marker.node && node.name == marker.name && node.site.name() == marker.site
         };
+        let volume = marker.volume;
+        let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
         let node = match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
             Some((node, tended)) => {
                 app.tending
                     .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })
                     .await?;
+                let speaker = if app.reading_key.is_some() { &app.engine } else { &node };
+                for leaver in [Leaver::Node(node.me), Leaver::Volume(volume)] {
+                    say_retired(speaker, leaver, false).await?;
+                }
                 open(app, &node, &tended, reporter).await.map(|()| node.me)?
             }
             None => {
@@ -99,15 +106,12 @@ impl Action for BucketAdd {
                         moment(&rfc3339(from))
                     ));
                 }
-                let volume = marker.volume;
-                let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
-                let node = enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?;
-                if was_leaving {
-                    reporter.notice("This bucket was being given up, and is now in use again. Retire it once more before you delete it.");
-                }
-                node
+                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?
             }
         };
+        if was_leaving {
+            reporter.notice("This bucket was being retired, and is in use again. Do not delete it.");
+        }
         let buckets = buckets::all(app).await?.into_iter().filter(|bucket| bucket.node == node.to_string());
         Ok(Outcome::done(BucketsDoc { buckets: buckets.collect() }))
     }

@@ -136,11 +136,31 @@ impl Action for LinkUpdate {
         };
         with_store(app, move |store| store.change_link_with(&self.id, latest.as_deref(), renew)).await?;
         recall::follow_change(app, reporter).await?;
+        tell_versions_of_deleted(app, &link, reporter).await?;
         Ok(Outcome::done(document(
             app,
             &measured(&app.library, &Link { measured_at: String::new(), ..link }).await?,
         )))
     }
+}
+
+/// Says so if a link shows earlier versions of files whose latest version is deleted.
+pub(crate) async fn tell_versions_of_deleted(
+    app: &App,
+    link: &Link,
+    reporter: &Reporter,
+) -> Result<(), Failure> {
+    let Some(sent) = Sent::of(&app.library, link).await? else { return Ok(()) };
+    let left = sent.files().filter(|file| file.is_earlier && sent.album.file(&file.file_name).is_none());
+    let names: Vec<String> = left.map(|file| file.name.clone()).collect();
+    if !names.is_empty() {
+        reporter.notice(format!(
+            "The client link {} still shows what you sent before the version that you deleted. To withdraw that, also delete {}.",
+            link.id,
+            units::sample(&names)
+        ));
+    }
+    Ok(())
 }
 
 /// Ends links of this computer for good. Blocks.
@@ -202,7 +222,7 @@ pub async fn follow(engine: &Engine, from: &str, into: &str) -> Result<(), Failu
     Ok(())
 }
 
-fn has_expired(link: &Link) -> bool {
+pub(crate) fn has_expired(link: &Link) -> bool {
     wall_millis() >= link.expires_ms
 }
 

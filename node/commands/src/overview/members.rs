@@ -9,7 +9,7 @@ use safelight_proto::vocabulary::Role;
 pub fn cut_off(node: &Node) -> impl Iterator<Item = Advice> {
     let cut_off = node.manifest().cut_off();
     let others = cut_off.into_iter().filter(|(id, _)| *id != node.id() && node.belongs());
-    others.map(|(id, name)| {
+    others.filter(|(id, _)| !node.manifest().members().is_removed(id)).map(|(id, name)| {
         advice!("{name} ({}) does not belong to your library any more: a computer that was removed had let it in. \
              What is on its drives does not count. If you know it, invite it again, with a new data folder, and \
              add its drives there: {}", id.short(), Step::AddVolume.there())

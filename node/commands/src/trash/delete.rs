@@ -22,7 +22,7 @@ use super::choose::{Chosen, choose, pieces_of_deleted};
 use super::document::DeletionDoc;
 use crate::action::Action;
 use crate::app::App;
-use crate::links::recall;
+use crate::links::{self, recall};
 use crate::takeover::others::recall_deleted;
 
 /// Puts a shoot, or some of its files, into the trash.
@@ -78,6 +78,7 @@ impl Action for Delete {
             .filter(|(roll, place, _)| is_going(roll, *place))
             .map(|(.., entry)| Content::of(entry))
             .collect();
+        let name = shoots::title(&found);
         let document = discard(engine, found, bodies, (files, bytes)).await?;
         let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
@@ -93,15 +94,22 @@ counted(files, "of these files is", "of these files are")
 ));
         }
         drop(one);
-        withdraw_from_clients(app, &deleted, reporter).await;
+        withdraw_from_clients(app, &name, &deleted, reporter).await;
         Ok(Outcome::judged(all_found, document))
     }
 }
 
 /// The files are deleted whatever comes of this, so a failure is only told.
-async fn withdraw_from_clients(app: &App, deleted: &BTreeSet<Hash>, reporter: &Reporter) {
+async fn withdraw_from_clients(app: &App, shoot: &str, deleted: &BTreeSet<Hash>, reporter: &Reporter) {
     let of_others = recall_deleted(app, deleted).await;
-    if let Err(failure) = recall::follow_change(app, reporter).await.and(of_others) {
+    let own = async {
+        recall::follow_change(app, reporter).await?;
+        for link in links::working(app).await?.iter().filter(|link| link.shoot == shoot) {
+            links::tell_versions_of_deleted(app, link, reporter).await?;
+        }
+        Ok(())
+    };
+    if let Err(failure) = own.await.and(of_others) {
         reporter.notice(format!(
             "If you left these files for a client, they may be still open at the gateway. That could not be checked: {}",
             failure.message

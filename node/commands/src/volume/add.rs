@@ -24,7 +24,8 @@ use super::PAUSE;
 use super::error::VolumeError;
 use crate::action::Action;
 use crate::app::App;
-use crate::retire::{chosen, say_retired};
+use crate::departure::say_retired;
+use crate::retire::chosen;
 use crate::volumes::VolumesDoc;
 
 /// Adds a volume to this node.

@@ -20,8 +20,9 @@ use serde::{Deserialize, Serialize};
 use self::error::VolumeError;
 use crate::action::Action;
 use crate::app::App;
+use crate::departure::say_retired;
 use crate::overview::volumes::{VolumeDoc, VolumeState};
-use crate::retire::{chosen, say_retired};
+use crate::retire::chosen;
 use crate::status::{self, snapshot};
 use crate::volumes::{VolumesDoc, find_volume};
 

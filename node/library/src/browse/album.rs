@@ -45,13 +45,20 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
             return Ok(Some(album));
         }
         let Some(shoot) = view(&library.engine, &key).await? else { return Ok(None) };
+        let ids = shoot.ids.clone();
+        let roll_count = library
+            .core
+            .ask(move |node| ids.iter().flat_map(|id| node.manifest().rolls_of(*id)).count())
+            .await?;
         let making = albums.making.lock().await;
-        if let Some(album) = albums.kept.get(&key).filter(|album| album.is_of(&shoot)) {
+        if let Some(album) =
+            albums.kept.get(&key).filter(|album| album.is_of(&shoot) && album.roll_count == roll_count)
+        {
             album.version.store(version, Ordering::Relaxed);
             return Ok(Some(album));
         }
         if let Some(listing) = index::listing(library, &shoot).await? {
-            let album = blocking(move || Album::new(shoot, &listing, version)).await;
+            let album = blocking(move || Album { roll_count, ..Album::new(shoot, &listing, version) }).await;
             let weight = album.files.len();
             return Ok(Some(albums.kept.put(key, album, weight)));
         }
@@ -134,7 +141,13 @@ impl Album {
                 files[at].photo = files[latest].photo;
             }
         }
-        Self { shoot, files, sheets: thumbnails::sheets(listed.into_iter()), version: version.into() }
+        Self {
+            roll_count: shoot.rolls.len(),
+            shoot,
+            files,
+            sheets: thumbnails::sheets(listed.into_iter()),
+            version: version.into(),
+        }
     }
 
     fn is_of(&self, shoot: &ShootView) -> bool {
@@ -143,9 +156,9 @@ impl Album {
             == (&shoot.name, &shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
     }
 
-    /// An album of some of its files, sorted by name. Each gets the name of its file unless two have the same.
+    /// An album of some of its files, sorted by name. Each gets the name of its file unless another has that.
     pub fn of_versions(&self, chosen: &[usize]) -> Self {
-        let mut names = HashSet::new();
+        let mut names: HashSet<_> = chosen.iter().map(|at| self.files[*at].name.clone()).collect();
         let named = |file: &AlbumFile| {
             let name = if names.insert(file.file_name.clone()) { &file.file_name } else { &file.name };
             AlbumFile { name: name.clone(), ..file.clone() }
@@ -162,6 +175,7 @@ impl Album {
             shoot: self.shoot.clone(),
             files: files.collect(),
             sheets: thumbnails::sheets_of(sheets.collect()),
+            roll_count: self.roll_count,
             version: 0.into(),
         }
     }

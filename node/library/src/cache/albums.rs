@@ -27,6 +27,8 @@ pub struct Album {
     /// By name.
     pub files: Vec<AlbumFile>,
     pub(crate) sheets: Vec<Sheet>,
+    /// Counts the wholly deleted rolls, too. `shoot` lacks them, but they bear on names.
+    pub(crate) roll_count: usize,
     /// The version of the records that it was last found to agree with.
     pub(crate) version: AtomicU64,
 }

@@ -9,6 +9,7 @@ use super::deposits::Scene;
 use super::until;
 use super::withdrawals::{add_laptop, restart, until_heard};
 use crate::support::http::Http;
+use crate::support::photos::write;
 use crate::support::{column, warns};
 use crate::words;
 
@@ -98,7 +99,11 @@ fn a_studio_is_not_retired_before_the_gateway_has_confirmed_its_withdrawals() {
     let cluster = &mut scene.cluster;
     let is_retired = |status: &Value| column(&status["nodes"], "state").contains(&"retired".into());
     cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
-    cluster.ask("studio", &words!["retire", "studio"]).done();
+    let retiring = cluster.ask("studio", &words!["retire", "studio"]);
+    assert!(
+        retiring.err.contains("1 client link needs") && retiring.err.contains("takeover"),
+        "{retiring:#?}"
+    );
     cluster.until("studio", "it can go", is_retired);
     cluster.stop("friend");
     cluster.ask("studio", &words!["delete", "Smith", "*.NEF"]).done();
@@ -106,5 +111,22 @@ fn a_studio_is_not_retired_before_the_gateway_has_confirmed_its_withdrawals() {
     assert!(!is_retired(&status), "{status:#}");
     restart(cluster, "friend", "studio");
     cluster.until("studio", "it can go again", is_retired);
+    assert!(cluster.ask("studio", &words!["retire", "friend"]).err.contains("Choose another gateway"));
     assert!(!is_there(&scene, &emptied));
+}
+
+#[test]
+fn deleting_a_newer_version_names_the_one_that_the_client_still_gets() {
+    let scene = Scene::new();
+    let id = leave(&scene, "*.xmp");
+    let cluster = &scene.cluster;
+    write(&cluster.place("card"), "DCIM/IMG_1.xmp", b"edited after sending");
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let sent = "DCIM/IMG_1 (earlier 1).xmp";
+    for command in [words!["delete", "Smith", "DCIM/IMG_1.xmp"], words!["links", "update", &id]] {
+        let said = cluster.ask("studio", &command);
+        assert!(said.err.contains(sent), "{said:#?}");
+    }
+    cluster.ask("studio", &words!["delete", "Smith", sent]).done();
+    until("it is withdrawn", || (!is_there(&scene, &id)).then_some(()));
 }
