@@ -324,3 +324,25 @@ fn exports_that_come_one_by_one_keep_their_folder_in_the_shoot() {
     }
     assert_same(&tree(&work.join("Job")), &cluster.restore_all("studio", "back", &[]).join("Job"));
 }
+
+#[test]
+fn a_working_folder_that_moved_to_another_disk_comes_back_once() {
+    let cluster = Cluster::easily_safe();
+    let [small, large, back] = ["small", "large", "back"].map(|name| cluster.place(name));
+    for (work, own) in [(&small, "left behind"), (&large, "added")] {
+        for name in ["a", "b", own] {
+            write(work, &format!("Job/{name}.jpg"), &export(name));
+        }
+        work_in(&cluster, "studio", work);
+        recorded(&cluster, work);
+    }
+    send(
+        &Http::of(&cluster, "studio"),
+        "/recover/photos",
+        "/recover/restore",
+        &[("folder", &back.to_string_lossy())],
+    );
+    assert_same(&tree(&large.join("Job")), &back.join("large/Job"));
+    assert!(back.join("small/Job/left behind.jpg").exists());
+    assert_eq!(tree(&back).len(), 4);
+}

@@ -19,7 +19,7 @@ use crate::cache::albums::{Album, AlbumFile};
 use crate::catalogs::{ListsError, local_catalogs};
 use crate::context::Library;
 use crate::listing::groups::groups;
-use crate::listing::{Listed, Listing, shown};
+use crate::listing::{Listed, Listing, all_rolls, shown};
 use crate::restore::files::parts;
 use crate::shoots::{ShootView, shoot_called, shoots_of};
 
@@ -45,11 +45,10 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
             return Ok(Some(album));
         }
         let Some(shoot) = view(&library.engine, &key).await? else { return Ok(None) };
-        let ids = shoot.ids.clone();
-        let roll_count = library
-            .core
-            .ask(move |node| ids.iter().flat_map(|id| node.manifest().rolls_of(*id)).count())
-            .await?;
+        let engine = Arc::clone(&library.engine);
+        let counted = shoot.clone();
+        let roll_count =
+            library.core.ask(move |node| all_rolls(node, &engine.names, &counted).count()).await?;
         let making = albums.making.lock().await;
         if let Some(album) =
             albums.kept.get(&key).filter(|album| album.is_of(&shoot) && album.roll_count == roll_count)

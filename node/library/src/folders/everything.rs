@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::contents::Sources;
 use super::export::{Export, open_target};
-use super::{FolderChoice, all};
+use super::{FolderChoice, Studios, all};
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::Folders;
@@ -83,7 +83,7 @@ async fn exports(
 ) -> Result<Vec<Export>, Failure> {
     let (histories, studios) = all(engine).await?;
     let mut found = Vec::new();
-    // It only fails where no folder has a history.
+    // The latest come first. It only fails where no folder has a history.
     for at in FolderChoice::default().among(&histories, &studios).unwrap_or_default() {
         let mut tree = at.tree(engine).await?;
         for item in tree.values_mut() {
@@ -94,7 +94,14 @@ async fn exports(
                 file.presence = Presence::Missing;
             }
         }
-        found.push(Export { tree, at, below: String::new() });
+        let mut export = Export { tree, at, below: String::new() };
+        if leave_moved_files(&mut export, &found, &studios) && export.items().next().is_some() {
+            reporter.notice(format!(
+                "Of your former working folder {}, only what the later one lacks comes back.",
+                export.at.path()
+            ));
+        }
+        found.push(export);
     }
     let mut exports: Vec<Export> = Vec::new();
     found.sort_by_cached_key(|export| std::cmp::Reverse(export.items().count()));
@@ -108,6 +115,25 @@ async fn exports(
         }
     }
     Ok(exports)
+}
+
+/// If most of a working folder went on in a `later` one, on a new disk or computer, takes those files out of it; whether it did.
+fn leave_moved_files(former: &mut Export, later: &[Export], studios: &Studios) -> bool {
+    let old = &former.at.history;
+    let follows = |later: &&Export| {
+        let new = &later.at.history;
+        [old, new].iter().all(|history| history.subject == Subject::Working)
+            && (old.studio == new.studio
+                || [old, new].iter().all(|history| studios.own.contains(&history.studio)))
+    };
+    let moved: HashSet<_> =
+        later.iter().filter(follows).flat_map(Export::items).map(|file| file.hash).collect();
+    let has_moved =
+        2 * former.items().filter(|file| moved.contains(&file.hash)).count() > former.items().count();
+    if has_moved {
+        former.tree.retain(|_, item| matches!(item, Item::File(file) if !moved.contains(&file.hash)));
+    }
+    has_moved
 }
 
 fn has_all(whole: &Export, part: &Export) -> bool {

@@ -155,7 +155,7 @@ async fn tell_taken_paths(
     if !taken.is_empty() {
         let advice = advice!(
             "Not put back, because the folder has different files under these names: {}. Nothing was overwritten. To \
-             get your earlier files as well: {}",
+             get the backed-up ones as well: {}",
             sample(&Vec::from_iter(taken)),
             Step::RestoreAll
         );

@@ -286,10 +286,6 @@ pub fn shown(shoot: &ShootView) -> impl Fn(&RollId, u32) -> bool + use<> {
 /// All rolls that were ever taken into a shoot, under each of its ids.
 fn recorded(node: &Node, names: &Names, shoot: &ShootView) -> Vec<Recorded> {
     let manifest = node.manifest();
-    let name = shoot.name.as_deref().map(normal_name);
-    let belongs = |roll: &&Roll| {
-        shoot.ids.contains(&roll.shoot) || name.as_ref().is_some_and(|name| names.is_named(node, roll, name))
-    };
     let of = |roll: &Roll| {
         let deleted = manifest.deletion(&roll.roll).filter(|_| manifest.is_trashed(roll));
         Recorded {
@@ -299,7 +295,20 @@ fn recorded(node: &Node, names: &Names, shoot: &ShootView) -> Vec<Recorded> {
             hidden: manifest.hidden(roll),
         }
     };
-    manifest.rolls().map(|(roll, _)| roll).filter(belongs).map(of).collect()
+    all_rolls(node, names, shoot).map(of).collect()
+}
+
+/// The rolls of a shoot, also those that show nothing any more.
+pub(crate) fn all_rolls<'a>(
+    node: &'a Node,
+    names: &Names,
+    shoot: &ShootView,
+) -> impl Iterator<Item = &'a Roll> {
+    let name = shoot.name.as_deref().map(normal_name);
+    let belongs = move |roll: &&Roll| {
+        shoot.ids.contains(&roll.shoot) || name.as_ref().is_some_and(|name| names.is_named(node, roll, name))
+    };
+    node.manifest().rolls().map(|(roll, _)| roll).filter(belongs)
 }
 
 /// See [`FileList::taken_in`].
