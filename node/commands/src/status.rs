@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::units::plain;
 use safelight_common::{Advice, Failure, Outcome, Reporter, Step, Verdict, advice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_engine::workers::drives::origin;
@@ -120,7 +121,17 @@ async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Fail
     if document.has_unknown_work() {
         document.verdict = document.verdict.max(Verdict::AtRisk);
     }
-    for (node, _) in app.buckets() {
+    for (node, tended) in app.buckets() {
+        let is_retired =
+            document.buckets.iter().any(|bucket| bucket.retired && bucket.node == node.me.to_string());
+        if is_retired && tended.bucket.marker().ignored.is_some() {
+            document.warnings.push(advice!(
+                "A recovery to an earlier time left out a part of the bucket {}. If you miss any work, download the bucket with \
+                 rclone before you delete it, and run: {}",
+                plain(&node.name),
+                Step::SalvageDrives
+            ));
+        }
         document.verdict = document.verdict.max(node.crashes.verdict());
         document.warnings.extend(node.crashes.warnings());
     }

@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use crate::context::{Engine, Tended};
-use crate::startup::{End, Loaded, Running};
+use crate::startup::{End, Loaded, Running, StartError};
 use crate::workers::bucket;
 
 pub const SETUPS: &str = "sealed.buckets";
@@ -89,7 +89,13 @@ impl Tending {
 
     async fn start_node(&self, client: Client, marker: Marker) -> Result<Running, Failure> {
         let home = Home::open(&self.home_of(&marker.node))?;
-        let mut loaded = Loaded::load(&home).await.map_err(BucketError::interrupted)?;
+        let mut loaded = Loaded::load(&home).await.map_err(|error| match error {
+            // The advice for a computer's own database would be wrong here.
+            StartError::Store(StoreError::Corrupt(_)) => {
+                Failure::new("the database that it keeps for the bucket is damaged")
+            }
+            error => BucketError::interrupted(error).into(),
+        })?;
         let store = Arc::clone(&loaded.store);
         let bucket =
             blocking(move || Bucket::load(client, marker, store, home.dir().join("uploads"))).await?;

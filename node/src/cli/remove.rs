@@ -157,6 +157,9 @@ fn set_rule(set: &SetRuleDoc) -> String {
 }
 
 fn next(document: &RemovalDoc) -> String {
+    if let Some(warning) = document.warning() {
+        return format!("{warning}\nNext: safelight status\n");
+    }
     if document.preview {
         return String::new();
     }
@@ -217,6 +220,7 @@ mod tests {
             deletions: 1,
             undeleted: 2,
             studios: 1,
+            may_hold_unknown_work: false,
             verdict: Verdict::CatchingUp,
             shoots: vec![fallen; 12],
         };

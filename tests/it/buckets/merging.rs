@@ -1,10 +1,12 @@
 //! A bucket that knows more than the computer that takes it over.
 
+use std::fs;
+
 use super::proxy::{Fault, has};
 use super::server::Server;
 use super::{first_evening, until_bucket, wedding};
 use crate::support::cluster::shoot_of;
-use crate::support::{Cluster, Tree, assert_same, column, photos, warns};
+use crate::support::{Cluster, Tree, assert_same, column, disk, photos, warns};
 use crate::words;
 
 /// A studio with a bucket and the shoot Spring, and a laptop that knows both.
@@ -135,6 +137,41 @@ fn a_former_tender_does_not_call_the_bucket_retired() {
     cluster.ask("studio", &words!["bucket", "check"]).exit(3);
     cluster.ask("studio", &words!["retire", "photos"]).done();
     assert_eq!(cluster.status("studio")["buckets"][0]["retired"], false);
+}
+
+#[test]
+fn a_retired_bucket_that_another_computer_uses_again_is_not_safe_to_remove() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("studio", &words!["retire", "photos"]).done();
+    until_bucket(&cluster, "studio", "retired", true);
+    cluster.stop("studio");
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    cluster.burn("laptop");
+    cluster.start("studio");
+    let status = cluster.until("studio", "it is told", |status| warns(status, "taken the bucket over"));
+    assert_eq!(status["buckets"][0]["retired"], false);
+    let removed = cluster.ask("studio", &words!["remove", "photos"]).done();
+    assert!(removed["may_hold_unknown_work"] == true && removed["verdict"] == "at-risk", "{removed:#}");
+}
+
+#[test]
+fn a_damaged_database_of_the_bucket_is_told_and_adding_the_bucket_again_mends_it() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = first_evening(&server, &[]);
+    cluster.stop("studio");
+    let files = disk::files(&cluster.home("studio").join("buckets"));
+    let database = files.iter().find(|file| file.ends_with("node.redb")).expect("there");
+    let mut bytes = fs::read(database).expect("read");
+    bytes[4096..].fill(0);
+    fs::write(database, bytes).expect("damaged");
+    cluster.start("studio");
+    let status = cluster.status("studio");
+    assert!(warns(&status, "Add it again") && !warns(&status, "move the data folder"), "{status:#}");
+    cluster.ask("studio", &server.add_words("photos", &[])).done();
+    wedding(&cluster);
+    cluster.until_safe("studio", "Wedding");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use super::server::{KEY_ID, SECRET, Server};
 use super::{check, first_evening, recover, until_bucket, wedding};
 use crate::photos::collection;
 use crate::support::folders::text;
-use crate::support::{Cluster, assert_same, column, eventually, photos, tree};
+use crate::support::{Cluster, assert_same, column, eventually, photos, tree, warns};
 use crate::words;
 
 fn assert_nowhere(folder: &std::path::Path, words: &[&str]) {
@@ -108,7 +108,8 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
 
     let hasty = recover(&cluster, &server, "hasty", &["--stolen"]);
     assert!(hasty.code != Some(0) && hasty.err.contains("--as-of"), "{hasty:#?}");
-    recover(&cluster, &server, "new", &["--stolen", "--as-of", &theft]).done();
+    let careful = recover(&cluster, &server, "new", &["--stolen", "--as-of", &theft]);
+    assert!(careful.code == Some(0) && careful.err.contains("after that time"), "{careful:#?}");
     assert_same(&card, &cluster.place("back-new/Wedding"));
     cluster.start("new");
     // Under another name it is taken over once more, and the thief's deletions stay out.
@@ -118,6 +119,9 @@ fn a_thief_with_the_studio_and_its_keys_erases_nothing_that_is_locked() {
     cluster.until_safe("new", "Wedding");
     cluster.until("new", "it is locked again", |status| status["buckets"][0]["locked_until"].is_string());
     assert_eq!(server.proxy.asked(&upload) - server.proxy.asked(&format!("{upload} retention")), 1);
+    cluster.ask("new", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("new", &words!["retire", "renamed"]).done();
+    cluster.until("new", "she is reminded", |status| warns(status, "left out a part of the bucket"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use safelight_bucket::access::Access;
 use safelight_bucket::marker::Marker;
 use safelight_bucket::s3::Client;
 use safelight_bucket::{BucketError, records};
-use safelight_common::units::counted;
+use safelight_common::units::{bytes, counted};
 use safelight_common::{Failure, Progress, Reporter, Step};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
@@ -61,7 +61,15 @@ impl FromBucket {
         if let Some(AsOf(time)) = self.as_of {
             let last = listed.iter().map(|object| object.written).max();
             ignored = last.filter(|last| *last > time).map(|last| (time + 1, last));
-            listed.retain(|object| object.written <= time);
+            let later = listed.extract_if(.., |object| object.written > time);
+            let later_bytes = later.fold(0u64, |sum, object| sum.saturating_add(object.bytes));
+            if later_bytes > 0 {
+                reporter.notice(format!(
+                    "Left out: {} that came into the bucket after that time. Check that your last shoots are back. If not, download the bucket with rclone now and run: {}",
+                    bytes(later_bytes),
+                    Step::SalvageDrives
+                ));
+            }
             marker = Marker::find(&client, &listed, library).await?;
         }
         let found = records::read(&client, &listed, library, &phrase.reading_key(), reporter).await?;

@@ -83,6 +83,9 @@ pub fn describe(
         deletions: deleted.len() as u64,
         undeleted: undone.len() as u64,
         studios: studios as u64,
+        may_hold_unknown_work: manifest
+            .each_volume()
+            .any(|(host, info)| host == *id && node.may_hold_unknown_work(&info.volume)),
         verdict: Verdict::Safe,
         shoots: Vec::new(),
     })

@@ -47,10 +47,23 @@ pub struct RemovalDoc {
     pub undeleted: u64,
     /// Studios that are left, this one included.
     pub studios: u64,
+    /// Its drive or bucket may have work that the library lacks.
+    #[serde(default)]
+    pub may_hold_unknown_work: bool,
     /// The library's verdict without it.
     pub verdict: Verdict,
     /// The shoots that are not safe without it.
     pub shoots: Vec<FallenShootDoc>,
+}
+
+impl RemovalDoc {
+    /// What its owner has to know before erasing it.
+    pub fn warning(&self) -> Option<&'static str> {
+        self.may_hold_unknown_work.then_some(
+            "Do not delete its bucket or erase its drives: they may hold work that your library does not have. Add them on \
+             this computer first.",
+        )
+    }
 }
 
 /// A shoot that is not safe.

@@ -82,9 +82,6 @@ impl Action for Remove {
         if has_deliveries(app, id).await {
             document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
         }
-        if app.core.ask(move |node| may_hold_unknown_work(node, id)).await? {
-            reporter.notice("Do not delete this bucket: it may hold work that your library does not have. Add it on this computer first.");
-        }
         if !preview {
             app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
@@ -94,19 +91,13 @@ impl Action for Remove {
             }
         }
         let after = snapshot(app, Shoots::All).await?;
-        document.verdict = after.verdict;
+        document.verdict =
+            after.verdict.max(if document.may_hold_unknown_work { Verdict::AtRisk } else { Verdict::Safe });
         let fallen = after.shoots.into_iter().filter(|shoot| shoot.verdict != Verdict::Safe);
         let fallen = fallen.map(|shoot| FallenShootDoc { name: shoot.name.clone(), verdict: shoot.verdict });
         document.shoots = fallen.collect();
         Ok(Outcome::done(document))
     }
-}
-
-fn may_hold_unknown_work(node: &Node, member: NodeId) -> bool {
-    node.manifest()
-        .volumes()
-        .iter()
-        .any(|(id, (host, info))| *host == member && info.bucket.is_some() && node.may_hold_unknown_work(id))
 }
 
 async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {

@@ -19,6 +19,8 @@ mod trash;
 pub mod working;
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -117,7 +119,9 @@ macro_rules! from_redb {
             fn from(error: $error) -> Self {
                 match error.into() {
                     redb::Error::Corrupted(why) => Self::Corrupt(why),
-                    redb::Error::Io(why) if why.kind() == std::io::ErrorKind::InvalidData => Self::Corrupt(why.to_string()),
+                    redb::Error::Io(why) if matches!(why.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof) => {
+                        Self::Corrupt(why.to_string())
+                    }
                     error => Self::Database(Box::new(error)),
                 }
             }
@@ -156,7 +160,7 @@ impl Store {
         // Its name begins as the database's does: by that a home that broke off is known.
         let draft = path.with_extension("redb.new");
         match file::remove(&draft) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(io(error)),
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(io(error)),
             _ => {}
         }
         let db = redb::Database::create(&draft)?;
@@ -188,8 +192,12 @@ impl Store {
     /// Opens the database of a home.
     pub fn open(path: &Path) -> Result<Self> {
         let reserve = Arc::new(Reserve::of(path));
-        let db = Database::open(path, Arc::clone(&reserve))?;
-        let settings = db.read(Settings::load)?;
+        // redb trusts a file that was closed cleanly, and panics at a page that is not what it expects.
+        let opened = catch_unwind(AssertUnwindSafe(|| {
+            let db = Database::open(path, Arc::clone(&reserve))?;
+            db.read(Settings::load).map(|settings| (db, settings))
+        }));
+        let (db, settings) = opened.map_err(|_| StoreError::Corrupt("a page cannot be read".into()))??;
         let store = Self {
             db,
             home: home_of(path).to_owned(),

@@ -45,14 +45,17 @@ fn a_home_remembers_who_it_is() {
 }
 
 #[test]
-fn an_empty_or_overwritten_database_is_called_damaged_and_left_as_it_is() {
+fn an_empty_or_overwritten_database_is_called_damaged_and_not_made_anew() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("node.redb");
-    for bytes in [&[][..], b"red", &[0; 8192]] {
+    Store::create(&path, &identity(), &[admission()], &[]).expect("made");
+    let mut zeroed = std::fs::read(&path).expect("there");
+    zeroed[4096..].fill(0);
+    for bytes in [&[][..], b"red", &[0; 8192], &zeroed[..100], &zeroed] {
         std::fs::write(&path, bytes).expect("written");
         let error = Store::open(&path).err();
         assert!(matches!(error, Some(StoreError::Corrupt(_))), "{error:?}");
-        assert_eq!(std::fs::read(&path).expect("there"), bytes);
+        assert_eq!(std::fs::read(&path).expect("there").len(), bytes.len());
     }
 }
 

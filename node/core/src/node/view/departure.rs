@@ -54,7 +54,7 @@ impl State {
             .find_map(|what| self.manifest().retired_at(what));
         let is_closed =
             ![0, GIVEN_UP].contains(&info.absent) && retired.is_none_or(|at| info.absent < at.millis());
-        bucket.unknown_bytes > 0 || !self.is_near(&host) || is_closed
+        info.has_strays || bucket.unknown_bytes > 0 || !self.is_near(&host) || is_closed
     }
 
     /// Whether a studio was retired in its absence, and has not answered since. It may have taken in cards that nobody knows of.

@@ -1,6 +1,7 @@
 //! The volume record of a bucket. It also carries the month's counters over restarts and takeovers.
 
 use data_encoding::HEXLOWER;
+use safelight_bucket::BucketError;
 use safelight_common::{Explain, wall_millis};
 use safelight_core::event::Event;
 use safelight_proto::limit::PROBLEM_BYTES;
@@ -102,7 +103,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         refuses: 0,
         inbox: 0,
         waits: 0,
-        has_strays: false,
+        has_strays: problem == Some(BucketError::TakenOver),
         bucket: Some(bucket),
     };
     drives::publish(engine, info, true).await?;

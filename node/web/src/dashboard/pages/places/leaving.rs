@@ -137,6 +137,7 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
                 a.button.main href="/settings/lockout" { "End all links and sign-ins" }
             }
         }
+        @if let Some(warning) = removal.warning() { section.card.risk { p { (warning) } } }
         (list("Whoever has it can still", &removal.can, line))
         (list("It can no longer", &removal.cannot, line))
         (list("It had set these rules, and they stand", &removal.rules, |set| item(&set.rule, set.name.as_deref().unwrap_or("The library"))))
