@@ -72,6 +72,8 @@ step() {
 # fail NAME WHY [STATUS]
 fail() {
   summary "$logs"
+  # The nodes' logs follow a failed assertion, and push it out of the end that people read.
+  grep --text --max-count 5 --after-context 3 ' panicked at ' "$logs/$1.log" | cut -c 1-300 || true
   printf 'CI FAILED in "%s" after %d s: %s\n' "$1" "$SECONDS" "$2"
   exit "${3:-1}"
 }
