@@ -64,11 +64,14 @@ fn a_vault_tells_of_a_wedding_that_only_the_bucket_knows_and_a_studio_brings_it_
         cluster.ask("laptop", &server.add_words("photos", &[])).done()["buckets"][0]["unknown_bytes"],
         0
     );
+    until_bucket(&cluster, "vm", "tender", "laptop");
     assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
     cluster.ask("laptop", &words!["bucket", "set", "photos", "--checks=0%"]).done();
-    let reads = server.proxy.asked("GET /records/");
+    let merged = server.proxy.requests("GET /records/");
     cluster.ask("laptop", &words!["bucket", "check"]).done();
-    assert_eq!(server.proxy.asked("GET /records/"), reads, "merged records are not paid for again");
+    // The vault may have written one more batch before it noticed the takeover.
+    let since = server.proxy.requests("GET /records/").split_off(merged.len());
+    assert!(!since.iter().any(|read| merged.contains(read)), "merged records are paid for again: {since:#?}");
 }
 
 #[test]
@@ -183,4 +186,24 @@ fn adding_a_retired_bucket_again_puts_it_back_in_use() {
     assert!(added.err.contains("in use again"), "{added:#?}");
     wedding(&cluster);
     cluster.until_safe("studio", "Wedding");
+}
+
+#[test]
+fn a_former_tender_that_comes_back_does_not_end_the_retirement_of_the_bucket() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    cluster.stop("studio");
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    let volume = until_bucket(&cluster, "laptop", "tended_here", true)["volume"].clone();
+    cluster.ask("laptop", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("laptop", &words!["volume", "retire", volume.as_str().expect("an id")]).done();
+    until_bucket(&cluster, "laptop", "retired", true);
+    cluster.stop("laptop");
+    cluster.start("studio");
+    cluster.until("studio", "it is told", |status| warns(status, "taken the bucket over"));
+    cluster.start("laptop");
+    cluster.introduce("laptop", "studio");
+    until_bucket(&cluster, "studio", "tender", "laptop");
+    cluster.ask("laptop", &words!["bucket", "check"]).done();
+    until_bucket(&cluster, "laptop", "retired", true);
 }

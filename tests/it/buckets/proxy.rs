@@ -71,7 +71,12 @@ impl Proxy {
 
     /// How many requests had all these words in their first line.
     pub fn asked(&self, words: &str) -> usize {
-        self.state.lock().unwrap().asked.iter().filter(|line| has(line, words)).count()
+        self.requests(words).len()
+    }
+
+    /// Those lines, the oldest first.
+    pub fn requests(&self, words: &str) -> Vec<String> {
+        self.state.lock().unwrap().asked.iter().filter(|line| has(line, words)).cloned().collect()
     }
 
     /// How many of those the server has answered.

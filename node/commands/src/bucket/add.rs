@@ -85,7 +85,7 @@ impl Action for BucketAdd {
         };
         let volume = marker.volume;
         let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
-        let node = match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
+        match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
             Some((node, tended)) => {
                 app.tending
                     .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })
@@ -94,7 +94,7 @@ impl Action for BucketAdd {
                 for leaver in [Leaver::Node(node.me), Leaver::Volume(volume)] {
                     say_retired(speaker, leaver, false).await?;
                 }
-                open(app, &node, &tended, reporter).await.map(|()| node.me)?
+                open(app, &node, &tended, reporter).await?;
             }
             None => {
                 if self.access.address.is_private() {
@@ -106,13 +106,14 @@ impl Action for BucketAdd {
                         moment(&rfc3339(from))
                     ));
                 }
-                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?
+                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?;
             }
-        };
+        }
         if was_leaving {
             reporter.notice("This bucket was being retired, and is in use again. Do not delete it.");
         }
-        let buckets = buckets::all(app).await?.into_iter().filter(|bucket| bucket.node == node.to_string());
+        let buckets =
+            buckets::all(app).await?.into_iter().filter(|bucket| bucket.volume == volume.to_string());
         Ok(Outcome::done(BucketsDoc { buckets: buckets.collect() }))
     }
 }

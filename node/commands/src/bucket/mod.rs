@@ -165,7 +165,22 @@ pub(crate) async fn open(
     if let Err(error) = catch_up(node, tended).await {
         reporter.notice(format!("The bucket can be read, but not written to: {error}."));
     }
-    hear_from(tender, node, reporter).await
+    hear_from(tender, node, reporter).await?;
+    await_claim(tender, node, tended).await
+}
+
+/// Waits until the tender counts the bucket as `node`'s. The latest record decides, and a former tender may publish one before it
+/// hears of the takeover. `node` then claims the bucket again.
+async fn await_claim(tender: &Engine, node: &Engine, tended: &Tended) -> Result<(), Failure> {
+    const CLAIM_TIMEOUT: Duration = Duration::from_secs(15);
+    let volume = tended.volume;
+    let host = move |core: &Node| core.manifest().host_of(&volume);
+    let begun = Instant::now();
+    while tender.core.ask(host).await?.is_some_and(|host| host != node.me) && begun.elapsed() < CLAIM_TIMEOUT
+    {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
 }
 
 fn tell_of_damaged_records(tended: &Tended, reporter: &Reporter) {

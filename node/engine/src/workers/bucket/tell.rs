@@ -5,7 +5,7 @@ use safelight_bucket::BucketError;
 use safelight_common::{Explain, wall_millis};
 use safelight_core::event::Event;
 use safelight_proto::limit::PROBLEM_BYTES;
-use safelight_proto::record::{Body, BucketInfo, BucketUsage, Leaver, Retired, VolumeInfo};
+use safelight_proto::record::{Body, BucketInfo, BucketUsage, Key, Leaver, Retired, VolumeInfo};
 use safelight_proto::vocabulary::Media;
 
 use crate::context::{Engine, Tended};
@@ -71,9 +71,11 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
     let (volume, mut bucket) = (tended.volume, describe(engine, tended).await?);
     let known = engine.core.ask(move |node| {
         let said = node.manifest().volume(&volume).map(|(host, info)| (host, info.clone()));
-        (said, node.ledger().contains_key(&volume), node.is_given_up(&volume))
+        let is_new = node.manifest().get(&Key::Volume(volume, node.id())).is_none();
+        let takes_over = is_new && said.is_some();
+        (said, node.ledger().contains_key(&volume), takes_over || node.is_given_up(&volume))
     });
-    let (said, is_open, was_given_up) = known.await?;
+    let (said, is_open, is_added_again) = known.await?;
     let (host, said) = said.unzip();
     let problem = tended.read_problem();
     // A bucket is claimed from another member only once it is open here.
@@ -112,7 +114,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
             engine.core.ask(move |node| node.dead_volume_record(&volume)).await?
         }
         // Whoever adds a bucket again means it to stay.
-        None if was_given_up || host.is_some_and(|host| host != engine.me) => {
+        None if is_added_again => {
             Some(Body::Retired(Retired { what: Leaver::Volume(volume), retired: false }))
         }
         _ => None,
