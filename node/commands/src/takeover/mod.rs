@@ -20,7 +20,7 @@ use safelight_engine::settings::apply as apply_settings;
 use safelight_library::Library;
 use safelight_library::folders::Studios;
 use safelight_library::folders::refill::Goal;
-use safelight_library::journal::{PREDECESSORS, histories, lineage, read_new, succeed};
+use safelight_library::journal::{PREDECESSORS, checked_histories, lineage, succeed};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
@@ -124,7 +124,7 @@ pub(crate) struct Heir<'a> {
 impl Takeover {
     pub(crate) async fn run(&self, heir: Heir<'_>) -> Result<TakeoverDoc, Failure> {
         let (engine, me) = (&heir.library.engine, heir.library.me);
-        let all = histories(engine, move |history| {
+        let (all, is_whole) = checked_histories(engine, move |history| {
             history.studio != me && matches!(history.subject, Subject::Setup | Subject::Working)
         })
         .await?;
@@ -138,7 +138,7 @@ impl Takeover {
             .filter(|history| history.subject == Subject::Working && former.contains(&history.studio));
         let working = latest_at(working, AsOf::millis(self.as_of));
         let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
-        done.to_do = damage::in_setup(&parts, read_new(engine).await?);
+        done.to_do = damage::in_setup(&parts, is_whole);
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
         if let Some((history, mark)) = working {

@@ -34,7 +34,7 @@ use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::journal::{histories, lineage, read_new};
+use crate::journal::{checked_histories, lineage};
 use crate::listing::as_of::AsOf;
 use crate::store::with_store;
 use crate::thinning::Chosen;
@@ -96,11 +96,11 @@ pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failur
     if engine.reading_key.is_none() {
         return Err(RightsError::VaultCannotRead.into());
     }
-    let mut all = histories(engine, |history| history.subject.is_folder()).await?;
+    let (mut all, is_whole) = checked_histories(engine, |history| history.subject.is_folder()).await?;
     let chosen = Chosen::of(&engine.store);
     all.iter_mut().for_each(|history| chosen.merge_thinned(history));
     let studios = Studios::of(engine, &all).await?;
-    Ok((all, Studios { has_unread_pages: !read_new(engine).await?, ..studios }))
+    Ok((all, Studios { has_unread_pages: !is_whole, ..studios }))
 }
 
 impl FolderChoice {

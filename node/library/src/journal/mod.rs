@@ -69,8 +69,16 @@ pub async fn histories(
     engine: &Arc<Engine>,
     wanted: impl Fn(&History) -> bool + Send + 'static,
 ) -> Result<Vec<History>, Failure> {
-    read_new(engine).await?;
-    with_store(engine, move |store| store.histories(wanted, usize::MAX)).await
+    Ok(checked_histories(engine, wanted).await?.0)
+}
+
+/// The same, and whether they lack no page. A later [`read_new`] cannot tell that: the page may have arrived in between.
+pub async fn checked_histories(
+    engine: &Arc<Engine>,
+    wanted: impl Fn(&History) -> bool + Send + 'static,
+) -> Result<(Vec<History>, bool), Failure> {
+    let is_whole = read_new(engine).await?;
+    Ok((with_store(engine, move |store| store.histories(wanted, usize::MAX)).await?, is_whole))
 }
 
 /// Indexes the pages that have arrived. Returns whether none is missing or [`unreadable`].
