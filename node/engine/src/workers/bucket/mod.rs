@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use futures::FutureExt;
 use safelight_bucket::Result;
 use safelight_core::node::Node;
+use safelight_proto::id::VolumeId;
 use tokio::time::sleep;
 
 pub(crate) use self::parts::Parts;
@@ -43,15 +44,29 @@ async fn count_rolls(engine: &Engine) -> Option<usize> {
     engine.core.ask(|node| node.manifest().rolls().count()).await.ok()
 }
 
+/// How many other nodes have ever claimed the bucket.
+async fn count_claimants(engine: &Engine, volume: VolumeId) -> Option<usize> {
+    let count = move |node: &Node| {
+        let claims = node.manifest().claimed_volumes();
+        claims.filter(|(claimant, info)| info.volume == volume && *claimant != node.id()).count()
+    };
+    engine.core.ask(count).await.ok()
+}
+
 async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
     let (mut pause, volume) = (ROUND, tended.volume);
     loop {
         let rolls = count_rolls(&engine).await;
+        let claimants = count_claimants(&engine, volume).await;
         // It tells of its own failure.
         let _ = survey(&engine, &tended).await;
         let (surveyed, mut glanced, mut is_suspect) = (Instant::now(), Instant::now(), false);
         while surveyed.elapsed() < survey_period(&engine).max(ROUND) {
             sleep(ROUND).await;
+            // A new claim calls for a survey also if a record from here has crossed it, and so outranks it.
+            if count_claimants(&engine, volume).await != claimants {
+                break;
+            }
             let problem = tended.problem();
             if tended.read_problem().is_none() && glanced.elapsed() >= GLANCE {
                 glanced = Instant::now();
