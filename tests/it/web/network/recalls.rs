@@ -98,6 +98,8 @@ fn a_studio_is_not_retired_before_the_gateway_has_confirmed_its_withdrawals() {
     let emptied = leave(&scene, "*.NEF");
     let cluster = &mut scene.cluster;
     let is_retired = |status: &Value| column(&status["nodes"], "state").contains(&"retired".into());
+    // A working copy of a deleted photo would keep the studio, too.
+    std::fs::remove_file(cluster.place("work").join("2026/2026-06-13 Smith/IMG_1.NEF")).unwrap();
     cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
     let retiring = cluster.ask("studio", &words!["retire", "studio"]);
     assert!(
