@@ -321,3 +321,16 @@ fn an_import_out_of_touch_undoes_no_delete_and_one_on_purpose_does() {
     cluster.until_online("laptop", 2);
     until_listed(&cluster, &["withdrawn.jpg"]);
 }
+
+#[test]
+fn a_delete_names_the_earlier_versions_that_stay() {
+    let cluster = Cluster::easily_safe();
+    let card = cluster.place("card");
+    crate::support::camera::shoot(&card, "IMG_1", "Z8", "2026:06:13 14:30:05");
+    cluster.ingest("studio", &card, "Smith");
+    crate::support::photos::write(&card, "DCIM/IMG_1.xmp", b"edited");
+    cluster.ingest("studio", &card, "Smith");
+    let delete = |path: &str| cluster.ask("studio", &words!["delete", "Smith", path]).err;
+    assert!(!delete("DCIM/IMG_1.JPG").contains("Earlier versions"));
+    assert!(delete("DCIM/IMG_1.xmp").contains("DCIM/IMG_1 (earlier 1).xmp"));
+}

@@ -299,3 +299,23 @@ fn a_computer_is_not_retired_while_its_unplugged_drive_is_needed() {
     cluster.ask("studio", &words!["retire", "friend"]).done();
     assert_eq!(column(&cluster.status("studio")["nodes"], "state"), ["online"; 2]);
 }
+
+#[test]
+fn a_drive_that_stays_only_for_the_trash_says_so() {
+    let cluster = Cluster::easily_safe();
+    for (seed, shoot) in [(1, "Kept"), (2, "Deleted")] {
+        handful(&cluster.place(shoot), seed);
+        cluster.ingest("studio", &cluster.place(shoot), shoot);
+    }
+    cluster.ask("studio", &words!["delete", "Deleted"]).done();
+    let new = format!("{},media=hdd", cluster.place("volume-studio-new").display());
+    cluster.ask("studio", &words!["volume", "add", new]).done();
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "hdd")]).done();
+    let status = cluster.until("studio", "it is told", |status| warns(status, "only for the trash"));
+    assert_eq!(volume_state(&status, "volume-studio-hdd"), Some("leaving"));
+    cluster.ask("studio", &words!["undelete", "Deleted"]).done();
+    assert!(!warns(&cluster.status("studio"), "only for the trash"));
+    cluster.until("studio", "it is emptied", |status| {
+        volume_state(status, "volume-studio-hdd") == Some("retired")
+    });
+}

@@ -63,7 +63,9 @@ pub(super) fn deleted(document: &DeletionDoc) -> String {
         ),
     });
     let shoot = document.shoot.as_deref().map_or_else(|| "SHOOT".to_owned(), last_word);
-    text.push_str(&format!("To take it back until then: safelight undelete {shoot}\n"));
+    text.push_str(&format!(
+        "Until then, this takes back all that is deleted of the shoot: safelight undelete {shoot}\n"
+    ));
     if document.braked {
         text.push_str(BRAKED);
     }

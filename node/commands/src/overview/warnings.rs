@@ -31,6 +31,7 @@ pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
     warnings.extend(stranger(node));
     warnings.extend(given_up(node));
     warnings.extend(unconfirmed_leavers(node));
+    warnings.extend(kept_for_trash(node));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
@@ -247,6 +248,18 @@ fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Advice> {
              stays, look on that computer: {}",
             node.name_of(id),
             Step::Status.there()
+        )
+    })
+}
+
+fn kept_for_trash(node: &Node) -> impl Iterator<Item = Advice> {
+    let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
+    volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
+        advice!(
+            "{} is needed only for the trash, and is retired when that is erased. If you take it away before, deleted photos and \
+             thinned versions may not come back: {}",
+            node.drive_name(&volume),
+            Step::Trash
         )
     })
 }

@@ -1,6 +1,6 @@
 //! `delete`: photos go to the trash.
 
-use safelight_common::units::counted;
+use safelight_common::units::{counted, sample};
 use safelight_core::manifest::trash_whole_roll;
 use safelight_library::folders::contents::lost_to_histories;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ use safelight_proto::record::Body;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::choose::{Chosen, choose, pieces_of_deleted};
+use super::choose::{Chosen, choose, is_among, pieces_of_deleted};
 use super::document::DeletionDoc;
 use crate::action::Action;
 use crate::app::App;
@@ -57,6 +57,7 @@ impl Action for Delete {
                 let listing = Listing::of(engine, &found, lists).await?;
                 let (chosen, missing) = choose(&found, &listing, &self.paths, shown(&found))?;
                 missing.iter().for_each(|missing| reporter.notice(missing));
+                tell_of_earlier_versions(&found, &listing, &chosen, reporter);
                 (
                     deleting(engine, &found, &chosen).await?,
                     chosen.files,
@@ -96,6 +97,23 @@ counted(files, "of these files is", "of these files are")
         drop(one);
         withdraw_from_clients(app, &name, &deleted, reporter).await;
         Ok(Outcome::judged(all_found, document))
+    }
+}
+
+/// A name means one version, but whoever deletes the latest may mean the photo.
+fn tell_of_earlier_versions(shoot: &ShootView, listing: &Listing, chosen: &Chosen, reporter: &Reporter) {
+    let places = chosen.only_places();
+    let (going, staying): (Vec<_>, Vec<_>) = listing
+        .files(shown(shoot))
+        .partition(|file| file.places.iter().any(|place| is_among(&places, &place.roll, place.number)));
+    let paths: BTreeSet<&[u8]> = going.iter().map(|file| file.path).collect();
+    let earlier = staying.into_iter().filter(|file| file.version_of.is_some_and(|path| paths.contains(path)));
+    let names: Vec<String> = earlier.map(|file| file.name).collect();
+    if !names.is_empty() {
+        reporter.notice(format!(
+            "Earlier versions stay in the shoot, and can still be restored or sent. If they are to go too, delete {}.",
+            sample(&names)
+        ));
     }
 }
 

@@ -127,7 +127,7 @@ fn deleting_a_newer_version_names_the_one_that_the_client_still_gets() {
     let sent = "DCIM/IMG_1 (earlier 1).xmp";
     for command in [words!["delete", "Smith", "DCIM/IMG_1.xmp"], words!["links", "update", &id]] {
         let said = cluster.ask("studio", &command);
-        assert!(said.err.contains(sent), "{said:#?}");
+        assert!(said.err.contains(&format!("also delete '{sent}'")), "{said:#?}");
     }
     cluster.ask("studio", &words!["delete", "Smith", sent]).done();
     until("it is withdrawn", || (!is_there(&scene, &id)).then_some(()));

@@ -80,6 +80,17 @@ impl State {
     /// Whether some roll on `volume` would be worse off once all leaving volumes have gone: they do not stand in for each other.
     /// It is also missed while it holds unknown work, or nobody can say whether it does.
     pub fn is_missed(&self, volume: &VolumeId) -> bool {
+        self.is_missed_for(volume, |_| true)
+    }
+
+    /// Whether only deleted rolls keep `volume` from being retired. They are not moved, so it stays until they are erased.
+    pub fn is_kept_for_trash(&self, volume: &VolumeId) -> bool {
+        self.is_leaving(volume)
+            && self.is_missed_for(volume, |roll| self.is_dead(&roll.roll))
+            && !self.is_missed_for(volume, |roll| !self.is_dead(&roll.roll))
+    }
+
+    fn is_missed_for(&self, volume: &VolumeId, matters: impl Fn(&Roll) -> bool) -> bool {
         let Some(host) = self.manifest().host_of(volume) else { return false };
         if self.may_hold_unknown_work(volume) || self.is_retired_unheard(&host) {
             return true;
@@ -92,7 +103,7 @@ impl State {
         };
         let with = self.topology_of(|_, info| counts(&info.volume));
         let without = self.without_leaving(&with);
-        self.rolls_on(volume).any(|roll| {
+        self.rolls_on(volume).filter(|roll| matters(roll)).any(|roll| {
             let rule = self.rule_of(roll);
             let proven = self.roll_view(roll);
             let standing = |topology: &Topology, view: &RollView| {
