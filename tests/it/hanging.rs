@@ -6,7 +6,7 @@ use crate::support::photos::handful;
 use crate::support::{Cluster, assert_same};
 use crate::words;
 
-fn signal(cluster: &mut Cluster, node: &str, signal: Signal) {
+pub fn signal(cluster: &mut Cluster, node: &str, signal: Signal) {
     let id = i32::try_from(cluster.process(node).id()).expect("a process id");
     kill_process(Pid::from_raw(id).expect("a process id"), signal).expect("it runs");
 }

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::bucket::orphans;
 use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
@@ -118,6 +119,7 @@ fn gone_for_good(document: &StatusDoc) -> Option<Advice> {
 async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
     document.buckets = buckets::all(app).await?;
     document.warnings.extend(document.buckets.iter().filter_map(buckets::BucketDoc::trouble));
+    document.warnings.extend(orphans::warnings(&app.store, &document.buckets));
     if document.has_unknown_work() {
         document.verdict = document.verdict.max(Verdict::AtRisk);
     }

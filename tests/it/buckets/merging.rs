@@ -2,9 +2,12 @@
 
 use std::fs;
 
+use rustix::process::Signal;
+
 use super::proxy::{Fault, has};
 use super::server::Server;
 use super::{first_evening, until_bucket, wedding};
+use crate::hanging::signal;
 use crate::support::cluster::shoot_of;
 use crate::support::{Cluster, Tree, assert_same, column, disk, photos, warns};
 use crate::words;
@@ -81,9 +84,14 @@ fn a_removed_studio_deletes_nothing_through_the_bucket_and_its_work_there_is_tol
     switch_off(&mut cluster, "laptop");
     cluster.ask("studio", &words!["delete", "Spring"]).done();
     wedding_and_fire(&mut cluster);
-    cluster.ask("laptop", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
+    let removed =
+        cluster.ask("laptop", &words!["remove", "studio", "--phrase-file", cluster.phrase()]).done();
+    assert_eq!(removed["may_hold_unknown_work"], true);
+    let reminder = "looked after the bucket photos was removed";
+    assert!(warns(&cluster.status("laptop"), reminder));
     cluster.ask("laptop", &server.add_words("photos", &[])).done();
     cluster.until_safe("laptop", "Spring");
+    assert!(!warns(&cluster.status("laptop"), reminder));
     cluster.ask("laptop", &words!["bucket", "check"]).exit(3);
     cluster.ask("laptop", &words!["drill", "--without", "laptop"]).exit(3);
     cluster.ask("laptop", &words!["rule", "set", "1-1-0"]).done();
@@ -157,6 +165,22 @@ fn a_retired_bucket_that_another_computer_uses_again_is_not_safe_to_remove() {
     assert_eq!(status["buckets"][0]["retired"], false);
     let removed = cluster.ask("studio", &words!["remove", "photos"]).done();
     assert!(removed["may_hold_unknown_work"] == true && removed["verdict"] == "at-risk", "{removed:#}");
+}
+
+#[test]
+fn a_tender_that_slept_through_a_takeover_looks_into_the_bucket_before_removing_it() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    switch_off(&mut cluster, "laptop");
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    cluster.ask("studio", &words!["retire", "photos"]).done();
+    until_bucket(&cluster, "studio", "retired", true);
+    signal(&mut cluster, "studio", Signal::STOP);
+    cluster.start("laptop");
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    cluster.burn("laptop");
+    signal(&mut cluster, "studio", Signal::CONT);
+    assert_eq!(cluster.ask("studio", &words!["remove", "photos"]).done()["may_hold_unknown_work"], true);
 }
 
 #[test]

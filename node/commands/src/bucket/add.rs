@@ -140,9 +140,7 @@ impl BucketAdd {
             return Err(TendingError::TooManyBuckets { most: MAX_BUCKETS }.into());
         }
         let is_taken = move |node: &Node| {
-            let ran_it = |id: &NodeId| {
-                node.manifest().claimed_volumes().any(|(by, info)| by == *id && info.volume == volume)
-            };
+            let ran_it = |id: &NodeId| node.manifest().volume_claimants(volume).any(|by| by == *id);
             !nodes_named(node, &name).iter().all(ran_it)
         };
         if engine.core.ask(is_taken).await? {
@@ -186,13 +184,16 @@ pub(crate) fn new_marker(
 pub(crate) fn recorded_marker(node: &Node, address: &str) -> Option<Marker> {
     node.manifest().each_volume().find_map(|(host, info)| {
         let bucket = info.bucket.as_ref().filter(|bucket| bucket.address == address)?;
+        // Straight after a takeover, the name of the new node may not have arrived.
+        let mut nodes = [host].into_iter().chain(node.manifest().volume_claimants(info.volume));
+        let named = nodes.find(|id| node.manifest().node(id).is_some()).unwrap_or(host);
         Some(Marker {
             format: FORMAT,
             library: node.manifest().library(),
             volume: info.volume,
             node: host,
             replaces: host,
-            name: node.name_of(&host),
+            name: node.name_of(&named),
             site: node.manifest().members().get(&host)?.site.name().to_owned(),
             ignored: None,
             terms: Terms { lock_ms: bucket.lock_ms, whole: bucket.whole, ..Terms::new(info.capacity) },

@@ -2,6 +2,7 @@
 
 pub mod add;
 mod error;
+pub(crate) mod orphans;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
 use safelight_engine::workers::bucket::{catch_up, sample, survey, unmended};
 use safelight_engine::{Engine, Tended};
+use safelight_proto::id::NodeId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -179,6 +181,18 @@ async fn await_claim(tender: &Engine, node: &Engine, tended: &Tended) -> Result<
     while tender.core.ask(host).await?.is_some_and(|host| host != node.me) && begun.elapsed() < CLAIM_TIMEOUT
     {
         tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
+}
+
+/// Finds out now whether another computer has taken over the bucket of the node `id`, if this one tends it.
+pub(crate) async fn refresh(tender: &Engine, id: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+    if let Some((node, tended)) = tender.buckets().into_iter().find(|(node, _)| node.me == id)
+        && tended.bucket.is_unchanged().await == Ok(false)
+    {
+        // A failure is in the bucket's record.
+        let _ = survey(&node, &tended).await;
+        hear_from(tender, &node, reporter).await?;
     }
     Ok(())
 }

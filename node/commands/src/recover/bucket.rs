@@ -78,7 +78,7 @@ impl FromBucket {
         records::read_catalogs(&client, &listed, &named, &catalogs, reporter).await?;
         if found.unknown_shards > 0 {
             reporter.notice(format!(
-                "No record names {} in the bucket. That is usual after photos were erased. If you miss any, download the bucket with rclone and run: {}",
+                "No record names {} in the bucket. That may be erased photos, or work of a computer that you removed. Do not delete the bucket before you know: download the bucket with rclone and run: {}",
                 counted(found.unknown_shards as u64, "piece", "pieces"),
                 Step::SalvageDrives
             ));

@@ -66,6 +66,10 @@ pub fn describe(
     let (mut can, cannot) = plainly(role, shards, bytes);
     let names: BTreeSet<String> = buckets.iter().map(|bucket| node.name_of(bucket)).collect();
     can.extend(names.iter().map(|name| format!("erase what is not locked in the bucket {name}, until you delete its keys at the provider. Make new ones, and add the bucket again with those")));
+    // A bucket's node may have been replaced by one that nobody has heard from since.
+    let own_claims = manifest.claimed_volumes().filter(|(by, info)| by == id && info.bucket.is_some());
+    let hosted = manifest.each_volume().filter(|(host, _)| host == id || buckets.contains(host));
+    let mut volumes = hosted.chain(own_claims).map(|(_, info)| info.volume);
     Ok(RemovalDoc {
         removed,
         needs_phrase: false,
@@ -83,9 +87,7 @@ pub fn describe(
         deletions: deleted.len() as u64,
         undeleted: undone.len() as u64,
         studios: studios as u64,
-        may_hold_unknown_work: manifest
-            .each_volume()
-            .any(|(host, info)| host == *id && node.may_hold_unknown_work(&info.volume)),
+        may_hold_unknown_work: volumes.any(|volume| node.may_hold_unknown_work(&volume)),
         verdict: Verdict::Safe,
         shoots: Vec::new(),
     })

@@ -24,6 +24,7 @@ use self::document::{FallenShootDoc, RemovalDoc};
 use self::error::RemoveError;
 use crate::action::Action;
 use crate::app::App;
+use crate::bucket::{self, orphans};
 use crate::links::{self, recall};
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
@@ -69,6 +70,7 @@ impl Action for Remove {
             None if !delegate => return Err(RemoveError::MayNot { command: with_phrase }.into()),
             None => None,
         };
+        bucket::refresh(app, id, reporter).await?;
         let (here, reader) = (local_state(app), Arc::clone(app));
         let described = app.core.ask(move |node| {
             let strangers = strangers_of(node, &id, &strangers)?;
@@ -83,6 +85,10 @@ impl Action for Remove {
             document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
         }
         if !preview {
+            // A full disk must not keep a thief in the library.
+            if let Err(failure) = orphans::note_removal(app, id).await {
+                reporter.notice(format!("You will not be reminded of its buckets: {}", failure.message));
+            }
             app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
             document.removed.addresses.clear();

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use safelight_proto::id::{CodingId, NodeId, RollId};
+use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
 use safelight_proto::record::{Body, Hlc, Holding, Key, VolumeInfo};
 
 use super::view::{HIGH_NODE, HIGH_VOLUME, LOW_NODE, LOW_VOLUME};
@@ -18,6 +18,11 @@ impl Manifest {
             Body::Volume(info) => Some((entry.author, &**info)),
             _ => None,
         })
+    }
+
+    /// The nodes that have or had `volume`, by their own records.
+    pub fn volume_claimants(&self, volume: VolumeId) -> impl Iterator<Item = NodeId> {
+        self.claimed_volumes().filter(move |(_, info)| info.volume == volume).map(|(node, _)| node)
     }
 
     /// The holdings of `roll`, from the claims that `heard` accepts.

@@ -6,7 +6,7 @@ mod survey;
 mod tell;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use futures::FutureExt;
 use safelight_bucket::Result;
@@ -46,10 +46,8 @@ async fn count_rolls(engine: &Engine) -> Option<usize> {
 
 /// How many other nodes have ever claimed the bucket.
 async fn count_claimants(engine: &Engine, volume: VolumeId) -> Option<usize> {
-    let count = move |node: &Node| {
-        let claims = node.manifest().claimed_volumes();
-        claims.filter(|(claimant, info)| info.volume == volume && *claimant != node.id()).count()
-    };
+    let count =
+        move |node: &Node| node.manifest().volume_claimants(volume).filter(|id| *id != node.id()).count();
     engine.core.ask(count).await.ok()
 }
 
@@ -60,7 +58,10 @@ async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
         let claimants = count_claimants(&engine, volume).await;
         // It tells of its own failure.
         let _ = survey(&engine, &tended).await;
-        let (surveyed, mut glanced, mut is_suspect) = (Instant::now(), Instant::now(), false);
+        let surveyed = Instant::now();
+        // By the wall clock, which also runs while the computer sleeps.
+        let mut glanced = SystemTime::now();
+        let mut is_suspect = false;
         while surveyed.elapsed() < survey_period(&engine).max(ROUND) {
             sleep(ROUND).await;
             // A new claim calls for a survey also if a record from here has crossed it, and so outranks it.
@@ -68,8 +69,8 @@ async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
                 break;
             }
             let problem = tended.problem();
-            if tended.read_problem().is_none() && glanced.elapsed() >= GLANCE {
-                glanced = Instant::now();
+            if tended.read_problem().is_none() && glanced.elapsed().unwrap_or(GLANCE) >= GLANCE {
+                glanced = SystemTime::now();
                 is_suspect |= tended.bucket.is_unchanged().await != Ok(true);
             }
             // Only a survey tells whether another member that claims the bucket has taken it over.
