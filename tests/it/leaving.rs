@@ -319,3 +319,19 @@ fn a_drive_that_stays_only_for_the_trash_says_so() {
         volume_state(status, "volume-studio-hdd") == Some("retired")
     });
 }
+
+#[test]
+fn a_retired_drive_is_needed_again_while_it_has_the_only_readable_copy() {
+    let mut cluster = Cluster::easily_safe();
+    handful(&cluster.place("card"), 1);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let new = cluster.place("volume-studio-new");
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", new.display())]).done();
+    cluster.ask("studio", &words!["volume", "retire", cluster.volume("studio", "hdd")]).done();
+    let old_is = |state| move |status: &Value| volume_state(status, "volume-studio-hdd") == Some(state);
+    cluster.until("studio", "it is emptied", old_is("retired"));
+    cluster.stop("studio");
+    fs::remove_dir_all(new).expect("it dies");
+    cluster.start("studio");
+    cluster.until("studio", "it is needed again", old_is("leaving"));
+}

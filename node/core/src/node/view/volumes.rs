@@ -103,9 +103,18 @@ impl State {
         };
         let with = self.topology_of(|_, info| counts(&info.volume));
         let without = self.without_leaving(&with);
+        // An unplugged drive still counts, but it may be dead: the last readable copy must not leave meanwhile.
+        let plugged_in = self.topology_of(|_, info| info.absent == 0 && counts(&info.volume));
+        let plugged_in_and_staying = self.without_leaving(&plugged_in);
+        let stands_in = plugged_in_and_staying.volumes().len() < without.volumes().len()
+            && plugged_in.volumes().iter().any(|view| view.id == *volume);
         self.rolls_on(volume).filter(|roll| matters(roll)).any(|roll| {
             let rule = self.rule_of(roll);
             let proven = self.roll_view(roll);
+            let is_readable = |topology: &Topology| evaluate_roll(topology, &rule, &proven).readable;
+            if stands_in && !is_readable(&plugged_in_and_staying) && is_readable(&plugged_in) {
+                return true;
+            }
             let standing = |topology: &Topology, view: &RollView| {
                 let standing = evaluate_roll(topology, &rule, view);
                 (standing.readable, standing.offsite, standing.copies.survives_volumes, standing.media)
