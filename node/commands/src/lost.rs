@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Verdict};
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, Verdict};
 use safelight_core::event::Event;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
 use safelight_engine::rights::studio_only;
@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::overview::document::StatusDoc;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::status::{Shoots, snapshot};
 use crate::takeover::others::recall_stale;
@@ -26,19 +27,28 @@ pub struct DeclareLost {
 impl Action for DeclareLost {
     type Document = LostDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
         studio_only(app, "give up another computer")?;
         let found = app.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
         if found.contains(&app.me) {
             return Err(LostError::ItIsThisOne.into());
         }
-        let nodes = snapshot(app, Shoots::None).await?.nodes;
+        let StatusDoc { nodes, buckets, .. } = snapshot(app, Shoots::None).await?;
         let is_found = |node: &NodeDoc| found.iter().any(|id| id.to_string() == node.id);
         if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.core.settle(Event::Say(bodies)).await?;
+        for bucket in
+            buckets.into_iter().filter(|bucket| found.iter().any(|id| id.to_string() == bucket.node))
+        {
+            reporter.notice(format!(
+                "If the bucket {} still exists, do not delete it: it may hold work that your library does not have. Add it again: {}",
+                bucket.name,
+                Step::TakeBucket { address: bucket.address }
+            ));
+        }
         recall_stale(&app.engine, &Vec::from_iter(found.iter().copied())).await?;
         let after = snapshot(app, Shoots::All).await?;
         let lost = after.nodes.into_iter().filter(is_found).collect();

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::bucket;
 use crate::departure::say_retired;
 use crate::links;
 use crate::status::{Shoots, snapshot};
@@ -37,6 +38,7 @@ impl Action for Retire {
         if app.reading_key.is_none() && id != app.me {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
+        bucket::refresh(app, Leaver::Node(id), reporter).await?;
         say_retired(&app.engine, Leaver::Node(id), true).await?;
         if app.reading_key.is_some()
             && let Err(failure) = tell_links(&app.engine, id, reporter).await

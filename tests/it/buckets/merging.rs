@@ -231,3 +231,34 @@ fn a_former_tender_that_comes_back_does_not_end_the_retirement_of_the_bucket() {
     cluster.ask("laptop", &words!["bucket", "check"]).done();
     until_bucket(&cluster, "laptop", "retired", true);
 }
+
+#[test]
+fn a_bucket_that_cannot_be_looked_into_is_not_retired() {
+    let Some(server) = Server::start() else { return };
+    let cluster = first_evening(&server, &[]);
+    cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
+    server.proxy.set(|_| Some(Fault::Refuse(403, "AccessDenied", "Access Denied")));
+    assert_ne!(cluster.ask("studio", &words!["retire", "photos"]).done()["volumes"][0]["state"], "retired");
+    assert_eq!(cluster.status("studio")["buckets"][0]["retired"], false);
+}
+
+#[test]
+fn a_bucket_is_added_again_straight_after_its_removal() {
+    let Some(server) = Server::start() else { return };
+    let cluster = first_evening(&server, &[]);
+    cluster.ask("studio", &words!["remove", "photos"]).done();
+    let added = cluster.ask("studio", &server.add_words("photos", &[])).done();
+    assert_eq!(added["buckets"][0]["tended_here"], true);
+}
+
+#[test]
+fn giving_up_a_bucket_tells_of_the_work_that_it_may_hold() {
+    let Some(server) = Server::start() else { return };
+    let mut cluster = with_laptop(&server);
+    switch_off(&mut cluster, "laptop");
+    let card = wedding_and_fire(&mut cluster);
+    let lost = cluster.ask("laptop", &words!["lost", "photos"]);
+    assert!(lost.err.contains("do not delete it"), "{lost:#?}");
+    cluster.ask("laptop", &server.add_words("photos", &[])).done();
+    assert_same(&card, &cluster.restore_all("laptop", "back", &[]).join("Wedding"));
+}

@@ -85,7 +85,9 @@ impl Action for BucketAdd {
         };
         let volume = marker.volume;
         let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
-        match app.buckets().into_iter().find(|(node, _)| is_same(node)) {
+        // A removed node runs on for a moment.
+        let is_removed = app.core.ask(move |node| node.manifest().members().is_removed(&marker.node)).await?;
+        match app.buckets().into_iter().find(|(node, _)| is_same(node) && !is_removed) {
             Some((node, tended)) => {
                 app.tending
                     .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })

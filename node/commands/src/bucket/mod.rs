@@ -15,7 +15,7 @@ use safelight_core::node::Node;
 use safelight_engine::resolve::node_named;
 use safelight_engine::workers::bucket::{catch_up, sample, survey, unmended};
 use safelight_engine::{Engine, Tended};
-use safelight_proto::id::NodeId;
+use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -185,10 +185,13 @@ async fn await_claim(tender: &Engine, node: &Engine, tended: &Tended) -> Result<
     Ok(())
 }
 
-/// Finds out now whether another computer has taken over the bucket of the node `id`, if this one tends it.
-pub(crate) async fn refresh(tender: &Engine, id: NodeId, reporter: &Reporter) -> Result<(), Failure> {
-    if let Some((node, tended)) = tender.buckets().into_iter().find(|(node, _)| node.me == id)
-        && tended.bucket.is_unchanged().await == Ok(false)
+/// If `leaver` is a bucket that this computer tends, finds out now whether it is out of reach or was taken over.
+pub(crate) async fn refresh(tender: &Engine, leaver: Leaver, reporter: &Reporter) -> Result<(), Failure> {
+    let mut buckets = tender.buckets().into_iter();
+    let found = buckets
+        .find(|(node, tended)| [Leaver::Node(node.me), Leaver::Volume(tended.volume)].contains(&leaver));
+    if let Some((node, tended)) = found
+        && tended.bucket.is_unchanged().await != Ok(true)
     {
         // A failure is in the bucket's record.
         let _ = survey(&node, &tended).await;

@@ -15,6 +15,7 @@ use safelight_engine::rights::studio_only;
 use safelight_engine::settings::web::WebSettings;
 use safelight_library::shoots::all_shoots;
 use safelight_proto::id::{NodeId, Prefix};
+use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Role;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -70,7 +71,7 @@ impl Action for Remove {
             None if !delegate => return Err(RemoveError::MayNot { command: with_phrase }.into()),
             None => None,
         };
-        bucket::refresh(app, id, reporter).await?;
+        bucket::refresh(app, Leaver::Node(id), reporter).await?;
         let (here, reader) = (local_state(app), Arc::clone(app));
         let described = app.core.ask(move |node| {
             let strangers = strangers_of(node, &id, &strangers)?;

@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use self::error::VolumeError;
 use crate::action::Action;
 use crate::app::App;
+use crate::bucket;
 use crate::departure::say_retired;
 use crate::overview::volumes::{VolumeDoc, VolumeState};
 use crate::retire::chosen;
@@ -126,6 +127,7 @@ impl Action for VolumeRetire {
             strays::tell(app, reporter).await;
             drives::check_drives(&app.engine, drives::trust_declared()).await?;
         }
+        bucket::refresh(app, Leaver::Volume(id), reporter).await?;
         say_retired(&app.engine, Leaver::Volume(id), true).await?;
         chosen(app, &BTreeSet::from([id])).await
     }
