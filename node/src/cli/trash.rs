@@ -64,7 +64,7 @@ pub(super) fn deleted(document: &DeletionDoc) -> String {
     });
     let shoot = document.shoot.as_deref().map_or_else(|| "SHOOT".to_owned(), last_word);
     text.push_str(&format!(
-        "Until then, this takes back all that is deleted of the shoot: safelight undelete {shoot}\n"
+        "To take back all deleted files of this shoot until then: safelight undelete {shoot}\n"
     ));
     if document.braked {
         text.push_str(BRAKED);

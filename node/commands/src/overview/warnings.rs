@@ -256,8 +256,8 @@ fn kept_for_trash(node: &Node) -> impl Iterator<Item = Advice> {
     let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
     volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
         advice!(
-            "{} is needed only for the trash, and is retired when that is erased. If you take it away before, deleted photos and \
-             thinned versions may not come back: {}",
+            "{} is waiting only for the trash to be erased. Keep it until it is retired: you, or another of your computers, may \
+             still take photos back from it. To see how long: {}",
             node.drive_name(&volume),
             Step::Trash
         )

@@ -64,7 +64,7 @@ async fn watch(engine: Arc<Engine>, tended: Arc<Tended>) {
         let mut is_suspect = false;
         while surveyed.elapsed() < survey_period(&engine).max(ROUND) {
             sleep(ROUND).await;
-            // A new claim calls for a survey also if a record from here has crossed it, and so outranks it.
+            // A new claimant may have taken the bucket over, even if this node's record is the later one.
             if count_claimants(&engine, volume).await != claimants {
                 break;
             }
