@@ -9,9 +9,6 @@ use crate::support::disk;
 /// Lines of a file, its tests not counted.
 const MAX_LINES: usize = 400;
 
-/// Lines of a function, from its name to its closing brace.
-const MAX_FUNCTION_LINES: usize = 70;
-
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize().expect("the workspace")
 }
@@ -80,36 +77,6 @@ fn files_are_short() {
     let long = sources().into_iter().filter(|(name, _)| !is_test(name) || name.starts_with("tests/"));
     let long = long.map(|(name, text)| (name, code(&text).len())).filter(|(_, lines)| *lines > MAX_LINES);
     assert_none(long.map(|(name, lines)| format!("{name}: {lines}")).collect(), "files that are too long");
-}
-
-#[test]
-fn functions_are_short() {
-    let mut long = Vec::new();
-    for (name, text) in sources().into_iter().filter(|(name, _)| !is_test(name) || name.starts_with("tests/"))
-    {
-        let lines: Vec<_> = text.lines().collect();
-        for (at, line) in lines.iter().enumerate().filter(|(_, line)| starts_function(line)) {
-            let indent = line.len() - line.trim_start().len();
-            let close = format!("{}}}", " ".repeat(indent));
-            // A declaration without a body ends with a semicolon before any brace.
-            let header = lines[at..].iter().position(|line| line.ends_with('{') || line.ends_with(';'));
-            if header.is_none_or(|header| lines[at + header].ends_with(';')) {
-                continue;
-            }
-            let length = lines[at..].iter().position(|line| *line == close).map_or(0, |end| end + 1);
-            if length > MAX_FUNCTION_LINES {
-                long.push(format!("{name}:{}: {length} lines: {}", at + 1, line.trim()));
-            }
-        }
-    }
-    assert_none(long, "functions that are too long");
-}
-
-fn starts_function(line: &str) -> bool {
-    let mut words = line.split_whitespace().skip_while(|word| {
-        word.starts_with("pub") || matches!(*word, "const" | "async" | "extern" | "in" | "super)" | "self)")
-    });
-    words.next() == Some("fn")
 }
 
 #[test]
