@@ -68,6 +68,8 @@ mod homefull;
 #[cfg(target_os = "linux")]
 mod hours;
 #[cfg(target_os = "linux")]
+mod idle;
+#[cfg(target_os = "linux")]
 mod inbox;
 #[cfg(target_os = "linux")]
 mod ingest;
@@ -132,5 +134,7 @@ mod unreadable;
 mod verdicts;
 #[cfg(target_os = "linux")]
 mod web;
+#[cfg(target_os = "linux")]
+mod workers;
 #[cfg(target_os = "linux")]
 mod years;

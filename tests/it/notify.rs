@@ -7,6 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use hmac::{Hmac, KeyInit, Mac};
+use safelight_common::Timing;
 use serde_json::Value;
 use sha2::Sha256;
 use tokio::net::TcpSocket;
@@ -20,7 +21,7 @@ use crate::support::{Cluster, disk, warns};
 use crate::words;
 
 /// Longer than a computer leaves it to the one before: who repeats another would have spoken.
-const ALL_TURNS: Duration = Duration::from_secs(45);
+const ALL_TURNS: Duration = Timing::QUICK.alert_turn.saturating_mul(2).saturating_add(Duration::from_secs(2));
 
 /// What is told of a drive that is to be replaced.
 const OLD_DRIVE: &str = "old drives fail more often";

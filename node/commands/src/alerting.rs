@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Failure, blocking, wall_millis};
+use safelight_common::{Failure, NodeError, Signal, blocking, catch_panic, wall_millis};
 use safelight_core::node::Node;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::housekeeping;
 use safelight_library::StoredCard;
 use safelight_library::ingest::card::{files_of, judge};
@@ -23,43 +24,51 @@ use crate::alerts::turns::Peer;
 use crate::app::App;
 use crate::status;
 
-/// Tells people what they have to know, until the node stops.
-pub async fn run(app: Arc<App>) {
-    let mut sending: JoinSet<(Parcel, Result<(), String>)> = JoinSet::new();
-    loop {
+/// Tells people what they have to know.
+pub struct Alerts {
+    app: Arc<App>,
+    sending: JoinSet<()>,
+}
+
+impl Alerts {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), sending: JoinSet::new() }
+    }
+}
+
+impl Worker for Alerts {
+    const JOB: Job = Job { name: "alerts", activity: "sending alerts" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.app.notifier.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = Arc::clone(&self.app);
         let pace = pace::pace(&app.store);
-        tokio::select! {
-            () = tokio::time::sleep(pace.look()) => {}
-            () = app.notifier.bell.notified() => {}
-            Some(Ok((parcel, result))) = sending.join_next() => {
-                if let Err(reason) = &result {
-                    tracing::warn!("a message by {} did not arrive: {reason}", parcel.way.name);
-                }
-                app.notifier.note(&parcel, result, wall_millis(), &pace);
-            }
-        }
+        while self.sending.try_join_next().is_some() {}
         app.notifier.stay_awake(wall_millis(), &pace);
         // Others are told first what was told, so that they do not tell it again.
-        if housekeeping::publish_node_record(&app.engine).await.is_err() {
-            return;
-        }
+        housekeeping::publish_node_record(&app.engine).await?;
         if app.notifier.has_ways() {
-            match look(&app).await {
-                Ok(parcels) => parcels.into_iter().for_each(|parcel| {
-                    sending.spawn(async move {
-                        let (how, message) = (parcel.way.how.clone(), parcel.message.clone());
-                        let sent = tokio::spawn(async move { send(&how, &message).await });
-                        let broke =
-                            |error: tokio::task::JoinError| Err(format!("sending broke off: {error}"));
-                        (parcel, sent.await.unwrap_or_else(broke))
-                    });
-                }),
-                Err(error) => tracing::debug!("nobody can be told of anything now: {error}"),
+            for parcel in look(&app).await? {
+                self.sending.spawn(deliver(Arc::clone(&app), parcel));
             }
         }
-        let saver = Arc::clone(&app);
-        blocking(move || save_notes(&saver.notifier, &saver.store)).await;
+        let saved = blocking(move || save_notes(&app.notifier, &app.store)).await;
+        saved.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
+        Ok(Next::Within(pace.look()))
     }
+}
+
+async fn deliver(app: Arc<App>, parcel: Parcel) {
+    let sent = catch_panic("sending", send(&parcel.way.how, &parcel.message)).await;
+    let result = sent.unwrap_or_else(|failure| Err(failure.to_string()));
+    if let Err(reason) = &result {
+        tracing::warn!("a message by {} did not arrive: {reason}", parcel.way.name);
+    }
+    app.notifier.note(&parcel, result, wall_millis(), &pace::pace(&app.store));
+    app.notifier.changed.raise();
 }
 
 /// Notes a card that people are to be told of once it may be formatted. Blocks.
@@ -67,15 +76,14 @@ pub fn expect_card(notifier: &Notifier, store: &Store, StoredCard { shoot, place
     if let Ok(number) = getrandom::u64() {
         let (shoot, places) = (shoot.iter().map(|id| id.0).collect(), Some(places));
         notifier.expect(Card { number, shoot, files, places, taken_in: wall_millis(), safe_since: None });
-        save_notes(notifier, store);
+        // The worker saves them again, and reports a failure.
+        let _ = save_notes(notifier, store);
     }
 }
 
-/// Saves what was told and which cards wait. A failure is made up for in the next round. Blocks.
-fn save_notes(notifier: &Notifier, store: &Store) {
-    if let Err(error) = store.reserve().spend(LAST_RESERVE, || notifier.keep_notes()) {
-        tracing::debug!("what people were told is not written down yet: {error}");
-    }
+/// Saves what was told and which cards wait. Blocks.
+fn save_notes(notifier: &Notifier, store: &Store) -> std::io::Result<()> {
+    store.reserve().spend(LAST_RESERVE, || notifier.keep_notes())
 }
 
 /// What is to be sent now.

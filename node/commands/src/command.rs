@@ -1,5 +1,6 @@
 //! The list of all requests that a running node takes. The HTTP API follows from it.
 
+use safelight_engine::workers::drives;
 use safelight_library::folders::{everything, export};
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,6 +40,7 @@ macro_rules! commands {
             }
 
             pub async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome, Failure> {
+                drives::refresh(&app.engine).await;
                 match self {
                     $(Self::$name(request) => {
                         if <$request as Action>::MEMBERS_ONLY {

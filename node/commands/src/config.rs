@@ -219,8 +219,8 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
         drives::check_drives(&app.engine, drives::trust_declared()).await?;
     }
     // Whoever waits for the old span learns of the new one.
-    app.notifier.bell.notify_one();
-    app.watches.bell.notify_one();
+    app.notifier.changed.raise();
+    app.watches.changed.raise();
     if key == BRAKE {
         app.core.settle(Event::ReleaseBrake).await?;
         for (node, _) in app.buckets() {

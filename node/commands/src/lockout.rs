@@ -1,11 +1,11 @@
 //! `lockout`: ends all that somebody could use who has a copy of a studio's data, which has the set-up of every studio.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use safelight_common::units::plain;
-use safelight_common::{Advice, Failure, Outcome, Reporter, Step, advice};
+use safelight_common::{Advice, Failure, Outcome, Reporter, Signal, Step, advice};
 use safelight_engine::rights::studio_only;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::store::with_store;
 use safelight_proto::journal::Subject;
 use safelight_proto::vocabulary::Role;
@@ -21,9 +21,6 @@ use crate::takeover::copy::WAYS;
 use crate::takeover::others::{Other, share_recalls, withdrawn_anywhere};
 use crate::takeover::unsent;
 use crate::withdrawn::{self, Mark, Withdrawn};
-
-/// Between two looks for news of other studios.
-const ROUND: Duration = Duration::from_secs(2);
 
 /// Ends client links, signs browsers out, and makes a new certificate authority: here, and on each studio that hears of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -130,24 +127,36 @@ fn end_authority(store: &Arc<Store>, is_meant: impl Fn(&Mark) -> bool) -> Result
     store.set(AUTHORITY_FOUNDER, "").map(|()| true)
 }
 
-/// Ends here what any studio has withdrawn, until the node stops. That also finishes what a crash has cut short.
-pub(crate) async fn follow(app: Arc<App>) {
-    let mut done = None;
-    while app.reading_key.is_some() {
-        let setups = with_store(&app, |store| {
-            let setups = store.histories(|history| history.subject == Subject::Setup, 1)?;
-            Ok(Vec::from_iter(
-                setups.iter().map(|setup| (setup.id, setup.moments.last().map(|last| last.number))),
-            ))
-        });
-        let now = setups.await.ok();
-        if now != done {
-            match enforce(&app).await {
-                Ok(()) => done = now,
-                Err(failure) => tracing::debug!(%failure, "what was withdrawn is ended later"),
-            }
+/// Ends here what any studio has withdrawn. That also finishes what a crash has cut short.
+pub(crate) struct Withdrawals {
+    app: Arc<App>,
+    /// The number of each set-up's last moment when that was done.
+    done: Option<Vec<Option<u64>>>,
+}
+
+impl Withdrawals {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), done: None }
+    }
+}
+
+impl Worker for Withdrawals {
+    const JOB: Job = Job { name: "withdrawals", activity: "ending what other studios have withdrawn" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.app.store.journal_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let setups =
+            with_store(&self.app, |store| store.histories(|history| history.subject == Subject::Setup, 1))
+                .await?;
+        let now = Some(setups.iter().map(|setup| setup.moments.last().map(|last| last.number)).collect());
+        if now != self.done {
+            enforce(&self.app).await?;
+            self.done = now;
         }
-        tokio::time::sleep(ROUND).await;
+        Ok(Next::OnChange)
     }
 }
 

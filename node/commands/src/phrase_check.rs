@@ -55,7 +55,7 @@ impl Action for PhraseCheck {
         let checker = Arc::clone(app);
         blocking(move || check(&checker, &self.words)).await?;
         // The others are to know, and whoever waits for it.
-        app.notifier.bell.notify_one();
+        app.notifier.changed.raise();
         Ok(Outcome::done(state(&app.engine).await?.unwrap_or_default()))
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_engine::startup::{End, Loaded, Running, StartError};
-use safelight_engine::tending::Tending;
+use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::{Library, workers};
 use safelight_net::Endpoint;
 use safelight_store::home::Home;
@@ -44,7 +44,7 @@ impl RunningApp {
         takeover::damage::find_and_mend(&library).await;
         let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
         let tending = Tending::start(&running.engine, home).await;
-        running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
+        running.tasks.start(BucketNodes(Arc::clone(&tending)));
         let arrivals = thin::ages::load(&library.store).into();
         let app = Arc::new(App {
             library,
@@ -56,15 +56,17 @@ impl RunningApp {
             web: web.clone(),
         });
         workers::spawn(&mut running.tasks, &app.library);
-        running.tasks.spawn("counting the ages of versions", thin::ages::count(Arc::clone(&app)));
-        running.tasks.spawn("thinning out old versions", thin::run(Arc::clone(&app)));
-        running.tasks.spawn("deleting doubles of deleted files", trash::doubles::run(Arc::clone(&app)));
-        running.tasks.spawn("sending alerts", alerting::run(Arc::clone(&app)));
-        running.tasks.spawn("backing up the set-up", takeover::copy::keep(Arc::clone(&app)));
-        running.tasks.spawn("ending what other studios have withdrawn", lockout::follow(Arc::clone(&app)));
-        running
-            .tasks
-            .spawn("checking whether this computer can be retired", departure::run(Arc::clone(&app.library)));
+        let tasks = &mut running.tasks;
+        tasks.start(alerting::Alerts::new(&app));
+        tasks.start(departure::Departure::new(&app.library));
+        // A vault reads neither catalogs nor the journal.
+        if running.engine.reading_key.is_some() {
+            tasks.start(thin::ages::AgeCounter::new(&app));
+            tasks.start(thin::Thinner::new(&app));
+            tasks.start(trash::doubles::Doubles::new(&app));
+            tasks.start(takeover::copy::SetupBackup::new(&app));
+            tasks.start(lockout::Withdrawals::new(&app));
+        }
         Ok((Self { app, running }, web))
     }
 

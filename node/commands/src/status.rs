@@ -72,13 +72,14 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
             .map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
-    document.verdict = document.verdict.max(app.crashes.verdict());
+    document.verdict = document.verdict.max(app.workers.verdict());
     if !unread.is_empty() {
         document.verdict = document.verdict.max(Verdict::CatchingUp);
         document.warnings.extend(unread);
     }
     journal::tell(app, &mut document).await?;
-    document.warnings.extend(app.crashes.warnings());
+    document.warnings.extend(app.workers.warnings());
+    document.workers = app.workers.documents();
     tell_of_buckets(app, &mut document).await?;
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
     document.warnings.extend(app.notice.clone().map(Advice::from));
@@ -134,8 +135,6 @@ async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Fail
                 Step::SalvageDrives
             ));
         }
-        document.verdict = document.verdict.max(node.crashes.verdict());
-        document.warnings.extend(node.crashes.warnings());
     }
     for (address, why) in app.tending.failures() {
         let again = Step::TakeBucket { address: address.clone() };

@@ -97,6 +97,6 @@ pub(crate) async fn accept(app: &App) -> Result<(), Failure> {
     with_store(app, |store| journal::unreadable::accept(store).and_then(|()| store.accept_unreadable()))
         .await?;
     settings::apply(app).await;
-    app.watches.bell.notify_one();
+    app.watches.changed.raise();
     Ok(())
 }

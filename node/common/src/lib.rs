@@ -3,7 +3,7 @@
 //! - How a command ends: [`outcome`], [`failure`], [`advice`], [`verdict`]. How it reports meanwhile: [`reporter`], [`progress`].
 //! - Text for people: [`units`], [`screen`], [`telemetry`]. Input from people: [`typed`], [`hours`], [`container`].
 //! - Files: [`content`], [`check`], [`places`], [`clutter`], [`synced`].
-//! - The runtime: [`runtime`], [`clock`], [`random`], [`flow`].
+//! - The runtime: [`runtime`], [`Signal`], [`Timing`], [`clock`], [`random`], [`flow`].
 
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
@@ -23,8 +23,10 @@ mod random;
 mod reporter;
 pub mod runtime;
 pub mod screen;
+mod signal;
 pub mod synced;
 pub mod telemetry;
+mod timing;
 pub mod typed;
 pub mod units;
 mod verdict;
@@ -41,5 +43,7 @@ pub use crate::places::Places;
 pub use crate::random::{Token, random};
 pub use crate::reporter::{DEFAULT_TIMEOUT, Progress, Report, Reporter, Reports};
 pub use crate::runtime::{blocking, catch_panic};
+pub use crate::signal::Signal;
+pub use crate::timing::{Period, QUICK_VARIABLE, Timing, timing};
 pub use crate::typed::{PhraseText, RawPath, VolumeName};
 pub use crate::verdict::Verdict;

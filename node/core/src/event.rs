@@ -32,8 +32,10 @@ pub struct Question(pub u64);
 /// An input from the shell to the core.
 #[derive(Debug)]
 pub enum Event {
-    /// Some time has passed. At least twice a second.
+    /// Some time has passed: four times a second, and every few seconds while the node is idle.
     Tick,
+    /// The node is about to stop in order.
+    Stopping,
     /// The owner's settings, at the start and when they change.
     Configure(Settings),
     /// A member is within reach.

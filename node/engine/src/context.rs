@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use safelight_bucket::{Bucket, BucketError};
-use safelight_common::Gate;
+use safelight_common::{Gate, Period, Signal};
 use safelight_core::seal::ReadingKey;
 use safelight_drive::FsVolume;
 use safelight_drive::volumes::Volumes;
@@ -22,8 +23,9 @@ use crate::driver::{Core, Stopped};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
+use crate::probes::Probes;
 use crate::scrubs::Scrubs;
-use crate::tasks::Crashes;
+use crate::tasks::Health;
 
 /// A running node below the level of photos: its core, store, network and volumes.
 pub struct Engine {
@@ -56,8 +58,9 @@ pub struct Engine {
     /// The hours in which shards may move.
     pub gate: Gate,
     pub scrubs: Scrubs,
-    /// Background tasks that a bug has ended.
-    pub crashes: Crashes,
+    /// How the background work fares, that of the tended buckets included.
+    pub workers: Health,
+    pub(crate) probes: Probes,
     /// Whether this computer has files that the library lacks. Known only while it is being retired.
     pub(crate) has_backlog: Mutex<Option<bool>>,
     pub(crate) alert_channels: AlertChannels,
@@ -76,7 +79,7 @@ pub struct Tended {
     pub(crate) read_problem: Mutex<Option<BucketError>>,
     pub(crate) unmerged: Mutex<Unmerged>,
     /// Asks for a survey, after a read has failed.
-    pub(crate) suspicion: tokio::sync::Notify,
+    pub(crate) suspicion: Signal,
     pub(crate) surveying: tokio::sync::Mutex<()>,
     pub(crate) archiving: tokio::sync::Mutex<()>,
 }
@@ -119,6 +122,16 @@ impl Tended {
 }
 
 impl Engine {
+    /// The length of `period` as things are. A worker that goes by it also listens to [`Self::activity`].
+    pub fn period(&self, period: Period) -> Duration {
+        if self.core.is_quiet() && !self.scrubs.is_busy() { period.idle } else { period.active }
+    }
+
+    /// The signals that end an idle time.
+    pub fn activity(&self) -> Vec<&Signal> {
+        vec![self.core.changed(), &self.scrubs.busy_changed]
+    }
+
     /// The open volumes that new shards may be written to, with their room. A leaving one takes none, not even for a while.
     pub async fn rooms(&self) -> Result<BTreeMap<VolumeId, (Arc<FsVolume>, u64)>, Stopped> {
         let rooms = self.volumes.rooms().await;

@@ -6,6 +6,7 @@
 //! While the disk of the home is full, the steps that found no room wait for it, and nothing of them gets out. Questions are
 //! answered, what peers want and would say again is turned away, what somebody waits for is refused, and the rest waits.
 
+mod changes;
 mod clock;
 #[cfg(test)]
 mod tests;
@@ -15,12 +16,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, NodeError};
+use safelight_common::{Failure, NodeError, Signal};
 use safelight_core::event::{Effect, Event, Step, Token};
 use safelight_core::node::Node;
 use safelight_store::{Store, StoreError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
+use self::changes::Changes;
 use self::clock::Clock;
 
 /// Events that wait for the core; who has more waits.
@@ -87,6 +89,7 @@ pub struct Core {
     messages: mpsc::Sender<Message>,
     places: Arc<Semaphore>,
     held_up: Arc<AtomicBool>,
+    changes: Arc<Changes>,
 }
 
 impl Core {
@@ -118,7 +121,7 @@ impl Core {
     async fn send(&self, event: Event, settled: Option<Settled>) -> Result<(), Stopped> {
         let place = match event {
             // Time goes on however many events wait, and whoever makes it go on puts the settings of the hour to work.
-            Event::Tick | Event::Configure(_) => None,
+            Event::Tick | Event::Configure(_) | Event::Stopping => None,
             _ => Some(Arc::clone(&self.places).acquire_owned().await.map_err(|_| Stopped)?),
         };
         let told = QueuedEvent { event: Box::new(event), settled, _place: place };
@@ -142,8 +145,29 @@ impl Core {
         self.held_up.load(Ordering::Acquire)
     }
 
+    /// Raised when records, shards, catalogs, peers or settings have changed, once that is durable.
+    pub fn changed(&self) -> &Signal {
+        &self.changes.signal
+    }
+
+    /// Whether nothing has changed for a while.
+    pub(crate) fn is_quiet(&self) -> bool {
+        self.changes.is_quiet() && !self.is_held_up()
+    }
+
+    /// Waits until `holds`, which is asked after each [change](Self::changed), or until the time is up.
+    pub async fn until(&self, timeout: Duration, holds: fn(&Node) -> bool) -> Result<(), Stopped> {
+        let deadline = tokio::time::Instant::now() + timeout;
+        let mut changes = self.changed().subscribe();
+        while !self.ask(holds).await? && tokio::time::Instant::now() < deadline {
+            let _ = tokio::time::timeout_at(deadline, changes.changed()).await;
+        }
+        Ok(())
+    }
+
     /// Ends the core, after all it was told before.
     pub async fn stop(&self) {
+        self.tell(Event::Stopping).await;
         // A core that is gone has stopped.
         drop(self.messages.send(Message::Stop).await);
     }
@@ -154,6 +178,7 @@ pub struct Inbox {
     messages: mpsc::Receiver<Message>,
     places: Arc<Semaphore>,
     held_up: Arc<AtomicBool>,
+    changes: Arc<Changes>,
 }
 
 impl Drop for Inbox {
@@ -166,9 +191,10 @@ impl Drop for Inbox {
 /// A way to a core that does not run yet.
 pub fn channel() -> (Core, Inbox) {
     let (sender, messages) = mpsc::channel(WAITING + QUESTIONS);
-    let (places, held_up) = (Arc::new(Semaphore::new(WAITING)), Arc::<AtomicBool>::default());
-    let core = Core { messages: sender, places: Arc::clone(&places), held_up: Arc::clone(&held_up) };
-    (core, Inbox { messages, places, held_up })
+    let places = Arc::new(Semaphore::new(WAITING));
+    let core = Core { messages: sender, places, held_up: Arc::default(), changes: Arc::default() };
+    let Core { places, held_up, changes, .. } = core.clone();
+    (core, Inbox { messages, places, held_up, changes })
 }
 
 /// Whether the core goes on.
@@ -296,6 +322,7 @@ impl<P: Perform> Driver<P> {
             tracing::info!("the disk of the node's home has room again, everything goes on");
         }
         self.release(steps.into_iter().zip(proofs));
+        self.inbox.changes.publish(&self.node);
         tell(settled.into_iter(), Ok(()));
         Ok(Next::GoOn)
     }

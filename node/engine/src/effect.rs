@@ -6,7 +6,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use safelight_core::event::{Effect, Event, Judgement, Token};
-use safelight_drive::DriveError;
 use safelight_net::{Address, ReplyHandle, Verdict, VerdictHandle};
 use safelight_proto::id::{Hash, NodeId, VolumeId};
 use tokio::runtime::Handle;
@@ -14,6 +13,7 @@ use tokio::sync::watch;
 
 use crate::context::Engine;
 use crate::driver::Perform;
+use crate::holder::Holder;
 use crate::transfer;
 use crate::workers::{errands, remake};
 
@@ -93,35 +93,15 @@ impl EffectRunner {
     }
 
     fn unlink(&self, volume: VolumeId, hash: Hash) {
-        if let Some(tended) = &self.engine.tended {
-            tended.bucket.release(hash);
-            return self.forget(volume, hash);
-        }
-        let Some(open) = self.engine.volumes.get(&volume) else { return };
+        let Some(holder) = Holder::of(&self.engine, &volume) else { return };
         // At once, before an effect that comes later may bring the same shard back.
-        open.release(hash);
-        self.runtime.spawn(async move {
-            match open.remove_released(hash).await {
-                Ok(()) | Err(DriveError::NotHere(_)) => {}
-                Err(error) => {
-                    tracing::warn!(%hash, "a shard that is no longer needed could not be removed: {error}");
-                }
-            }
-        });
+        holder.release(hash);
+        self.runtime.spawn(holder.remove_released(hash));
     }
 
     fn forget(&self, volume: VolumeId, hash: Hash) {
-        let (tended, open) = (self.engine.tended.clone(), self.engine.volumes.get(&volume));
-        self.runtime.spawn(async move {
-            let forgotten = match (tended, open) {
-                (Some(tended), _) => tended.bucket.forget(hash).await.map_err(|error| error.to_string()),
-                (_, Some(open)) => open.forget(hash).await.map_err(|error| error.to_string()),
-                _ => Ok(()),
-            };
-            if let Err(error) = forgotten {
-                tracing::warn!(%hash, "parts of a shard that is no longer wanted could not be removed: {error}");
-            }
-        });
+        let Some(holder) = Holder::of(&self.engine, &volume) else { return };
+        self.runtime.spawn(holder.forget(hash));
     }
 
     fn drop_catalog(&self, hash: Hash) {

@@ -1,9 +1,9 @@
 //! New names of shoots and sizes of files, which records do not tell.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
+use safelight_common::Signal;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
 use safelight_proto::id::{Hash, RollId, ShootId};
@@ -17,7 +17,7 @@ use unicode_normalization::UnicodeNormalization;
 pub struct Names {
     /// What the journal says, which goes before what rolls say.
     renamed: Mutex<BTreeMap<ShootId, Renamed>>,
-    renames: AtomicU64,
+    renames: Signal,
     /// Bytes of the files that a roll does not show, with the mark of what it shows.
     hidden: Mutex<BTreeMap<RollId, (Hash, u64)>>,
     /// Bytes of all files of a catalog, by its hash.
@@ -49,7 +49,9 @@ impl Names {
         names.sort();
         names.retain(|(shoot, new)| known.get(shoot).is_none_or(|old| old < new));
         known.extend(names.iter().cloned());
-        self.renames.fetch_add(names.len() as u64, Ordering::Release);
+        if !names.is_empty() {
+            self.renames.raise();
+        }
         names
     }
 
@@ -59,7 +61,12 @@ impl Names {
 
     /// Grows with every new name. Added to the manifest's version, it tells whether a shoot may have changed.
     pub fn version(&self) -> u64 {
-        self.renames.load(Ordering::Acquire)
+        self.renames.count()
+    }
+
+    /// Raised when shoots were renamed.
+    pub fn changed(&self) -> &Signal {
+        &self.renames
     }
 
     /// No name is known yet, and of these catalogs the bytes of all files.

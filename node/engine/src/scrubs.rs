@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use safelight_common::Signal;
 use safelight_common::wall_millis;
 use safelight_proto::id::VolumeId;
 use safelight_store::db::scrubs::Round;
-use tokio::sync::{MutexGuard, watch};
+use tokio::sync::MutexGuard;
 
 /// Shortest period, whatever is set.
 const PERIOD_LEAST: Duration = Duration::from_secs(1);
@@ -17,27 +18,33 @@ const PERIOD_LEAST: Duration = Duration::from_secs(1);
 /// How far each volume is, and who works with the drives meanwhile.
 #[derive(Debug)]
 pub struct Scrubs {
-    pub(crate) period: watch::Sender<Duration>,
+    period: Mutex<Duration>,
     busy: AtomicUsize,
+    /// Raised when the first begins to work with the drives, and when the last has ended.
+    pub(crate) busy_changed: Signal,
     turns: Mutex<BTreeMap<VolumeId, Arc<Turn>>>,
 }
 
 impl Default for Scrubs {
     fn default() -> Self {
-        let period = watch::Sender::new(Duration::from_secs(30 * 24 * 3600));
-        Self { period, busy: AtomicUsize::new(0), turns: Mutex::default() }
+        let period = Mutex::new(Duration::from_secs(30 * 24 * 3600));
+        Self { period, busy: AtomicUsize::new(0), busy_changed: Signal::default(), turns: Mutex::default() }
     }
 }
 
 impl Scrubs {
     /// Every shard is to be verified once in `period`, from now on.
     pub fn set_period(&self, period: Duration) {
-        self.period.send_replace(period.max(PERIOD_LEAST));
+        *self.period.lock() = period.max(PERIOD_LEAST);
+    }
+
+    pub(crate) fn period(&self) -> Duration {
+        *self.period.lock()
     }
 
     /// Somebody works with the drives, as long as the guard lives.
     pub fn busy(&self) -> Busy<'_> {
-        Busy::new(&self.busy)
+        Busy::new(&self.busy, Some(&self.busy_changed))
     }
 
     /// Whether somebody works with the drives.
@@ -52,18 +59,29 @@ impl Scrubs {
 
 /// Counts somebody as long as it lives, so who gives up waiting is counted no longer.
 #[derive(Debug)]
-pub struct Busy<'a>(&'a AtomicUsize);
+pub struct Busy<'a> {
+    count: &'a AtomicUsize,
+    changed: Option<&'a Signal>,
+}
 
 impl<'a> Busy<'a> {
-    fn new(count: &'a AtomicUsize) -> Self {
-        count.fetch_add(1, Ordering::Relaxed);
-        Self(count)
+    fn new(count: &'a AtomicUsize, changed: Option<&'a Signal>) -> Self {
+        if count.fetch_add(1, Ordering::Relaxed) == 0
+            && let Some(changed) = changed
+        {
+            changed.raise();
+        }
+        Self { count, changed }
     }
 }
 
 impl Drop for Busy<'_> {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
+        if self.count.fetch_sub(1, Ordering::Relaxed) == 1
+            && let Some(changed) = self.changed
+        {
+            changed.raise();
+        }
     }
 }
 
@@ -88,7 +106,7 @@ pub struct Progress {
 impl Turn {
     /// Takes the turn before the round does, which stops in the middle of a shard for it.
     pub async fn take(&self) -> MutexGuard<'_, Progress> {
-        let _waiting = Busy::new(&self.waiting);
+        let _waiting = Busy::new(&self.waiting, None);
         self.round.lock().await
     }
 

@@ -15,7 +15,7 @@ use safelight_drive::volumes::Volumes;
 use safelight_net::meter::Meter;
 use safelight_net::{Channel, Endpoint, Net, NetConfig, NetError, NetEvent, ReplyHandle};
 use safelight_proto::id::{NodeId, VolumeId};
-use safelight_proto::message::{JoinRequest, Request, Response};
+use safelight_proto::message::{JoinRequest, Request};
 use safelight_store::catalogs::{CatalogError, Catalogs};
 use safelight_store::home::Home;
 use safelight_store::{Store, StoreError};
@@ -29,8 +29,8 @@ use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
 use crate::scrubs::Scrubs;
-use crate::tasks::{Crashes, Tasks};
-use crate::workers::{awake, drives, errands, home, housekeeping, scrub};
+use crate::tasks::{Job, Tasks};
+use crate::workers::{awake, drives, errands, home, housekeeping};
 use crate::{settings, transfer};
 
 /// How long each part of a node is waited for that is to end.
@@ -117,7 +117,8 @@ impl Running {
             pace: loaded.tended.as_ref().map(|tended| Arc::clone(&tended.tender.pace)).unwrap_or_default(),
             gate: Gate::default(),
             scrubs: Scrubs::default(),
-            crashes: Crashes::default(),
+            workers: loaded.tended.as_ref().map(|tended| tended.tender.workers.clone()).unwrap_or_default(),
+            probes: Default::default(),
             has_backlog: None.into(),
             alert_channels,
             tended: loaded.tended.take(),
@@ -132,14 +133,14 @@ impl Running {
         // Before its drives: whoever hears of them knows whose they are. A node that is stopping has nothing to tell.
         let _ = housekeeping::publish_node_record(&engine).await;
         drives::start(&engine, volumes, trust_declared).await;
-        let mut tasks = Tasks::new(engine.crashes.clone());
-        tasks.spawn("talking to other computers", listen_to(Arc::clone(&engine), tokens, events));
-        tasks.spawn("caring for the library", housekeeping::tick(Arc::clone(&engine)));
-        tasks.spawn("watching the room for its data folder", home::run(Arc::clone(&engine)));
-        tasks.spawn("keeping this computer awake", awake::run(Arc::clone(&engine)));
-        tasks.spawn("checking stored pieces", scrub::run(Arc::clone(&engine)));
+        let mut tasks = Tasks::new(engine.workers.clone());
+        let network = Job { name: "network", activity: "talking to other computers" };
+        tasks.spawn(network, listen_to(Arc::clone(&engine), tokens, events));
+        tasks.start(housekeeping::Ticker(Arc::clone(&engine)));
+        tasks.start(home::HomeCheck::new(&engine));
+        tasks.start(awake::KeepAwake::new(&engine));
         let _ = settings::tell_grace(&engine).await;
-        tasks.spawn("watching its drives", drives::run(Arc::clone(&engine), trust_declared));
+        tasks.start(drives::Drives::new(&engine));
         Ok(Self { engine, tasks, ended, gives_way })
     }
 
@@ -297,17 +298,20 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
 }
 
 async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: Request, reply: ReplyHandle) {
-    if let (Some(tended), Request::Prove { hash, groups, .. }) = (&engine.tended, &request) {
-        if let Some(answer) = transfer::bucket::prove(&engine, tended, *hash, groups).await {
-            reply.send(answer.encode().into());
-        }
-        return;
+    // The peer gives up its own shard for this promise.
+    if matches!(request, Request::Promise(_)) {
+        drives::report(&engine).await;
     }
-    match errands::answer(&engine, &request).await {
-        Some(answer) => reply.send(Response::encode(answer).into()),
-        None => {
+    let answer = match request {
+        Request::Fetch(ids) => Some(errands::records(&engine, ids).await),
+        Request::GetCatalog { hash, offset } => Some(errands::catalog(&engine, hash, offset).await),
+        Request::Prove { volume, hash, groups } => errands::proof(&engine, volume, hash, &groups).await,
+        Request::Reconcile(_) | Request::Push(_) | Request::Promise(_) => {
             let token = tokens.issue(Waiting::Reply(from, reply));
-            engine.core.tell(Event::Asked { from, request, token }).await;
+            return engine.core.tell(Event::Asked { from, request, token }).await;
         }
+    };
+    if let Some(answer) = answer {
+        reply.send(answer.encode().into());
     }
 }

@@ -14,7 +14,7 @@ use safelight_bucket::access::Access;
 use safelight_bucket::marker::Marker;
 use safelight_bucket::s3::Client;
 use safelight_bucket::{Bucket, BucketError};
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, Signal, blocking, timing};
 use safelight_core::event::Event;
 use safelight_proto::id::NodeId;
 use safelight_proto::record::Record;
@@ -26,10 +26,10 @@ use zeroize::Zeroizing;
 
 use crate::context::{Engine, Tended};
 use crate::startup::{End, Loaded, Running, StartError};
+use crate::tasks::{Job, Next, Worker};
 use crate::workers::bucket;
 
 pub const SETUPS: &str = "sealed.buckets";
-const ROUND: Duration = Duration::from_secs(1);
 /// Each has a copy of the manifest in memory.
 pub const MAX_BUCKETS: usize = 8;
 
@@ -193,28 +193,23 @@ impl Tending {
         Ok(())
     }
 
-    /// Keeps the nodes connected. Ends those that were removed or replaced, and forgets their buckets' keys.
-    pub async fn run(self: Arc<Self>) {
-        loop {
-            tokio::time::sleep(ROUND).await;
-            let mut running = self.running.lock().await;
-            for (node, tended) in self.engine.buckets() {
-                let (id, is_taken_over) = (node.me, tended.read_problem() == Some(BucketError::TakenOver));
-                let is_over = self.engine.core.ask(move |node| {
-                    node.manifest().members().is_removed(&id)
-                        || is_taken_over && node.replaced_bucket_nodes().contains(&id)
-                });
-                if is_over.await == Ok(true) && self.save(None, move |marker| marker.node == id).await.is_ok()
-                {
-                    self.end(running.remove(&id)).await;
-                } else if let Some(End::Failed(why) | End::GivesWay(why)) =
-                    running.get_mut(&id).and_then(|running| running.ends().now_or_never())
-                {
-                    self.failures.lock().insert(tended.bucket.client.access().address.to_string(), why);
-                    self.stop_node(running.remove(&id)).await;
-                } else {
-                    self.connect(&node).await;
-                }
+    async fn check_nodes(&self) {
+        let mut running = self.running.lock().await;
+        for (node, tended) in self.engine.buckets() {
+            let (id, is_taken_over) = (node.me, tended.read_problem() == Some(BucketError::TakenOver));
+            let is_over = self.engine.core.ask(move |node| {
+                node.manifest().members().is_removed(&id)
+                    || is_taken_over && node.replaced_bucket_nodes().contains(&id)
+            });
+            if is_over.await == Ok(true) && self.save(None, move |marker| marker.node == id).await.is_ok() {
+                self.end(running.remove(&id)).await;
+            } else if let Some(End::Failed(why) | End::GivesWay(why)) =
+                running.get_mut(&id).and_then(|running| running.ends().now_or_never())
+            {
+                self.failures.lock().insert(tended.bucket.client.access().address.to_string(), why);
+                self.stop_node(running.remove(&id)).await;
+            } else {
+                self.connect(&node).await;
             }
         }
     }
@@ -242,5 +237,30 @@ impl Tending {
             }
             self.stop_node(running.remove(&node.me)).await;
         }
+    }
+}
+
+/// Keeps the buckets' nodes connected. Ends those that were removed or replaced, and forgets their buckets' keys.
+pub struct BucketNodes(pub Arc<Tending>);
+
+impl Worker for BucketNodes {
+    const JOB: Job = Job { name: "buckets", activity: "looking after buckets" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        self.0.engine.activity()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        self.0.check_nodes().await;
+        let engine = &self.0.engine;
+        Ok(if engine.buckets().is_empty() {
+            Next::OnChange
+        } else {
+            Next::Within(engine.period(timing().due_check))
+        })
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().due_check.active
     }
 }

@@ -2,67 +2,81 @@
 //! large a shoot is: records say that rounded up.
 
 use safelight_core::node::Node;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::journal::is_journal;
+use safelight_store::Store;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 use std::time::Instant;
 
-use safelight_common::{Failure, blocking, catch_panic};
+use safelight_common::{Failure, Signal, blocking, catch_panic, timing};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::record::Roll;
 use safelight_store::db::files::KnownFile;
 
-/// New catalogs are looked for this often.
-const ROUND: Duration = Duration::from_secs(3);
-/// And no sooner than after so many times as long as the last look took.
-const ROUND_FACTOR: u32 = 100;
+use crate::store::with_store;
+
+/// The pause after a search for new catalogs is so many times as long as the search.
+const PAUSE_FACTOR: u32 = 100;
 
 /// Erased rolls are taken out once they are this part of all, because that reads the whole index.
 const ERASED_DIVISOR: usize = 16;
 
-/// Keeps the index until the node stops. A vault has none.
-pub async fn run(engine: Arc<Engine>) {
-    if engine.reading_key.is_none() {
-        return;
+/// Keeps the index up to date.
+pub(crate) struct Indexer {
+    engine: Arc<Engine>,
+    /// The catalogs in the index, once they are read from the store.
+    indexed: Option<BTreeSet<Hash>>,
+    /// The core's serial when nothing was left to do.
+    done: Option<u64>,
+}
+
+impl Indexer {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self { engine: Arc::clone(engine), indexed: None, done: None }
     }
-    let store = Arc::clone(&engine.store);
-    let Ok(mut done) = blocking(move || store.indexed_catalogs()).await else {
-        return tracing::error!("the index of known files cannot be read; files are taken in again");
-    };
-    // The core's serial when nothing was left to do.
-    let mut idle_at = None;
-    while let Ok(serial) = engine.core.ask(|node| node.serial()).await {
-        if idle_at == Some(serial) {
-            tokio::time::sleep(ROUND).await;
-            continue;
+}
+
+impl Worker for Indexer {
+    const JOB: Job = Job { name: "index", activity: "noting which photos the library has" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.engine.core.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.engine;
+        let serial = Some(engine.core.ask(|node| node.serial()).await?);
+        if self.done == serial || engine.home.is_full() {
+            return Ok(Next::unless(self.done == serial));
         }
-        let (known, worker, begun) = (done.clone(), Arc::clone(&engine), Instant::now());
-        let Ok((fresh, gone)) = engine.core.ask(move |node| compare(node, &worker, known)).await else {
-            return;
+        let indexed = match &mut self.indexed {
+            Some(indexed) => indexed,
+            unread => unread.insert(with_store(engine, Store::indexed_catalogs).await?),
         };
-        idle_at = (fresh.is_empty() && gone.is_empty()).then_some(serial);
-        let rest = ROUND.max(begun.elapsed() * ROUND_FACTOR);
-        if !gone.is_empty() && !engine.home.is_full() {
-            done.retain(|catalog| !gone.contains(catalog));
-            if let Err(failure) = forget(&engine, gone).await {
-                tracing::warn!(
-                    "erased files stay in the index of known files until the next start: {failure}"
-                );
-            }
+        let known = indexed.clone();
+        let shared = Arc::clone(engine);
+        let begun = Instant::now();
+        let (fresh, gone) = engine.core.ask(move |node| compare(node, &shared, known)).await?;
+        let pause = timing().pause(timing().batch, begun.elapsed() * PAUSE_FACTOR);
+        self.done = serial.filter(|_| fresh.is_empty() && gone.is_empty());
+        // One failure holds up no other catalog.
+        let mut outcome = Ok(());
+        if !gone.is_empty() {
+            indexed.retain(|catalog| !gone.contains(catalog));
+            outcome = forget(engine, gone).await;
         }
-        // It can wait until there is room for it.
         for roll in fresh.into_iter().filter(|_| !engine.home.is_full()) {
-            let worker = Arc::clone(&engine);
+            let shared = Arc::clone(engine);
             let hash = roll.catalog_hash;
-            // A catalog that is not here yet is met again in the next round.
-            if let Ok(true) = catch_panic("indexing", blocking(move || index(&worker, &roll))).await {
-                done.insert(hash);
+            match catch_panic("indexing", blocking(move || index(&shared, &roll))).await.flatten() {
+                Ok(is_indexed) => indexed.extend(is_indexed.then_some(hash)),
+                Err(failure) => outcome = Err(failure),
             }
         }
-        tokio::time::sleep(rest).await;
+        outcome.map(|()| Next::After(pause))
     }
 }
 
@@ -112,21 +126,23 @@ pub async fn catch_up(engine: &Arc<Engine>) -> Result<(), Failure> {
     });
     for roll in fresh.await? {
         let worker = Arc::clone(engine);
-        blocking(move || index(&worker, &roll)).await;
+        // The worker meets the same failure, and reports it.
+        let _ = blocking(move || index(&worker, &roll)).await;
     }
     Ok(())
 }
 
-/// Puts the files of one catalog into the index; whether that is done for good.
-fn index(engine: &Engine, roll: &Roll) -> bool {
-    let Some(key) = &engine.reading_key else { return false };
+/// Puts the files of one catalog into the index. Returns false if the catalog is not here yet.
+fn index(engine: &Engine, roll: &Roll) -> Result<bool, Failure> {
+    let Some(key) = &engine.reading_key else { return Ok(false) };
     // Mostly this node's own ingest wrote it, and has put its files in already.
-    if engine.names.is_exact(roll) && matches!(engine.store.is_indexed(&roll.catalog_hash), Ok(true)) {
-        return true;
+    if engine.names.is_exact(roll) && engine.store.is_indexed(&roll.catalog_hash)? {
+        return Ok(true);
     }
-    let Ok(catalog) = engine.catalogs.catalog(engine.library_id, roll, key) else { return false };
+    let Ok(catalog) = engine.catalogs.catalog(engine.library_id, roll, key) else { return Ok(false) };
     engine.names.measured(roll.catalog_hash, catalog.entries.iter().map(|entry| entry.bytes).sum());
-    enter(engine, roll.roll, roll.catalog_hash, &catalog.entries)
+    engine.store.index_files(roll.catalog_hash, &known_files(roll.roll, &catalog.entries))?;
+    Ok(true)
 }
 
 /// Puts the files of a roll into the index, by the hash of its catalog; whether that is done for good. From now on an ingest

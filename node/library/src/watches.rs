@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, RawPath, Step, advice, blocking};
+use safelight_common::{Advice, Failure, RawPath, Signal, Step, advice, blocking};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::Notify;
 use tokio::sync::watch;
 
 use crate::backlog::Backlog;
@@ -69,7 +68,7 @@ impl WatchSettings {
         let (mut watching, store) = (Self::of(store), Arc::clone(store));
         change(&mut watching)?;
         blocking(move || store.keep_document(KEY, &watching)).await?;
-        watches.bell.notify_one();
+        watches.changed.raise();
         Ok(())
     }
 }
@@ -134,8 +133,8 @@ pub struct Watches {
     changing: tokio::sync::Mutex<()>,
     /// Held while changes in the working folder are taken in.
     pub(crate) working_round: tokio::sync::Mutex<()>,
-    /// Rung when something else is to be watched.
-    pub bell: Notify,
+    /// Raised when something else is to be watched.
+    pub changed: Signal,
     /// Changes when somebody waits for the edits that are gathered.
     pub(crate) hurry: watch::Sender<()>,
     /// The folders that have such edits.

@@ -146,6 +146,9 @@ fn gossip(library: LibraryId) -> Result<Gossip, Box<dyn Error + Send + Sync>> {
         .message_id_fn(|message| MessageId::new(blake3::hash(&message.data).as_bytes()))
         .max_transmit_size(limits::GOSSIP_TRANSMIT)
         .flood_publish(true)
+        .heartbeat_interval(limits::GOSSIP_HEARTBEAT)
+        .history_length(2)
+        .history_gossip(1)
         .build()?;
     let only_ours = gossipsub::WhitelistSubscriptionFilter([topic.hash()].into());
     let anonymous = MessageAuthenticity::Anonymous;

@@ -108,6 +108,9 @@ pub(crate) const STRANGER_CIRCUIT: Duration = Duration::from_secs(120);
 /// How long a relayed connection stays beside a direct one. Transfers on it go on over the other.
 pub(crate) const RELAYED_BESIDE_DIRECT: Duration = Duration::from_secs(5);
 
+/// Between two upkeeps of the gossip mesh. Records are passed on at once, and reconciliation finds what gossip has missed.
+pub(crate) const GOSSIP_HEARTBEAT: Duration = Duration::from_secs(15);
+
 /// How long others may be silent.
 pub(super) const TIMEOUTS: Patience = Patience {
     ping: Duration::from_secs(5),

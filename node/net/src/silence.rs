@@ -49,7 +49,7 @@ impl Watch {
 
     /// How often a connection is looked at: also soon after the machine was suspended, when its timers stood still.
     fn glance(&self) -> Duration {
-        self.patience.doubt / 4
+        self.patience.doubt / 2
     }
 }
 
@@ -160,6 +160,9 @@ impl<C: AsyncRead + Unpin> AsyncRead for WatchedStream<C> {
         let polled = Pin::new(&mut self.io).poll_read(cx, buf);
         if matches!(polled, Poll::Ready(Ok(1..))) {
             self.heard = uptime_ms();
+            // Pings come more often than that, so a sound connection wakes nobody for this.
+            let next = Instant::now() + self.watch.glance();
+            self.look.as_mut().reset(next);
             if let Some(sign) = &self.sign {
                 sign.heard();
             }

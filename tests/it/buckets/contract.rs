@@ -6,7 +6,7 @@ use std::sync::Arc;
 use safelight_bucket::marker::{FORMAT, Marker, Terms};
 use safelight_bucket::{Bucket, PART_BYTES};
 use safelight_drive::{FsVolume, GROUP, Groups, VolumeSpec, check_proof};
-use safelight_engine::workers::bucket::{GLANCE, SURVEYS_PER_PERIOD};
+use safelight_engine::workers::bucket::{MARKER_INTERVAL, SURVEYS_PER_PERIOD};
 use safelight_proto::id::{Hash, LibraryId, NodeId, VolumeId};
 use safelight_proto::vocabulary::Site;
 use safelight_store::{Identity, Store};
@@ -230,7 +230,7 @@ fn an_idle_library_of_4_tb_costs_under_a_dollar_a_month_in_requests() {
         let mut before = spent();
         let mut times = |count: f64| count * (spent() - std::mem::replace(&mut before, spent()));
         bucket.is_unchanged().await.unwrap();
-        let glances = times(DAYS * 86_400.0 / GLANCE.as_secs_f64());
+        let glances = times(DAYS * 86_400.0 / MARKER_INTERVAL.as_secs_f64());
         bucket.survey().await.unwrap();
         bucket.end_abandoned_uploads().await.unwrap();
         let listings = times(f64::from(SURVEYS_PER_PERIOD + 1) * OBJECTS / 1000.0);

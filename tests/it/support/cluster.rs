@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::http::Http;
 use super::process::{Job, NodeProcess, Reply};
 
 /// Pause between two looks at the library.
@@ -305,12 +306,13 @@ impl Cluster {
         });
     }
 
-    /// Waits until the status of a node is as wanted.
+    /// Waits until the status of a node is as wanted. It asks over HTTP, which costs far less than a process.
     #[track_caller]
     pub fn until(&self, node: &str, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + DEADLINE;
+        let api = Http::of(self, node);
         loop {
-            let status = self.status(node);
+            let status = api.command("status");
             if wanted(&status) {
                 return status;
             }

@@ -50,6 +50,19 @@ impl Http {
         self.send("GET", path, &[])
     }
 
+    /// Performs a command that has no arguments, and gives its document.
+    #[track_caller]
+    pub fn command(&self, name: &str) -> Value {
+        let request = serde_json::json!({ "command": name }).to_string();
+        let answer = self
+            .with("content-type", "application/json")
+            .send("POST", "/api/v1/command", request.as_bytes())
+            .text();
+        let mut end: Value = serde_json::from_str(answer.lines().last().expect("a line")).expect("JSON");
+        assert!(end["done"].is_object(), "{name}: {answer}");
+        end["done"]["document"].take()
+    }
+
     /// Sends a form.
     #[track_caller]
     pub fn post(&self, path: &str, fields: &[(&str, &str)]) -> Answer {

@@ -1,5 +1,6 @@
 //! Processes of the real program: commands with their answers, and nodes that run. None outlives its owner.
 
+use std::cell::Cell;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -8,6 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use safelight_common::QUICK_VARIABLE;
 use safelight_platform::process::ask_to_stop;
 use serde_json::Value;
 
@@ -24,6 +26,15 @@ pub const PATIENCE: Duration = Duration::from_secs(120);
 const STOP_GRACE: Duration = Duration::from_secs(20);
 
 static SPOKEN: AtomicU32 = AtomicU32::new(0);
+
+thread_local! {
+    static HAS_REAL_DELAYS: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The programs that this test starts from now on wait as long as they do for users.
+pub fn use_real_delays() {
+    HAS_REAL_DELAYS.set(true);
+}
 
 /// How a command ended.
 #[derive(Debug)]
@@ -89,6 +100,7 @@ pub fn command<S: AsRef<OsStr>>(home: Option<&Path>, args: &[S]) -> Command {
         Command::new(std::env::var_os("SAFELIGHT_TEST_PROGRAM").unwrap_or_else(|| PROGRAM.into()));
     command.args(args).stdin(Stdio::null());
     command.env_remove("SAFELIGHT_HOME").env_remove("RUST_LOG").env("SAFELIGHT_TRUST_DECLARED", "1");
+    command.env(QUICK_VARIABLE, if HAS_REAL_DELAYS.get() { "0" } else { "1" });
     // Hours of the day are the same wherever the tests run.
     command.env("TZ", "UTC");
     // A command that forgets its --home must not find the home of whoever runs the tests.

@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use parking_lot::Mutex;
 use safelight_common::units::{moment, rfc3339};
-use safelight_common::{Advice, Step, Verdict, advice, wall_millis};
+use safelight_common::{Advice, Signal, Step, Verdict, advice, wall_millis};
 use safelight_engine::home_disk::HomeState;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_platform::fs::file;
@@ -16,7 +16,6 @@ use safelight_proto::record;
 use safelight_store::home::{NOTES, WAYS};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tokio::sync::Notify;
 
 use super::book::{Book, Due};
 use super::cards::{Card, Cards};
@@ -56,8 +55,8 @@ pub struct Notifier {
     papers: Mutex<Papers>,
     /// Held by whoever changes the ways: the disk is slow, and nobody else waits for it.
     turn: Mutex<()>,
-    /// Rung when ways change.
-    pub bell: Notify,
+    /// Raised when ways change.
+    pub changed: Signal,
 }
 
 /// A message on its way.
@@ -88,7 +87,7 @@ impl Notifier {
         // What is unchanged since is not written again; where there is none, none is made.
         let kept = serde_json::to_vec(&notes).unwrap_or_default();
         let papers = Mutex::new(Papers { ways, has_unreadable_ways, notes, kept, busy: BTreeSet::new() });
-        Self { home: dir.to_owned(), marker, papers, turn: Mutex::default(), bell: Notify::new() }
+        Self { home: dir.to_owned(), marker, papers, turn: Mutex::default(), changed: Signal::default() }
     }
 
     /// Whether anybody is to be told of anything.
@@ -144,7 +143,7 @@ impl Notifier {
         ways.push(way.clone());
         self.keep_ways(&ways).map_err(AddError::Disk)?;
         self.papers.lock().ways = ways;
-        self.bell.notify_one();
+        self.changed.raise();
         Ok(way)
     }
 
@@ -161,7 +160,7 @@ impl Notifier {
         papers.notes.deliveries.remove(name);
         papers.ways = ways;
         drop(papers);
-        self.bell.notify_one();
+        self.changed.raise();
         Ok(Some(way))
     }
 
@@ -294,7 +293,7 @@ impl Notifier {
             papers.notes.deliveries.insert(way.name.clone(), arrived);
         }
         drop(papers);
-        self.bell.notify_one();
+        self.changed.raise();
     }
 
     /// What other computers are to know: whom this one reaches, and what it told them.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use safelight_common::timing;
 use safelight_engine::settings::list::SETTINGS;
 use safelight_engine::settings::{DAY_MS, parse_span};
 use safelight_store::Store;
@@ -18,7 +19,6 @@ const TURN_PART: u64 = 288;
 const SETTLE_PART: u64 = 720;
 /// None of these is shorter than this, milliseconds, however short people set the first distance.
 const LEAST_CALM: u64 = 2_000;
-const LEAST_TURN: u64 = 20_000;
 /// The library is looked at this many times within the shortest of the spans.
 const LOOKS: u64 = 200;
 /// And never more often than this, nor less often than that, milliseconds.
@@ -55,7 +55,7 @@ impl Pace {
 
     /// For so long each computer leaves it to the one before.
     pub fn turn(&self) -> u64 {
-        (self.repeat / TURN_PART).max(LEAST_TURN)
+        (self.repeat / TURN_PART).max(timing().alert_turn.as_millis() as u64)
     }
 
     /// For so long a node that woke up says nothing.

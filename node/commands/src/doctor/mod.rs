@@ -5,7 +5,7 @@ mod findings;
 
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, Reporter, wall_millis};
+use safelight_common::{Advice, Failure, Outcome, Reporter, wall_millis};
 use safelight_drive::volumes::State;
 use safelight_engine::Engine;
 use safelight_engine::settings::announced;
@@ -42,14 +42,16 @@ impl Action for Doctor {
         let own: Vec<OwnAddress> = app.net.own_places().iter().map(own_address).collect();
         let names_without_address = unresolved(announced(&app.store)).await;
         let facts = Facts { nodes, own, names_without_address, missed, clocks, drives };
-        let certificate = app.web.certificate_trouble().map(|trouble| Finding {
-            code: "certificate".into(),
+        let problem = |code: &str, trouble: Advice| Finding {
+            code: code.into(),
             severity: Severity::Problem,
             text: trouble.text,
             next: None,
             steps: Vec::new(),
-        });
-        let findings = certificate.into_iter().chain(findings(&facts)).collect();
+        };
+        let certificate = app.web.certificate_trouble().map(|trouble| problem("certificate", trouble));
+        let workers = app.workers.warnings().into_iter().map(|trouble| problem("worker", trouble));
+        let findings = workers.chain(certificate).chain(findings(&facts)).collect();
         Ok(Outcome::done(DoctorDoc { findings, addresses: facts.own, nodes: facts.nodes }))
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use safelight_common::{Advice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
+use safelight_engine::tasks::WorkerDoc;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::drill::document::CertificateDoc;
 use safelight_library::folders::alarm::Alarm;
@@ -69,6 +70,9 @@ pub struct StatusDoc {
     /// Where no other computer answers: what was known when one last did. Then no shoot is told to be `safe`.
     #[serde(default)]
     pub last_answer: Option<LastAnswerDoc>,
+    /// The background work of this computer. `warnings` says why one fails.
+    #[serde(default)]
+    pub workers: Vec<WorkerDoc>,
     /// The disk that this node's home is on; null where it does not say.
     #[serde(default)]
     pub home: Option<HomeDoc>,

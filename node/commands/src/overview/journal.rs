@@ -1,9 +1,8 @@
 //! What `status` says of histories and versions: alarms, two edits of one file, and pages that are not safe.
 
 use safelight_common::units::{counted, plain};
-use safelight_common::{Advice, Failure, Step, Verdict, advice, wall_millis};
+use safelight_common::{Advice, Failure, Step, Verdict, advice, timing, wall_millis};
 use safelight_library::folders::alarm::Alarm;
-use safelight_library::workers::USUAL_WAIT;
 use safelight_library::{Library, journal};
 
 use super::document::StatusDoc;
@@ -23,7 +22,7 @@ pub async fn tell(library: &Library, document: &mut StatusDoc) -> Result<(), Fai
     if document.verdict != Verdict::Safe || document.shoots.is_empty() || library.reading_key.is_none() {
         return Ok(());
     }
-    let before_ms = wall_millis().saturating_sub(USUAL_WAIT.as_millis() as u64);
+    let before_ms = wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64);
     match library.core.ask(move |node| journal::verdict(node, before_ms)).await? {
         Verdict::Safe => {}
         Verdict::CatchingUp => document.warnings.push("the photos are safe. The latest changes of folders, shoot names or the set-up are still on their way to your other places".into()),

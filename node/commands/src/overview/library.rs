@@ -90,6 +90,7 @@ pub fn status(
         damaged_folders: Vec::new(),
         unreadable: Vec::new(),
         certificate_trouble: None,
+        workers: Vec::new(),
         trust_declared: sight.judged.volumes().iter().any(|volume| volume.trust_declared),
         records: node.manifest().count(),
     })

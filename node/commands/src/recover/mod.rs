@@ -29,7 +29,7 @@ use safelight_engine::provision::init::studio_records;
 use safelight_engine::provision::make::{Keys, NodePlan, make};
 use safelight_engine::provision::node_id;
 use safelight_engine::startup::{Loaded, Running, StartError};
-use safelight_engine::tending::Tending;
+use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::{self, Restore};
@@ -153,7 +153,7 @@ pub async fn recover(
     let (mut running, opened) =
         started.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
     let tending = Tending::start(&running.engine, &made).await;
-    running.tasks.spawn("looking after buckets", Arc::clone(&tending).run());
+    running.tasks.start(BucketNodes(Arc::clone(&tending)));
     let outcome = async {
         let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
         let restored =

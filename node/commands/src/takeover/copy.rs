@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use safelight_common::{Failure, wall_millis};
+use safelight_common::{Failure, Signal, timing, wall_millis};
 use safelight_core::files::history::{Tree, changes};
 use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::web;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::journal::{Log, PREDECESSORS};
 use safelight_library::store::with_store;
 use safelight_library::{landing, naming, watches};
@@ -46,10 +47,10 @@ const DOCUMENTS: [&str; 8] = [
     recall::KEY,
 ];
 
-/// Between two looks for changes: this, or so many times as long as writing took. After a failure it is the last.
-const ROUND: Duration = Duration::from_millis(500);
-const ROUND_FACTOR: u32 = 2;
-const AGAIN: Duration = Duration::from_secs(10);
+/// Each change costs a page of the journal, so those within this time share one.
+const MIN_PAUSE: Duration = Duration::from_millis(500);
+/// The pause is at least so many times as long as writing took.
+const PAUSE_FACTOR: u32 = 2;
 
 /// A set-up, unsealed.
 #[derive(Default)]
@@ -157,36 +158,54 @@ impl Parts {
     }
 }
 
-/// Runs until the node stops. A vault has no set-up that others may know.
-pub async fn keep(app: Arc<App>) {
-    if app.reading_key.is_none() {
-        return;
+/// Writes the set-up into the journal whenever it has changed.
+pub struct SetupBackup {
+    app: Arc<App>,
+    has_upgraded_links: bool,
+}
+
+impl SetupBackup {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), has_upgraded_links: false }
     }
-    // Links of earlier versions get the ids of their files.
-    for link in links::working(&app).await.unwrap_or_default() {
+}
+
+impl Worker for SetupBackup {
+    const JOB: Job = Job { name: "setup", activity: "backing up the set-up" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.app.store.settings_changed(), &self.app.notifier.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = &self.app;
+        if !std::mem::replace(&mut self.has_upgraded_links, true) {
+            upgrade_links(app).await;
+        }
+        if app.home.is_full() {
+            return Ok(Next::soon());
+        }
+        let problem = write(app).await.err().map(|failure| failure.message);
+        let is_written = problem.is_none();
+        unsent::account(app, is_written).await;
+        // This is reported at once, and not only when it lasts.
+        *app.setup_problem.lock() = problem;
+        Ok(Next::unless(is_written))
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(MIN_PAUSE, cost * PAUSE_FACTOR)
+    }
+}
+
+/// Links of earlier versions get the ids of their files.
+async fn upgrade_links(app: &App) {
+    for link in links::working(app).await.unwrap_or_default() {
         let id = link.id.clone();
-        if with_store(&app, move |store| store.link_files(&id))
-            .await
-            .is_ok_and(|files| files.iter().any(|file| file.version.is_none()))
-        {
+        let files = with_store(app, move |store| store.link_files(&id)).await;
+        if files.is_ok_and(|files| files.iter().any(|file| file.version.is_none())) {
             drop(Sent::of(&app.library, &link).await);
         }
-    }
-    let mut done = None;
-    loop {
-        let (now, begun) = (Some((app.store.changes(), app.notifier.ways())), Instant::now());
-        if done != now && !app.home.is_full() {
-            let problem = write(&app).await.err().map(|failure| failure.message);
-            done = now.filter(|_| problem.is_none());
-            unsent::account(&app, problem.is_none()).await;
-            *app.setup_problem.lock() = problem;
-        }
-        tokio::time::sleep(if done.is_none() {
-            AGAIN
-        } else {
-            ROUND.max(begun.elapsed() * ROUND_FACTOR).min(AGAIN)
-        })
-        .await;
     }
 }
 

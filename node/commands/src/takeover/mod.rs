@@ -107,7 +107,7 @@ impl Action for Takeover {
             self.run(Heir { library: &app.library, people: &app.people, notifier: &app.notifier }).await?;
         apply_settings(app).await;
         Arc::clone(&app.web).reload().await;
-        app.watches.bell.notify_one();
+        app.watches.changed.raise();
         recall::follow_change(app, reporter).await?;
         Ok(Outcome::done(done))
     }

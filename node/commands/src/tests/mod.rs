@@ -147,6 +147,7 @@ fn status() {
         damaged_folders: Vec::new(),
         unreadable: Vec::new(),
         certificate_trouble: None,
+        workers: Vec::new(),
         library: "11".into(),
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::{Failure, Signal};
 use safelight_core::files::arrivals::Arrivals;
 use safelight_core::node::Node;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::store::with_store;
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::Hlc;
@@ -38,25 +40,51 @@ fn stored(arrivals: &Arrivals) -> Stored {
     (arrivals.running_ms, sightings.collect())
 }
 
-/// Runs until the node stops.
-pub async fn count(app: Arc<App>) {
-    let mut seen = None;
-    while app.reading_key.is_some() {
+/// Runs once for each tick.
+pub struct AgeCounter {
+    app: Arc<App>,
+    /// The manifest's version at the last tick.
+    seen: Option<u64>,
+    unsaved_ms: u64,
+}
+
+impl AgeCounter {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), seen: None, unsaved_ms: 0 }
+    }
+}
+
+impl Worker for AgeCounter {
+    const JOB: Job = Job { name: "ages", activity: "counting the ages of versions" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        Vec::new()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = &self.app;
+        let seen = self.seen;
+        if seen.is_some() {
+            app.arrivals.lock().running_ms += TICK_MS;
+            self.unsaved_ms += TICK_MS;
+        }
         let changed = app.core.ask(move |node| {
             let version = Some(node.manifest().version());
             (version, if version == seen { BTreeMap::new() } else { newest_rolls(node) })
         });
-        let Ok((version, newest)) = changed.await else { return };
-        seen = version;
+        let (version, newest) = changed.await?;
+        self.seen = version;
         newest.into_iter().for_each(|(author, newest)| app.arrivals.lock().note(author, newest));
-        tokio::time::sleep(Duration::from_millis(TICK_MS)).await;
-        app.arrivals.lock().running_ms += TICK_MS;
-        if app.arrivals.lock().running_ms.is_multiple_of(SAVE_INTERVAL_MS) {
+        if self.unsaved_ms >= SAVE_INTERVAL_MS {
             let stored = stored(&app.arrivals.lock());
-            if let Err(failure) = with_store(&app, move |store| store.keep_document(KEY, &stored)).await {
-                tracing::debug!("the ages of versions are saved later: {failure}");
-            }
+            with_store(app, move |store| store.keep_document(KEY, &stored)).await?;
+            self.unsaved_ms = 0;
         }
+        Ok(Next::After(Duration::from_millis(TICK_MS)))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        Duration::from_millis(TICK_MS)
     }
 }
 

@@ -8,10 +8,11 @@ mod plan;
 pub(crate) mod rescue;
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, wall_millis};
+use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Signal, Step, timing, wall_millis};
 use safelight_engine::rights;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::store::with_store;
 use safelight_library::thinning::{Chosen, KEY, Keep};
 use schemars::JsonSchema;
@@ -102,40 +103,67 @@ async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) ->
     Ok(document)
 }
 
-/// Thins out by the chosen policy until the node stops.
-pub(crate) async fn run(app: Arc<App>) {
-    while let Err(failure) = rescue_alone(&app).await {
-        tracing::debug!("what was thinned out is reviewed later: {failure}");
-        tokio::time::sleep(MIN_PERIOD).await;
-    }
-    let (mut waited, mut longest) = (Duration::ZERO, FIRST_RUN);
-    while app.reading_key.is_some()
-        && let Ok(quarantine) = app.core.ask(|node| node.settings().quarantine).await
-    {
-        tokio::time::sleep(MIN_PERIOD).await;
-        waited += MIN_PERIOD;
-        if waited < Duration::from_millis(quarantine / PERIOD_DIVISOR).min(longest) {
-            continue;
-        }
-        let _alone = THINNING.lock().await;
-        let Some(keep) = Chosen::of(&app.store).keep else { continue };
-        let (reporter, _reports) = Reporter::new(Duration::ZERO);
-        let thinned = thin(&app, keep, true, &reporter).await;
-        (waited, longest) = (Duration::ZERO, if thinned.is_ok() { MAX_PERIOD } else { FIRST_RUN });
-        match thinned {
-            Ok(done) => tracing::info!(
-                versions = done.versions,
-                later = done.versions_later,
-                "old versions were thinned out"
-            ),
-            Err(failure) => tracing::warn!("old versions are thinned out later: {failure}"),
-        }
+/// Thins out by the chosen policy.
+pub(crate) struct Thinner {
+    app: Arc<App>,
+    last_run: Instant,
+    max_period: Duration,
+}
+
+impl Thinner {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), last_run: Instant::now(), max_period: FIRST_RUN }
     }
 }
 
-async fn rescue_alone(app: &Arc<App>) -> Result<(), Failure> {
-    let _alone = THINNING.lock().await;
-    rescue::rescue(app).await
+impl Worker for Thinner {
+    const JOB: Job = Job { name: "thin", activity: "thinning out old versions" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.app.core.changed(), self.app.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = &self.app;
+        let _alone = THINNING.lock().await;
+        match rescue::rescue(app).await {
+            Err(failure) if is_put_off(&failure) => return Ok(Next::soon()),
+            rescued => rescued?,
+        }
+        let Some(keep) = Chosen::of(&app.store).keep else { return Ok(Next::OnChange) };
+        let quarantine = app.core.ask(|node| node.settings().quarantine).await?;
+        let period = Duration::from_millis(quarantine / PERIOD_DIVISOR).clamp(MIN_PERIOD, self.max_period);
+        if let Some(left) = period.checked_sub(self.last_run.elapsed()) {
+            return Ok(Next::Within(left));
+        }
+        let (reporter, _reports) = Reporter::new(Duration::ZERO);
+        self.max_period = match thin(app, keep, true, &reporter).await {
+            Ok(done) => {
+                tracing::info!(
+                    versions = done.versions,
+                    later = done.versions_later,
+                    "old versions were thinned out"
+                );
+                MAX_PERIOD
+            }
+            Err(failure) if is_put_off(&failure) => {
+                tracing::warn!("old versions are thinned out later: {failure}");
+                FIRST_RUN
+            }
+            Err(failure) => return Err(failure),
+        };
+        self.last_run = Instant::now();
+        Ok(Next::Now)
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
+    }
+}
+
+/// Thinning often has to wait, say for a studio that is switched off. That is no fault.
+fn is_put_off(failure: &Failure) -> bool {
+    failure.source.as_ref().is_some_and(|source| source.is::<ThinError>())
 }
 
 /// Why nothing is thinned out.

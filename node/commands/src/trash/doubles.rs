@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, Places, Reporter, Step, advice, wall_millis};
+use safelight_common::{Advice, Failure, Places, Reporter, Signal, Step, advice, timing, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::names::{Names, normal_name};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::catalogs::local_catalogs_by_id;
 use safelight_library::listing::{Listed, Listing, Place, shown};
 use safelight_library::shoots::{ShootView, list_shoots, title};
@@ -23,7 +24,6 @@ use super::undelete::can_come_back;
 use crate::action::Action;
 use crate::app::App;
 
-const ROUND: Duration = Duration::from_secs(5);
 /// When doubles were last deleted, how many, and in which shoot.
 const KEY: &str = "deleted-doubles";
 const TOLD_FOR_MS: u64 = 7 * 86_400_000;
@@ -31,25 +31,43 @@ const TOLD_FOR_MS: u64 = 7 * 86_400_000;
 /// Rolls from which nothing was ever deleted or taken back, each with the deletions in its shoot.
 type Candidates = BTreeMap<RollId, Arc<Vec<RecordId>>>;
 
-/// Runs until the node stops.
-pub async fn run(app: Arc<App>) {
-    let mut seen = None;
-    let mut done = Candidates::new();
-    while app.reading_key.is_some() {
-        let engine = Arc::clone(&app.engine);
-        let asked = app.core.ask(move |node| {
+/// Reviews the candidates whenever the records have changed.
+pub struct Doubles {
+    app: Arc<App>,
+    /// The manifest's version when all were reviewed.
+    done: Option<u64>,
+    reviewed: Candidates,
+}
+
+impl Doubles {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), done: None, reviewed: Candidates::new() }
+    }
+}
+
+impl Worker for Doubles {
+    const JOB: Job = Job { name: "doubles", activity: "deleting doubles of deleted files" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.app.core.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = Arc::clone(&self.app.engine);
+        let done = self.done;
+        let asked = self.app.core.ask(move |node| {
             let version = Some(node.manifest().version());
-            (version != seen && node.has_synced_with_all())
+            (version != done && node.has_synced_with_all())
                 .then(|| (version, candidates(node, &engine.names)))
         });
-        let Ok(changed) = asked.await else { return };
-        if let Some((version, all)) = changed {
-            match review(&app, &all, &mut done).await {
-                Ok(()) => seen = version.filter(|_| done.len() == all.len()),
-                Err(failure) => tracing::debug!(%failure, "doubles of deleted files are looked for later"),
-            }
-        }
-        tokio::time::sleep(ROUND).await;
+        let Some((version, all)) = asked.await? else { return Ok(Next::OnChange) };
+        review(&self.app, &all, &mut self.reviewed).await?;
+        self.done = version.filter(|_| self.reviewed.len() == all.len());
+        Ok(Next::unless(self.done.is_some()))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
     }
 }
 

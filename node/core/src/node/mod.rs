@@ -131,6 +131,7 @@ impl Node {
         router.transfer.start_due(&mut state.context());
         router.audits.ask_due(&mut state.context());
         state.update_gate();
+        state.save_presence_along();
         step
     }
 }
@@ -148,6 +149,7 @@ impl Router {
         match event {
             Event::Configure(settings) => self.configure(state, settings),
             Event::Tick => self.tick(state),
+            Event::Stopping => state.save_presence(),
             Event::Connected(peer) => self.connect(state, peer),
             Event::Disconnected(peer) => self.disconnect(state, peer),
             Event::Asked { from, request: Request::Promise(roll), token }
@@ -225,7 +227,7 @@ impl Router {
 
     fn tick(&mut self, state: &mut Writer) {
         self.started = true;
-        state.save_presence();
+        state.save_presence_when_due();
         state.revoke_losses();
         self.catalogs.tick(&mut state.context());
         self.trash.tick(&mut state.context(), &mut |state, freed| self.catalogs.drop_gone(state, freed));

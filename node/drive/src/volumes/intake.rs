@@ -6,8 +6,8 @@ use parking_lot::Mutex;
 
 /// The first look for more comes so long after the volume was opened.
 const FIRST_GAP: Duration = Duration::from_secs(4);
-/// Each gap is twice as long as the one before, up to this.
-const LONGEST_GAP: Duration = Duration::from_secs(3600);
+/// Each gap is twice as long as the one before, up to this: a scan may wake the drive.
+const LONGEST_GAP: Duration = Duration::from_secs(24 * 3600);
 
 /// Progress of verifying the unrecorded shards of a volume.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -11,6 +11,7 @@ use std::time::Instant;
 
 use futures::future::join_all;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use safelight_common::Signal;
 use safelight_common::VolumeName;
 use safelight_proto::id::VolumeId;
 use tokio::sync::OwnedMutexGuard;
@@ -57,6 +58,8 @@ pub struct Volumes {
     /// Start time of the node.
     pub started: Instant,
     known: RwLock<BTreeMap<VolumeId, Known>>,
+    /// Raised when a volume is added, opened or closed, or a read from it has failed.
+    pub changed: Signal,
     /// Serialises searches of the mount points, so that a hung mount blocks only those.
     pub mounts: Line,
     /// What people are doing with the drives now, and how often.
@@ -71,6 +74,7 @@ impl Default for Volumes {
         Self {
             started: Instant::now(),
             known: RwLock::default(),
+            changed: Signal::default(),
             mounts: Line::default(),
             jobs: Mutex::default(),
         }
@@ -96,6 +100,7 @@ impl Volumes {
         });
         (known.at, known.home, known.state) = (home.clone(), home, unavailable);
         (known.ejected, known.left, known.dead) = (false, false, None);
+        self.changed.raise();
     }
 
     /// Marks a volume as open.
@@ -104,6 +109,7 @@ impl Volumes {
             known.at = open.dir().to_owned();
             (known.state, known.ejected, known.left, known.dead) = (State::Open(open), false, false, None);
             known.intake.look_soon();
+            self.changed.raise();
         }
     }
 
@@ -114,6 +120,7 @@ impl Volumes {
         let news = !matches!(&known.state, State::Unavailable(old) if *old == why);
         if let State::Open(open) = &known.state {
             known.remains = Some(open.remains());
+            self.changed.raise();
         }
         known.at.clone_from(&known.home);
         known.state = State::Unavailable(why);

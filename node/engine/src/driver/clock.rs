@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use safelight_common::wall_millis;
 use safelight_core::time::Now;
 
-/// Ticks come four times a second, so a longer gap than this between two events was sleep.
+/// Ticks come every few seconds at least, so a longer gap than this between two events was sleep.
 const SLEEP: Duration = Duration::from_secs(120);
 
 pub(super) struct Clock {

@@ -40,7 +40,7 @@ pub(super) async fn heed<T>(engine: &Engine, tended: &Tended, hash: Hash, read: 
         if error.is_damage() {
             engine.core.tell(Event::ShardBad { volume: tended.volume, hash }).await;
         }
-        tended.suspicion.notify_one();
+        tended.suspicion.raise();
     }
     read
 }

@@ -19,8 +19,9 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 use tokio_util::either::Either;
 
-use crate::context::{Engine, Tended};
+use crate::context::Engine;
 use crate::driver::Unsettled;
+use crate::holder::Holder;
 
 /// Longest request or reply on a shard stream, in bytes.
 const HEAD: usize = 128 * 1024;
@@ -97,17 +98,22 @@ async fn try_pull(
     from: NodeId,
     urgent: bool,
 ) -> Result<()> {
-    if let Some(tended) = &engine.tended {
-        let open = |groups| async move {
-            pull_stream(engine, from, (hash, bytes), &groups, urgent).await.map_err(BucketError::interrupted)
+    let volume =
+        match Holder::of(engine, &want.volume).ok_or(DriveError::Refused("the drive is not there"))? {
+            Holder::Folder(volume) => volume,
+            Holder::Bucket(tended) => {
+                let open = |groups| async move {
+                    pull_stream(engine, from, (hash, bytes), &groups, urgent)
+                        .await
+                        .map_err(BucketError::interrupted)
+                };
+                engine.home.take_shard(urgent)?;
+                return match bucket::begin(engine, &tended, want.roll, (hash, bytes)).await? {
+                    Some(upload) => Ok(upload.receive(open).await?),
+                    None => Ok(()),
+                };
+            }
         };
-        engine.home.take_shard(urgent)?;
-        return match bucket::begin(engine, tended, want.roll, (hash, bytes)).await? {
-            Some(upload) => Ok(upload.receive(open).await?),
-            None => Ok(()),
-        };
-    }
-    let volume = engine.volumes.get(&want.volume).ok_or(DriveError::Refused("the drive is not there"))?;
     // It may lie here already, from before a crash that came between the disk and the ledger.
     if volume.adopt(hash).await.is_ok() {
         return Ok(());
@@ -240,7 +246,7 @@ async fn send(
     request: ShardRequest,
 ) -> Result<()> {
     let hash = request.hash;
-    let Some((holder, bytes)) = held(engine, &hash).await else {
+    let Some((holder, bytes)) = Holder::find(engine, hash).await else {
         write_frame(stream, &message::encode_shard_reply(&Err("it is not here".into()))).await?;
         return Ok(stream.flush().await?);
     };
@@ -255,7 +261,7 @@ async fn send(
     let mut paced = Flow::new(&mut *stream, Upload { engine, to: from, hash, leaves, line });
     match holder {
         Holder::Bucket(tended) => {
-            bucket::heed(engine, tended, hash, tended.bucket.send(hash, &groups, &mut paced).await).await?
+            bucket::heed(engine, &tended, hash, tended.bucket.send(hash, &groups, &mut paced).await).await?
         }
         Holder::Folder(volume) => {
             let sent = volume.send(hash, &groups, &mut paced).await;
@@ -298,6 +304,7 @@ impl Note for Upload<'_> {
 pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
     let dir = volume.dir().to_owned();
     if engine.volumes.ask(&volume.id(), move || DriveAnswer::of(&dir)).await != Some(DriveAnswer::Reads) {
+        engine.volumes.changed.raise();
         return false;
     }
     volume.release(hash);
@@ -317,24 +324,6 @@ pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
         intake.look_soon();
     }
     true
-}
-
-enum Holder<'a> {
-    Folder(Arc<FsVolume>),
-    Bucket(&'a Tended),
-}
-
-/// The volume that holds `hash`, with the shard's length. A bucket serves before its first listing is over.
-async fn held<'a>(engine: &'a Engine, hash: &Hash) -> Option<(Holder<'a>, u64)> {
-    let hash = *hash;
-    if let Some(tended) = &engine.tended {
-        return Some((Holder::Bucket(tended), tended.bucket.held(hash)?));
-    }
-    let held = engine.core.ask(move |node| {
-        node.ledger().iter().find_map(|(volume, shards)| Some((*volume, shards.get(&hash)?.bytes)))
-    });
-    let (volume, bytes) = held.await.ok()??;
-    Some((Holder::Folder(engine.volumes.get(&volume)?), bytes))
 }
 
 /// An open volume that has the file, whatever the ledger says.

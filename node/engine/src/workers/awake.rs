@@ -3,25 +3,50 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::blocking;
+use safelight_common::{Failure, Signal, blocking};
 use safelight_platform::host::{StayAwake, may_stay_awake};
 
 use crate::context::Engine;
+use crate::tasks::{Job, Next, Worker};
 
 /// Well below the minute after which the most impatient computers fall asleep.
-const LOOK: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// Between an ingest and its transfers, and between those, nothing may move for so many looks.
 const QUIET_LOOKS: u32 = 12;
 
-pub async fn run(engine: Arc<Engine>) {
-    let (mut spell, mut awake) = (Spell::default(), None);
-    loop {
-        let is_wanted = spell.goes_on(engine.scrubs.is_busy());
-        if is_wanted || awake.is_some() {
-            awake = blocking(move || (is_wanted && may_stay_awake()).then(|| awake.or_else(begin)).flatten())
-                .await;
+/// Holds off sleep during a spell of work.
+pub struct KeepAwake {
+    engine: Arc<Engine>,
+    spell: Spell,
+    awake: Option<StayAwake>,
+}
+
+impl KeepAwake {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self { engine: Arc::clone(engine), spell: Spell::default(), awake: None }
+    }
+}
+
+impl Worker for KeepAwake {
+    const JOB: Job = Job { name: "awake", activity: "staying awake while photos move" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.engine.scrubs.busy_changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let is_wanted = self.spell.goes_on(self.engine.scrubs.is_busy());
+        if is_wanted || self.awake.is_some() {
+            let awake = self.awake.take();
+            self.awake =
+                blocking(move || (is_wanted && may_stay_awake()).then(|| awake.or_else(begin)).flatten())
+                    .await;
         }
-        tokio::time::sleep(LOOK).await;
+        Ok(if is_wanted { Next::After(CHECK_INTERVAL) } else { Next::OnChange })
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        CHECK_INTERVAL
     }
 }
 

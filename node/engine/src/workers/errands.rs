@@ -11,7 +11,10 @@ use safelight_proto::id::{Hash, NodeId, RecordId, VolumeId};
 use safelight_proto::limit;
 use safelight_proto::message::{JoinReply, Request, Response};
 
+use super::drives;
 use crate::context::Engine;
+use crate::holder::Holder;
+use crate::transfer;
 
 /// An answer is waited for so long.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -148,38 +151,40 @@ pub async fn fetch_catalog(engine: Arc<Engine>, hash: Hash, from: NodeId) {
     engine.core.tell(Event::Catalog { hash, kept }).await;
 }
 
-/// Answers what the core need not know of. Nothing when it is the core's to answer.
-pub async fn answer(engine: &Arc<Engine>, request: &Request) -> Option<Response> {
-    match request {
-        Request::Reconcile(_) | Request::Push(_) | Request::Promise(_) => None,
-        Request::Fetch(ids) => {
-            let (store, ids) = (Arc::clone(&engine.store), ids.clone());
-            let read =
-                tokio::task::spawn_blocking(move || store.record_bytes(&ids, limit::ANSWER_BYTES)).await;
-            Some(match read {
-                Ok(Ok(records)) => Response::Records(records),
-                _ => Response::Refused("the records cannot be read now".into()),
-            })
-        }
-        Request::GetCatalog { hash, offset } => {
-            let (keeper, hash, offset) = (Arc::clone(engine), *hash, *offset);
-            let read = tokio::task::spawn_blocking(move || keeper.catalogs.read(&hash)).await;
-            Some(match read {
-                Ok(Ok(blob)) => piece(&blob, offset),
-                _ => Response::Refused("the catalog is not here".into()),
-            })
-        }
-        Request::Prove { volume, hash, groups } => {
-            let Some(open) = engine.volumes.get(volume) else {
-                return Some(Response::Refused("the drive is not there".into()));
-            };
-            engine.scrubs.turn(*volume).note_asked();
-            Some(match open.prove(*hash, &Groups::from_indexes(groups.iter().copied())).await {
-                Ok(bytes) => Response::Chunk { total: bytes.len() as u64, bytes },
-                Err(error) => Response::Refused(error.to_string()),
-            })
-        }
+/// Answers a request for records. One that names none asks for a check of this node's drives, and gets their records.
+pub async fn records(engine: &Arc<Engine>, ids: Vec<RecordId>) -> Response {
+    let ids = if ids.is_empty() { drives::report(engine).await } else { ids };
+    let store = Arc::clone(&engine.store);
+    match tokio::task::spawn_blocking(move || store.record_bytes(&ids, limit::ANSWER_BYTES)).await {
+        Ok(Ok(records)) => Response::Records(records),
+        _ => Response::Refused("the records cannot be read now".into()),
     }
+}
+
+/// Answers a request for a piece of a catalog.
+pub async fn catalog(engine: &Arc<Engine>, hash: Hash, offset: u64) -> Response {
+    let engine = Arc::clone(engine);
+    match tokio::task::spawn_blocking(move || engine.catalogs.read(&hash)).await {
+        Ok(Ok(blob)) => piece(&blob, offset),
+        _ => Response::Refused("the catalog is not here".into()),
+    }
+}
+
+/// Answers an audit, unless a bucket has an outage.
+pub async fn proof(engine: &Engine, volume: VolumeId, hash: Hash, groups: &[u64]) -> Option<Response> {
+    let open = match Holder::of(engine, &volume) {
+        Some(Holder::Folder(open)) => open,
+        Some(Holder::Bucket(tended)) => return transfer::bucket::prove(engine, &tended, hash, groups).await,
+        None => return Some(Response::Refused("the drive is not there".into())),
+    };
+    engine.scrubs.turn(volume).note_asked();
+    Some(match open.prove(hash, &Groups::from_indexes(groups.iter().copied())).await {
+        Ok(bytes) => Response::Chunk { total: bytes.len() as u64, bytes },
+        Err(error) => {
+            engine.volumes.changed.raise();
+            Response::Refused(error.to_string())
+        }
+    })
 }
 
 fn piece(blob: &[u8], offset: u64) -> Response {

@@ -3,27 +3,37 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::{Failure, Signal, timing};
 use safelight_core::event::Event;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, Leaver, NodeInfo};
 
 use crate::context::Engine;
 use crate::driver::Stopped;
+use crate::tasks::{Job, Next, Worker};
 use crate::{phrase_quiz, settings};
 
-/// The core hears of time this often.
-const TICK: Duration = Duration::from_millis(250);
+/// Tells the core that time has passed.
+pub(crate) struct Ticker(pub Arc<Engine>);
 
-/// Ticks the core until the node stops.
-pub async fn tick(engine: Arc<Engine>) {
-    let mut beat = tokio::time::interval(TICK);
-    beat.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-    loop {
-        beat.tick().await;
+impl Worker for Ticker {
+    const JOB: Job = Job { name: "clock", activity: "caring for the library" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        self.0.activity()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.0;
         if engine.gate.look() {
-            settings::apply(&engine).await;
+            settings::apply(engine).await;
         }
         engine.core.tell(Event::Tick).await;
+        Ok(Next::Within(engine.period(timing().tick)))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().tick.active
     }
 }
 

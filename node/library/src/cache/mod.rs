@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use safelight_common::Signal;
 use safelight_platform::device::Space;
 
 use self::albums::Albums;
@@ -59,7 +60,11 @@ impl Cache {
 
     /// Returns a number that changes whenever the cache in use loses all its entries. Does not block.
     pub(crate) fn generation(&self) -> u64 {
-        self.store.generation()
+        self.discarded().count()
+    }
+
+    pub(crate) fn discarded(&self) -> &Signal {
+        &self.store.discarded
     }
 
     /// Stores `bytes` under `name` if there is space. Returns whether they were stored.

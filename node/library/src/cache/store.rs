@@ -16,7 +16,6 @@ use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::TryStreamExt;
 use iroh_blobs::Hash;
@@ -24,6 +23,7 @@ use iroh_blobs::protocol::ChunkRanges;
 use iroh_blobs::store::fs::FsStore;
 use iroh_blobs::store::fs::options::{InlineOptions, Options};
 use parking_lot::Mutex;
+use safelight_common::Signal;
 use safelight_platform::fs::file;
 use tokio::runtime::Handle;
 
@@ -39,7 +39,8 @@ pub(super) struct BlobStore {
     writing: Mutex<()>,
     /// The blobs that were read before, by name.
     verified: Mutex<HashMap<String, Hash>>,
-    generation: AtomicU64,
+    /// Raised when the open store is discarded.
+    pub(super) discarded: Signal,
 }
 
 impl BlobStore {
@@ -51,17 +52,12 @@ impl BlobStore {
             open: Mutex::default(),
             writing: Mutex::default(),
             verified: Mutex::default(),
-            generation: AtomicU64::new(0),
+            discarded: Signal::default(),
         }
     }
 
     pub(super) fn folder(&self) -> &Path {
         &self.folder
-    }
-
-    /// Counts how often the open store was discarded.
-    pub(super) fn generation(&self) -> u64 {
-        self.generation.load(Ordering::Relaxed)
     }
 
     /// Stores `bytes` under `name`, creating the store if necessary. A replaced blob goes with the next `retain`.
@@ -144,7 +140,7 @@ impl BlobStore {
         if let Some(store) = open.take() {
             // An error means that the database has stopped already.
             let _ = Handle::current().block_on(store.shutdown());
-            self.generation.fetch_add(1, Ordering::Relaxed);
+            self.discarded.raise();
         }
         self.remove_files_except(&BTreeSet::new());
     }

@@ -4,21 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing};
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::vocabulary::Site;
 
 use super::document::DrillDoc;
 use super::{DrillOptions, Extent, rehearse};
 
-/// Between two looks at the setting.
-const LOOK: Duration = Duration::from_secs(1);
-
 /// What is due is looked for so many times in a period,
-const LOOKS: u32 = 10;
+const CHECKS_PER_PERIOD: u32 = 10;
 
 /// and once in so long at least.
-const LOOK_MOST: Duration = Duration::from_secs(60);
+const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Files of a drill.
 const SAMPLE: u64 = 20;
@@ -27,34 +25,50 @@ const SAMPLE: u64 = 20;
 const BYTES: u64 = 2 << 30;
 
 /// A drill that could not be held, or whose record another clock outshines, is not held again before this.
-const AGAIN: Duration = Duration::from_secs(3_600);
+const RETRY_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Rehearses what is due until the node stops, one drill at a time. A vault cannot.
-pub async fn run(engine: Arc<Engine>) {
-    if engine.reading_key.is_none() {
-        return;
+/// Rehearses what is due, one drill at a time.
+pub struct Drills {
+    engine: Arc<Engine>,
+    held: BTreeMap<Site, Instant>,
+    checked: Instant,
+}
+
+impl Drills {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self { engine: Arc::clone(engine), held: BTreeMap::new(), checked: Instant::now() }
     }
-    let mut held: BTreeMap<Site, Instant> = BTreeMap::new();
-    let mut looked: Option<Instant> = None;
-    loop {
-        tokio::time::sleep(LOOK).await;
-        let Ok(period) = engine.core.ask(|node| node.settings().drill_period).await else { return };
-        let period = Duration::from_millis(period);
-        let pause = (period / LOOKS).clamp(LOOK, LOOK_MOST);
-        if period.is_zero() || looked.is_some_and(|at| at.elapsed() < pause) || engine.scrubs.is_busy() {
-            continue;
+}
+
+impl Worker for Drills {
+    const JOB: Job = Job { name: "drills", activity: "running drills" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        self.engine.activity()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.engine;
+        let period = Duration::from_millis(engine.core.ask(|node| node.settings().drill_period).await?);
+        if period.is_zero() || engine.scrubs.is_busy() {
+            return Ok(Next::OnChange);
         }
-        looked = Some(Instant::now());
-        held.retain(|_, at| at.elapsed() < AGAIN.min(period));
-        let skip = held.keys().cloned().collect();
-        match engine.core.ask(move |node| node.drill_due(&skip)).await {
-            Ok(Some(site)) => {
-                tell(&site, hold(&engine, site.clone()).await);
-                held.insert(site, Instant::now());
-            }
-            Ok(None) => {}
-            Err(_) => return,
+        let interval = (period / CHECKS_PER_PERIOD).min(MAX_CHECK_INTERVAL);
+        if let Some(left) = interval.checked_sub(self.checked.elapsed()) {
+            return Ok(Next::Within(left));
         }
+        self.checked = Instant::now();
+        self.held.retain(|_, at| at.elapsed() < RETRY_INTERVAL.min(period));
+        let skip = self.held.keys().cloned().collect();
+        if let Some(site) = engine.core.ask(move |node| node.drill_due(&skip)).await? {
+            tell(&site, hold(engine, site.clone()).await);
+            self.held.insert(site, Instant::now());
+        }
+        Ok(Next::Within(interval))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().due_check.active
     }
 }
 

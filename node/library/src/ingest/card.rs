@@ -9,6 +9,7 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, Places, Verdict};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_engine::workers::drives;
 use safelight_proto::id::{RollId, ShootId};
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Rule;
@@ -32,11 +33,20 @@ pub struct CardVerdict {
     pub rolls: BTreeSet<RollId>,
 }
 
-/// Judges the `files` of a card, and updates the places of those that were moved.
+/// Judges the `files` of a card, and updates the places of those that were moved. A green light rests on a fresh check of the drives.
 pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdict, Failure> {
     follow_moves(engine, files).await?;
-    let (asked, files) = (Arc::clone(engine), files.clone());
-    Ok(engine.core.ask(move |node| decide(node, &asked, &files)).await?)
+    let ask = || {
+        let shared = Arc::clone(engine);
+        let files = files.clone();
+        engine.core.ask(move |node| decide(node, &shared, &files))
+    };
+    let verdict = ask().await?;
+    if !verdict.may_format {
+        return Ok(verdict);
+    }
+    drives::refresh_fully(engine).await;
+    Ok(ask().await?)
 }
 
 fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {

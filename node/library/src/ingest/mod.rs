@@ -67,6 +67,7 @@ use safelight_core::seal::{ReadingPublic, seal_text};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
+use safelight_engine::workers::drives;
 use safelight_platform::memory;
 use safelight_proto::id::ShootId;
 use safelight_proto::limit::{ROLL_BYTES, ROLL_FILES, SHOOT_NAME_MAX};
@@ -226,6 +227,8 @@ async fn ingest_with(
 ) -> Result<Outcome<IngestDoc>, Failure> {
     let _busy = library.scrubs.busy();
     library.home.take_photos()?;
+    // A known file is left out only if the drives that have it are there.
+    drives::refresh(&library.engine).await;
     let mut random = new_rng()?;
     let shoot = find_or_name(&library.engine, &request.shoot, &mut random).await?;
     let mut worker =

@@ -20,12 +20,12 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, blocking};
+use safelight_common::{Advice, Failure, Signal, blocking};
 use safelight_platform::fs::file;
 use safelight_proto::id::RollId;
 use safelight_store::db::landing::{Arrival, Change, Route, Stage};
 use safelight_store::{Store, StoreError};
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::Semaphore;
 
 use self::room::{Claim, Room};
 
@@ -43,8 +43,8 @@ pub struct Landing {
     pub(crate) state: Mutex<State>,
     /// Held from looking at rows until they are changed.
     changing: Arc<tokio::sync::Mutex<()>>,
-    /// Rung when the worker may have something to do.
-    pub(crate) bell: Notify,
+    /// Raised when files have come or gone.
+    pub(crate) changed: Signal,
     pub(crate) swept: tokio::sync::Mutex<Swept>,
 }
 
@@ -90,7 +90,7 @@ impl Landing {
             room,
             receiving: Arc::new(Semaphore::new(MAX_RECEIVING)),
             changing: Arc::default(),
-            bell: Notify::new(),
+            changed: Signal::default(),
             swept: Default::default(),
         };
         let files = std::fs::read_dir(&landing.dir).into_iter().flatten().flatten();
@@ -173,7 +173,7 @@ impl Landing {
                 Change::List(..) | Change::Unlist(_) => {}
             }
         }
-        self.bell.notify_one();
+        self.changed.raise();
         Ok(())
     }
 

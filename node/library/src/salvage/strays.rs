@@ -5,13 +5,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use safelight_common::units::plain;
-use safelight_common::{Failure, NodeError, Reporter, Step, blocking};
+use safelight_common::{Failure, NodeError, Reporter, Signal, Step, blocking, timing};
 use safelight_core::restore::salvage::Salvage;
 use safelight_drive::FsVolume;
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::drives::strays::{Stray, Strays};
 use safelight_proto::catalog::{Entry, Identity};
 use safelight_proto::id::{Hash, RollId};
@@ -26,10 +27,8 @@ use crate::index::catch_up;
 use crate::ingest::identify::writer_of;
 use crate::store::with_store;
 
-const CHECK_INTERVAL: Duration = Duration::from_secs(3);
-/// After a slow check the pause is so many times as long, up to [`MAX_CHECK_INTERVAL`].
+/// After a slow check the pause is so many times as long.
 const PAUSE_FACTOR: u32 = 20;
-const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// A command waits so long for the check, since a drive may hang.
 const MAX_WAIT: Duration = Duration::from_secs(30);
 const MAX_NAMED_SHOOTS: usize = 5;
@@ -44,18 +43,39 @@ struct Lacking {
     files: u64,
 }
 
-/// Keeps the backlog up to date until the node stops. Drives are searched whenever one is opened: it may have been lent.
-pub(crate) async fn run(library: Arc<Library>) {
-    let mut searched: Vec<Weak<FsVolume>> = Vec::new();
-    while library.reading_key.is_some() {
-        let begun = Instant::now();
-        let open: Vec<_> = library.volumes.open().iter().map(Arc::downgrade).collect();
-        let searches = open.iter().any(|volume| !searched.iter().any(|known| known.ptr_eq(volume)));
-        match check(&library, searches).await {
-            Ok(_) => searched = open,
-            Err(failure) => tracing::warn!(%failure, "drives cannot be checked for unknown work"),
-        }
-        tokio::time::sleep((begun.elapsed() * PAUSE_FACTOR).clamp(CHECK_INTERVAL, MAX_CHECK_INTERVAL)).await;
+/// Keeps the backlog up to date. Drives are searched whenever one is opened: it may have been lent.
+pub(crate) struct StraySearch {
+    library: Arc<Library>,
+    searched: Vec<Weak<FsVolume>>,
+}
+
+impl StraySearch {
+    pub fn new(library: &Arc<Library>) -> Self {
+        Self { library: Arc::clone(library), searched: Vec::new() }
+    }
+}
+
+impl Worker for StraySearch {
+    const JOB: Job = Job { name: "strays", activity: "looking for unknown work on drives" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        let engine = &self.library.engine;
+        vec![&engine.volumes.changed, engine.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.library.engine;
+        let open: Vec<_> = engine.volumes.open().iter().map(Arc::downgrade).collect();
+        let searches = open.iter().any(|volume| !self.searched.iter().any(|known| known.ptr_eq(volume)));
+        check(&self.library, searches).await?;
+        self.searched = open;
+        Ok(Next::unless(
+            engine.volumes.open().iter().all(|volume| !Strays::on(engine, volume.id()).may_hold_work()),
+        ))
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().batch, cost * PAUSE_FACTOR)
     }
 }
 

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Reporter, blocking};
+use safelight_common::{Failure, Reporter, Signal, blocking, timing};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_platform::memory;
 use safelight_proto::id::RollId;
 
@@ -15,31 +16,53 @@ use crate::restore::target::Target;
 use crate::restore::work::Work;
 use crate::shoots::{ShootView, list_shoots};
 
-/// Between two looks whether the library has changed.
-const ROUND: Duration = Duration::from_secs(5);
 /// What could not be had is tried again after this many times as long as the try took, and within an hour.
 const REST_FACTOR: u32 = 20;
 const LONGEST_REST: Duration = Duration::from_secs(3600);
 /// Behind the name of an index: an empty item which says that all thumbnails of that shoot are here.
 const WHOLE: &str = "-whole";
 
-/// Runs until the node stops. A vault has no cache.
-pub async fn run(library: Arc<Library>) {
-    let (mut done, mut conflicts) = (None, BTreeMap::new());
-    while library.reading_key.is_some() {
-        tokio::time::sleep(ROUND).await;
-        let Ok(version) = library.core.ask(|node| node.manifest().version()).await else { return };
-        let generation = library.cache.generation() + library.names.version();
-        if done == Some((version, generation)) || library.scrubs.is_busy() {
-            continue;
+/// Waits while photos move.
+pub struct CacheFiller {
+    library: Arc<Library>,
+    /// The versions of manifest, names and cache when the cache was whole.
+    done: Option<[u64; 3]>,
+    conflicts: BTreeMap<String, Vec<String>>,
+}
+
+impl CacheFiller {
+    pub fn new(library: &Arc<Library>) -> Self {
+        Self { library: Arc::clone(library), done: None, conflicts: BTreeMap::new() }
+    }
+}
+
+impl Worker for CacheFiller {
+    const JOB: Job = Job { name: "cache", activity: "keeping search and thumbnails up to date" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        let engine = &self.library.engine;
+        [engine.activity(), vec![engine.names.changed(), self.library.cache.discarded()]].concat()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.library.engine;
+        let manifest = engine.core.ask(|node| node.manifest().version()).await?;
+        let versions = Some([manifest, engine.names.version(), self.library.cache.generation()]);
+        if self.done == versions || engine.scrubs.is_busy() {
+            return Ok(Next::OnChange);
         }
-        let outcome = round(&library, &mut conflicts).await;
+        let outcome = round(&self.library, &mut self.conflicts).await;
         blocking(memory::release_free_memory).await;
-        match outcome {
-            Ok(Duration::ZERO) => done = Some((version, generation)),
-            Ok(in_vain) => tokio::time::sleep(LONGEST_REST.min(in_vain * REST_FACTOR)).await,
-            Err(failure) => tracing::debug!(%failure, "the cache is not up to date"),
+        let in_vain = outcome?;
+        if !in_vain.is_zero() {
+            return Ok(Next::After((in_vain * REST_FACTOR).clamp(timing().batch, LONGEST_REST)));
         }
+        self.done = versions;
+        Ok(Next::OnChange)
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
     }
 }
 

@@ -1,35 +1,48 @@
 //! Keeps the index of the journal up to date, and this computer's histories whole.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use safelight_common::Failure;
+use safelight_common::{Failure, Signal, timing};
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::journal::{mend, read_new};
 
-/// Between two rounds: this, or so many times as long as the last one took, up to a limit.
-const ROUND: Duration = Duration::from_millis(500);
-const ROUND_FACTOR: u32 = 20;
-const LONGEST_ROUND: Duration = Duration::from_secs(30);
+/// The pause after a run is so many times as long as the run.
+const PAUSE_FACTOR: u32 = 20;
 
-/// Runs until the node stops. A vault cannot read the journal.
-pub async fn run(engine: Arc<Engine>) {
-    let mut done = None;
-    while engine.reading_key.is_some() {
-        let Ok(version) = engine.core.ask(|node| node.manifest().version()).await else { return };
-        let begun = Instant::now();
-        if done != Some(version) && !engine.home.is_full() {
-            match round(&engine).await {
-                Ok(is_whole) => done = is_whole.then_some(version),
-                Err(failure) => tracing::debug!(%failure, "the journal is read again later"),
-            }
-        }
-        tokio::time::sleep((begun.elapsed() * ROUND_FACTOR).clamp(ROUND, LONGEST_ROUND)).await;
+/// Reads new pages as they arrive.
+pub struct JournalReader {
+    engine: Arc<Engine>,
+    /// The manifest's version when all pages were read.
+    done: Option<u64>,
+}
+
+impl JournalReader {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self { engine: Arc::clone(engine), done: None }
     }
 }
 
-async fn round(engine: &Arc<Engine>) -> Result<bool, Failure> {
-    let is_whole = read_new(engine).await?;
-    mend(engine).await.map(|()| is_whole)
+impl Worker for JournalReader {
+    const JOB: Job = Job { name: "journal", activity: "reading the history of folders" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.engine.core.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let version = Some(self.engine.core.ask(|node| node.manifest().version()).await?);
+        if self.done != version && !self.engine.home.is_full() {
+            let is_whole = read_new(&self.engine).await?;
+            mend(&self.engine).await?;
+            self.done = version.filter(|_| is_whole);
+        }
+        Ok(Next::unless(self.done == version))
+    }
+
+    fn pause(cost: Duration) -> Duration {
+        timing().pause(timing().debounce, cost * PAUSE_FACTOR)
+    }
 }

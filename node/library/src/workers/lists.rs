@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::Failure;
+use safelight_common::{Failure, Signal, timing};
 use safelight_core::event::Event;
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::id::RollId;
 use safelight_proto::record::{Body, Packed};
 
 use crate::deletions::pending;
 use crate::rewrite::relink::relink;
 
-/// Between two rounds: this, or so many times as long as the search for broken lists takes, up to a limit.
-const ROUND: Duration = Duration::from_secs(1);
-const ROUND_FACTOR: u32 = 200;
-const LONGEST_ROUND: Duration = Duration::from_secs(60);
+/// The pause after a search for broken lists is so many times as long as the search.
+const PAUSE_FACTOR: u32 = 200;
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The pause between two attempts at a list doubles up to this, and starts over when files come or go.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 
@@ -25,38 +25,57 @@ struct Retry {
     pause: Duration,
 }
 
-#[derive(Default)]
-struct Mender {
+pub struct Mender {
+    engine: Arc<Engine>,
     retries: BTreeMap<RollId, Retry>,
     /// The manifest's version and the number of drives that answered at the last search.
     searched: Option<(u64, usize)>,
     /// The numbers of files and of such drives then.
     library: (u64, usize),
+    /// Of the search in the last run; zero if there was none.
     cost: Duration,
 }
 
-/// Runs until the node stops. A vault cannot read lists.
-pub async fn run(engine: Arc<Engine>) {
-    if engine.reading_key.is_none() {
-        return;
+impl Worker for Mender {
+    const JOB: Job = Job { name: "moves", activity: "finishing moves of photos between shoots" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.engine.core.changed(), self.engine.store.settings_changed()]
     }
-    let mut mender = Mender::default();
-    loop {
-        tokio::time::sleep((mender.cost * ROUND_FACTOR).clamp(ROUND, LONGEST_ROUND)).await;
-        if engine.home.is_full() {
-            continue;
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        if self.engine.home.is_full() {
+            return Ok(Next::soon());
         }
-        if let Err(failure) = mender.round(&engine).await.and(pending::finish(&engine).await) {
-            tracing::warn!("a list of files cannot be updated now, it is tried again later: {failure}");
+        self.mend().await.and(pending::finish(&self.engine).await)?;
+        if !self.cost.is_zero() {
+            return Ok(Next::After(timing().pause(FIRST_PAUSE, self.cost * PAUSE_FACTOR)));
         }
+        Ok(Next::unless(self.retries.is_empty() && pending::PendingMove::all(&self.engine.store).is_empty()))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        FIRST_PAUSE
     }
 }
 
 impl Mender {
-    async fn round(&mut self, engine: &Arc<Engine>) -> Result<(), Failure> {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self {
+            engine: Arc::clone(engine),
+            retries: BTreeMap::new(),
+            searched: None,
+            library: (0, 0),
+            cost: Duration::ZERO,
+        }
+    }
+
+    async fn mend(&mut self) -> Result<(), Failure> {
+        let engine = &self.engine;
         let searched = self.searched.filter(|_| self.retries.is_empty());
         let asked = engine.core.ask(move |node| {
-            let (begun, manifest) = (Instant::now(), node.manifest());
+            let begun = Instant::now();
+            let manifest = node.manifest();
             let now = (manifest.version(), node.answering().volumes().len());
             let files = || manifest.rolls().map(|(roll, _)| manifest.files_left(roll)).sum();
             let is_due = !node.is_behind() && searched != Some(now);
@@ -64,14 +83,19 @@ impl Mender {
         });
         self.cost = Duration::ZERO;
         let Some((now, library, broken, cost)) = asked.await? else { return Ok(()) };
-        let (mut before, has_news) = (std::mem::take(&mut self.retries), self.library != library);
-        (self.searched, self.library, self.cost) = (Some(now), library, cost);
+        let mut before = std::mem::take(&mut self.retries);
+        let has_news = self.library != library;
+        self.searched = Some(now);
+        self.library = library;
+        self.cost = cost;
         let mut outcome = Ok(());
         for (roll, lost) in broken {
             // Not at first sight: the records of a new roll arrive one by one.
-            let first = Retry { at: Instant::now() + ROUND, pause: ROUND };
-            let mut retry =
-                before.remove(&roll.roll).filter(|retry| !has_news || retry.pause == ROUND).unwrap_or(first);
+            let first = Retry { at: Instant::now() + FIRST_PAUSE, pause: FIRST_PAUSE };
+            let mut retry = before
+                .remove(&roll.roll)
+                .filter(|retry| !has_news || retry.pause == FIRST_PAUSE)
+                .unwrap_or(first);
             if !hand_over(engine, roll.roll).await? && retry.at <= Instant::now() {
                 outcome = outcome.and(relink(engine, &roll, &lost).await);
                 let pause = LONGEST_PAUSE.min(retry.pause * 2);

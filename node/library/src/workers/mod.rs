@@ -10,35 +10,41 @@ mod watch;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::blocking;
-use safelight_engine::tasks::Tasks;
+use safelight_common::{Failure, Signal, blocking};
+use safelight_engine::tasks::{Job, Next, Tasks, Worker};
 use safelight_platform::memory;
 
-pub use self::watch::settling::USUAL_WAIT;
 use crate::context::Library;
 use crate::drill::schedule;
 use crate::index;
 use crate::ingest::pieces;
 use crate::salvage::strays;
 
-const MEMORY_ROUND: Duration = Duration::from_secs(50);
+const TRIM_INTERVAL: Duration = Duration::from_secs(50);
 
 /// Starts the library's background work.
 pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
-    tasks.spawn("noting which photos the library has", index::run(Arc::clone(&library.engine)));
-    tasks.spawn("reading the history of folders", journal::run(Arc::clone(&library.engine)));
-    let (engine, unfinished) = (Arc::clone(&library.engine), pieces::noted(library));
+    let engine = &library.engine;
+    let unfinished = pieces::noted(engine);
     if !unfinished.is_empty() {
-        tasks.spawn("deleting unfinished files", async move { pieces::release(&engine, &unfinished).await });
+        let job = Job { name: "unfinished-files", activity: "deleting unfinished files" };
+        let engine = Arc::clone(engine);
+        tasks.spawn(job, async move { pieces::release(&engine, &unfinished).await });
     }
-    tasks.spawn("running drills", schedule::run(Arc::clone(&library.engine)));
-    tasks.spawn("finishing moves of photos between shoots", lists::run(Arc::clone(&library.engine)));
-    tasks.spawn("freeing the room of deleted photos", pack::run(Arc::clone(&library.engine)));
-    tasks.spawn("backing up watched and working folders", watch::run(Arc::clone(library)));
-    tasks.spawn("storing photos from phones and browsers", landing::run(Arc::clone(library)));
-    tasks.spawn("keeping search and thumbnails up to date", browse::run(Arc::clone(library)));
-    tasks.spawn("looking for unknown work on drives", strays::run(Arc::clone(library)));
-    tasks.spawn("returning free memory", return_memory());
+    tasks.start(watch::Supervisor::new(library));
+    tasks.start(landing::Uploads(Arc::clone(library)));
+    tasks.start(landing::account::UploadAccount(Arc::clone(library)));
+    tasks.start(MemoryTrim);
+    // The others read catalogs, which a vault cannot.
+    if engine.reading_key.is_some() {
+        tasks.start(index::Indexer::new(engine));
+        tasks.start(journal::JournalReader::new(engine));
+        tasks.start(schedule::Drills::new(engine));
+        tasks.start(lists::Mender::new(engine));
+        tasks.start(pack::Packer::new(engine));
+        tasks.start(browse::CacheFiller::new(library));
+        tasks.start(strays::StraySearch::new(library));
+    }
 }
 
 /// Whether files were handed to this computer that the library does not have yet.
@@ -49,9 +55,17 @@ pub fn has_backlog(library: &Library) -> bool {
 }
 
 /// A start reads all records at once, and forgetting lets go of many.
-async fn return_memory() {
-    loop {
+struct MemoryTrim;
+
+impl Worker for MemoryTrim {
+    const JOB: Job = Job { name: "memory", activity: "returning free memory" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        Vec::new()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
         blocking(memory::release_free_memory).await;
-        tokio::time::sleep(MEMORY_ROUND).await;
+        Ok(Next::After(TRIM_INTERVAL))
     }
 }

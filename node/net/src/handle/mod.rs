@@ -289,6 +289,11 @@ impl NetHandle {
         self.views.signs.is_silent(node)
     }
 
+    /// Returns once the node [is silent](Self::is_silent).
+    pub async fn silence(&self, node: &NodeId) {
+        self.views.signs.silence(node).await;
+    }
+
     /// Who is connected now.
     pub fn connected(&self) -> BTreeMap<NodeId, Connection> {
         self.views.connected.borrow().clone()

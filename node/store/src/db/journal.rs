@@ -69,7 +69,11 @@ impl Store {
                 }
             }
             Ok(())
-        })
+        })?;
+        if !pages.is_empty() {
+            self.journal_changed.raise();
+        }
+        Ok(())
     }
 
     /// Notes that the moments of a page lie in `roll` from now on, which has joined theirs.

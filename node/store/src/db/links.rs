@@ -171,7 +171,7 @@ impl Store {
             write.open_table(LINK_FILES)?.insert(link.id.as_str(), SentFile::encode(files).as_slice())?;
             Ok(())
         })?;
-        self.note_change();
+        self.settings_changed.raise();
         Ok(())
     }
 
@@ -200,7 +200,7 @@ impl Store {
             }
             Ok(())
         })?;
-        self.note_change();
+        self.settings_changed.raise();
         Ok(is_changed.get())
     }
 
@@ -214,7 +214,7 @@ impl Store {
             }
             Ok(())
         })?;
-        self.note_change();
+        self.settings_changed.raise();
         Ok(())
     }
 

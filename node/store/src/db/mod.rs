@@ -22,7 +22,6 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, RwLock};
@@ -30,6 +29,7 @@ use redb::{
     Key, ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableDefinition, TableError,
     Value, WriteTransaction,
 };
+use safelight_common::Signal;
 use safelight_common::{Failure, NodeError};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_platform::fs::reserve::{self, Reserve};
@@ -142,7 +142,8 @@ pub struct Store {
     /// Keeps their writes in order.
     changing_settings: Mutex<()>,
     /// Counts the changes of settings and links.
-    changes: AtomicU64,
+    settings_changed: Signal,
+    journal_changed: Signal,
     pub(crate) studio_key: OnceLock<SecretKey>,
 }
 
@@ -204,7 +205,8 @@ impl Store {
             reserve,
             settings: RwLock::new(settings),
             changing_settings: Mutex::default(),
-            changes: AtomicU64::new(0),
+            settings_changed: Signal::default(),
+            journal_changed: Signal::default(),
             studio_key: OnceLock::new(),
         };
         match store.version()? {
@@ -305,13 +307,14 @@ impl Store {
         })
     }
 
-    /// Grows whenever a setting or a link has changed.
-    pub fn changes(&self) -> u64 {
-        self.changes.load(Ordering::Acquire)
+    /// Raised whenever a setting, a document or a link has changed.
+    pub fn settings_changed(&self) -> &Signal {
+        &self.settings_changed
     }
 
-    fn note_change(&self) {
-        self.changes.fetch_add(1, Ordering::Release);
+    /// Raised whenever pages of the journal were indexed.
+    pub fn journal_changed(&self) -> &Signal {
+        &self.journal_changed
     }
 
     /// Makes the writes of steps durable, in their order, in one transaction; gives the key to the effects of each. After a

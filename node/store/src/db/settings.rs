@@ -172,7 +172,7 @@ impl Store {
                 None => settings.values.remove(&key),
             };
         }
-        self.note_change();
+        self.settings_changed.raise();
         Ok(())
     }
 }

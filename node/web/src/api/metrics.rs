@@ -7,6 +7,7 @@ use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
 use safelight_common::Verdict;
+use safelight_engine::tasks::WorkerState;
 
 /// The media type of Prometheus' text format.
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -55,6 +56,11 @@ pub fn page(status: &StatusDoc) -> String {
     nodes(&mut page, status);
     drives(&mut page, &status.volumes);
     drills(&mut page, status);
+    let mut workers =
+        page.metric("safelight_worker_ok", "0 while background work keeps failing, or a bug has ended it.");
+    for worker in &status.workers {
+        workers.value(&[("worker", &worker.name)], u8::from(worker.state == WorkerState::Ok));
+    }
     let left: u64 = status.transfers.iter().map(|transfer| transfer.bytes_total - transfer.bytes_done).sum();
     page.metric("safelight_transfer_left_bytes", "Bytes that are still to go to other computers.")
         .value(&[], left);

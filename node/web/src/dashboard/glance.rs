@@ -8,6 +8,7 @@ use safelight_commands::board::Row;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::{App, status};
 use safelight_common::{Failure, blocking};
+use safelight_engine::workers::drives;
 use safelight_library::browse::index::{Index, Summary};
 use safelight_library::shoots::ShootDoc;
 
@@ -53,6 +54,7 @@ impl Glances {
 }
 
 async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Failure> {
+    drives::refresh(&app.engine).await;
     let mut status = status::snapshot(app, status::Shoots::AllWithoutRisks).await?;
     let app = Arc::clone(app);
     let glance = blocking(move || {

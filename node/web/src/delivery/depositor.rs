@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use futures::TryStreamExt;
 use safelight_commands::links::recall;
 use safelight_commands::{LeftDoc, WebServer, links};
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, Signal, blocking, timing};
 use safelight_engine::settings::web::WebSettings;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::journal::lineage;
 use safelight_library::store::with_store;
 use safelight_store::db::links::Link;
@@ -22,8 +23,6 @@ use crate::deposit::{BATCH_BYTES, Part, Reply, Request, Tally, Version};
 use crate::frame::Refusal;
 use crate::network::ask_gateway;
 
-/// Between two rounds.
-const PAUSE: Duration = Duration::from_secs(3);
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 /// Longest time between two looks at a deposit while nothing changes here.
 const LOOK_PAUSE: Duration = Duration::from_secs(30);
@@ -54,44 +53,83 @@ impl From<io::Error> for Obstacle {
     }
 }
 
-/// Runs until it is dropped. Looking goes on beside copying, so that an ended link never waits for a long upload.
-pub async fn run(delivery: &Delivery) {
-    let look = async {
-        let mut last = None;
-        let mut marked = None;
-        loop {
-            let app = &delivery.app;
-            let version = app.core.ask(|node| node.manifest().version()).await.ok();
-            let now = (app.store.changes(), version, app.names.version(), app.web.gateway_room());
-            if marked != Some(now) {
-                marked = recall::mark_stale(app).await.is_ok().then_some(now);
-            }
-            if let Err(failure) = recall::tell_gateways(app).await {
-                tracing::debug!(%failure, "the gateway is told again later");
-            }
-            if last.is_none_or(|(then, at): (_, Instant)| then != now || at.elapsed() > LOOK_PAUSE) {
-                last = delivery.look().await.is_ok().then(|| (now, Instant::now()));
-            }
-            tokio::time::sleep(PAUSE).await;
+/// Runs beside the [`Depositor`], so that an ended link never waits for a long upload.
+pub(super) struct DepositCheck {
+    delivery: Arc<Delivery>,
+    /// When stale links were last marked.
+    marked: Option<Versions>,
+    /// When the gateway last answered.
+    checked: Option<(Versions, Instant)>,
+}
+
+impl DepositCheck {
+    pub fn new(delivery: &Arc<Delivery>) -> Self {
+        Self { delivery: Arc::clone(delivery), marked: None, checked: None }
+    }
+}
+
+/// Of the settings, the manifest and the shoots' names; and the gateway's room.
+type Versions = (u64, u64, u64, Option<u64>);
+
+impl Worker for DepositCheck {
+    const JOB: Job = Job { name: "deposit-check", activity: "checking what it has left at the gateway" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        let app = &self.delivery.app;
+        vec![app.core.changed(), app.store.settings_changed(), app.names.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let app = &self.delivery.app;
+        let manifest = app.core.ask(|node| node.manifest().version()).await?;
+        let now = (
+            app.store.settings_changed().count(),
+            manifest,
+            app.names.version(),
+            app.web.gateway_room().ok(),
+        );
+        let marked = if self.marked == Some(now) { Ok(()) } else { recall::mark_stale(app).await };
+        self.marked = marked.is_ok().then_some(now);
+        let told = recall::tell_gateways(app).await;
+        if self.checked.is_none_or(|(then, at)| then != now || at.elapsed() > LOOK_PAUSE) {
+            self.checked = self.delivery.look().await.is_ok().then(|| (now, Instant::now()));
         }
-    };
-    let copy = async {
-        loop {
-            let links = links::working(&delivery.app).await.unwrap_or_default();
-            let begun = Instant::now();
-            let mut has_failed = false;
-            for link in links.iter().rev().filter(|link| link.leave && !link.is_left) {
-                if let Err(Obstacle(reason)) = delivery.copy(link).await {
-                    delivery.tell(link, LeftDoc::Waiting { reason });
-                    has_failed = true;
-                }
+        marked.and(told).map(|()| Next::Within(app.period(timing().web_check)))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().web_check.active
+    }
+}
+
+/// Copies deliveries to the gateway. Each link shows what keeps it waiting.
+pub(super) struct Depositor(pub Arc<Delivery>);
+
+impl Worker for Depositor {
+    const JOB: Job = Job { name: "deposits", activity: "leaving deliveries at the gateway" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.0.app.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let mut links = links::working(&self.0.app).await?;
+        links.retain(|link| link.leave && !link.is_left);
+        let begun = Instant::now();
+        let mut next = Next::unless(links.is_empty());
+        for link in links.iter().rev() {
+            if let Err(Obstacle(reason)) = self.0.copy(link).await {
+                self.0.tell(link, LeftDoc::Waiting { reason });
+                // What fails late must not keep the line and the processor busy all day.
+                next = Next::After(timing().web_check.active + (4 * begun.elapsed()).min(LONGEST_PAUSE));
             }
-            // What fails late must not keep the line and the processor busy all day.
-            let rest = if has_failed { (4 * begun.elapsed()).min(LONGEST_PAUSE) } else { Duration::ZERO };
-            tokio::time::sleep(PAUSE + rest).await;
         }
-    };
-    tokio::join!(look, copy);
+        Ok(next)
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().web_check.active
+    }
 }
 
 impl Delivery {

@@ -18,8 +18,10 @@ use axum::extract::{Extension, Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
+use futures::future::join_all;
 use safelight_commands::{App, links};
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, Signal, blocking, timing};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_store::db::links::Link;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -33,18 +35,19 @@ use crate::frame::Refusal;
 use crate::network::{self, Network};
 use crate::{files, pass};
 
-/// Between two looks for links that are due to be tried.
-const PROBE_PAUSE: Duration = Duration::from_secs(3);
-
 /// Returns the routes. A studio also looks after its links in one of the `jobs`, until `stop`.
 pub fn start(app: &Arc<App>, network: &Arc<Network>, stop: &CancellationToken, jobs: &TaskTracker) -> Router {
     let (attempts, galleries, accounts, handing_over) = Default::default();
     let (app, network) = (Arc::clone(app), Arc::clone(network));
     let delivery = Arc::new(Delivery { app, network, attempts, galleries, accounts, handing_over });
     if delivery.app.reading_key.is_some() {
-        let delivery = Arc::clone(&delivery);
-        let work = async move { tokio::join!(depositor::run(&delivery), delivery.keep_trying()) };
-        jobs.spawn(stop.clone().run_until_cancelled_owned(Box::pin(work)));
+        let workers = &delivery.app.workers;
+        let work = join_all([
+            workers.run(depositor::DepositCheck::new(&delivery)),
+            workers.run(depositor::Depositor(Arc::clone(&delivery))),
+            workers.run(LinkProbe(Arc::clone(&delivery))),
+        ]);
+        jobs.spawn(stop.clone().run_until_cancelled_owned(work));
     }
     Router::new()
         .route("/g/gallery.css", asset(CSS, include_str!("gallery.css")))
@@ -108,12 +111,26 @@ impl Delivery {
             None => self.galleries.of(&self.app, link).await?.ok_or(Closed::Empty),
         }
     }
+}
 
-    async fn keep_trying(&self) {
-        loop {
-            network::try_again(&self.network, &links::working(&self.app).await.unwrap_or_default()).await;
-            tokio::time::sleep(PROBE_PAUSE).await;
-        }
+/// Opens each link as its client will, when that is due.
+struct LinkProbe(Arc<Delivery>);
+
+impl Worker for LinkProbe {
+    const JOB: Job = Job { name: "link-probe", activity: "trying out links" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.0.app.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let links = links::working(&self.0.app).await?;
+        network::try_again(&self.0.network, &links).await;
+        Ok(Next::unless(links.is_empty()))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().web_check.active
     }
 }
 

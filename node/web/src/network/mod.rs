@@ -42,8 +42,9 @@ use axum::response::Response;
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
 use safelight_commands::{GatewayOffer, LeftDoc};
-use safelight_common::Failure;
+use safelight_common::{Failure, Signal, timing};
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 use tokio::net::TcpListener;
 use tokio::sync::{Mutex, SetOnce, watch};
 use tokio_util::sync::CancellationToken;
@@ -59,9 +60,6 @@ use crate::deposit::shelf::Shelf;
 pub(crate) use self::deposits::request as ask_gateway;
 pub(crate) use self::pages::asked;
 pub(crate) use self::probe::try_again;
-
-/// Pause between two looks at what changes without a setting: addresses, files, dates, the gateway.
-const LOOK_PAUSE: Duration = Duration::from_secs(3);
 
 /// The listeners for other devices, with their certificates.
 pub struct Network {
@@ -111,14 +109,32 @@ pub async fn apply(network: &Arc<Network>) {
 /// Serves `router` to other devices as the settings say, until `stop`.
 pub async fn serve(network: Arc<Network>, router: Router, stop: CancellationToken) {
     assert!(network.router.set(router).is_ok(), "a node is served once");
-    let keep = async {
-        loop {
-            apply(&network).await;
-            tokio::time::sleep(LOOK_PAUSE).await;
-        }
-    };
+    let keep = network.engine.workers.run(Listeners(Arc::clone(&network)));
     stop.run_until_cancelled(futures::future::join(keep, messages::answer(&network))).await;
     network.keeper.lock().await.close().await;
+}
+
+/// Follows the settings, and what changes without them: addresses, files, dates, the gateway.
+struct Listeners(Arc<Network>);
+
+impl Worker for Listeners {
+    const JOB: Job = Job { name: "web", activity: "serving other devices" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.0.engine.core.changed(), self.0.engine.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        apply(&self.0).await;
+        let state = self.0.state();
+        let period = timing().web_check;
+        let waits_for_others = state.behind.is_some() || !state.troubles.is_empty();
+        Ok(Next::Within(if waits_for_others { period.active } else { self.0.engine.period(period) }))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().web_check.active
+    }
 }
 
 /// Serves `router` under any name, with a certificate that lasts as long as this process. Gives its fingerprint, and the work.

@@ -16,9 +16,8 @@ use crate::event::{Effect, Memory, Shard, Want};
 use crate::node::facts::memory::DAY_MS;
 use crate::node::state::{Context, State};
 
-/// The running time is written down this often while it matters; more often where the quarantine is short, but not more than
-/// that.
-const SAVE_INTERVAL_MS: u64 = 600_000;
+/// The running time is saved with the presence. While it matters for a short quarantine, also so many times in that.
+const SAVES_PER_QUARANTINE: u64 = 10;
 const MIN_SAVE_INTERVAL_MS: u64 = 60_000;
 
 pub const MAX_DROPS_PER_STEP: usize = 64;
@@ -83,7 +82,7 @@ impl Trash {
         let Memory { dead, surplus, met, sparse, .. } = memory;
         let hidden = sparse.values().map(|(_, since)| since);
         let matters = !surplus.is_empty() || dead.values().chain(met.values()).chain(hidden).any(recent);
-        let keep_every = SAVE_INTERVAL_MS.min(cx.settings().quarantine / 10).max(MIN_SAVE_INTERVAL_MS);
+        let keep_every = (cx.settings().quarantine / SAVES_PER_QUARANTINE).max(MIN_SAVE_INTERVAL_MS);
         if cx.persisted().unsaved_time() >= keep_every && matters {
             cx.save_time();
             cx.check_brake();

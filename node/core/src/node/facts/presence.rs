@@ -7,9 +7,6 @@ use safelight_proto::id::NodeId;
 use crate::event::Memory;
 use crate::time::Now;
 
-/// Presence is saved this often, milliseconds: a home at rest is left alone meanwhile.
-const SAVE_INTERVAL_MS: u64 = 600_000;
-
 /// The wall clock running ahead of the steady one by so much, milliseconds, means that this machine slept. Who answered before
 /// a shorter sleep did so lately.
 const SLEEP_MS: u64 = 9 * 60_000;
@@ -37,7 +34,8 @@ pub(crate) struct Presence {
     latest: Now,
     /// By the wall clock.
     fell_asleep: u64,
-    save_due: u64,
+    /// When presence was last saved, by the steady clock.
+    saved: Option<u64>,
 }
 
 impl Presence {
@@ -80,10 +78,13 @@ impl Presence {
         self.synced.extend(synced.then_some(peer));
     }
 
-    /// If presence is due to be saved, schedules the next time and returns whether this is the first.
-    pub(crate) fn take_due_save(&mut self, now: Now) -> Option<bool> {
-        let is_due = now.steady >= self.save_due;
-        is_due.then(|| std::mem::replace(&mut self.save_due, now.steady + SAVE_INTERVAL_MS) == 0)
+    /// Milliseconds since presence was saved; `None` before the first time.
+    pub(crate) fn unsaved_for(&self, now: Now) -> Option<u64> {
+        self.saved.map(|saved| now.steady.saturating_sub(saved))
+    }
+
+    pub(crate) fn note_saved(&mut self, now: Now) {
+        self.saved = Some(now.steady);
     }
 
     /// Notes the time of an event; returns whether it is the first.

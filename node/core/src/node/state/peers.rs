@@ -7,6 +7,11 @@ use crate::event::{Effect, Write};
 use crate::node::facts::dirty::Topic;
 use crate::node::state::Writer;
 
+/// Presence and running time are saved this often, so that a crash forgets little.
+const SAVE_INTERVAL_MS: u64 = 600_000;
+/// The same on a vault that writes nothing else, whose disks are to sleep. Forgotten time only makes it wait longer.
+const IDLE_VAULT_SAVE_INTERVAL_MS: u64 = 2 * 3_600_000;
+
 impl Writer<'_> {
     pub(crate) fn connect(&mut self, peer: NodeId) {
         let first = self.state.presence.connect(peer, self.state.now);
@@ -23,14 +28,30 @@ impl Writer<'_> {
         self.state.dirty.mark_unsettled();
     }
 
-    /// Saves who is connected from time to time, so that a crash forgets little.
-    pub(crate) fn save_presence(&mut self) {
-        let Some(first) = self.state.presence.take_due_save(self.state.now) else { return };
-        if first {
-            // Entries inferred from the home of an earlier version are written once.
-            let inferred = self.state.memory().heard.iter().filter(|(_, heard)| heard.wall == 0);
-            return self.step.writes.extend(inferred.map(|(node, heard)| Write::Heard(*node, *heard)));
+    pub(crate) fn save_presence_when_due(&mut self) {
+        let interval = if self.am_studio() { SAVE_INTERVAL_MS } else { IDLE_VAULT_SAVE_INTERVAL_MS };
+        match self.state.presence.unsaved_for(self.state.now) {
+            Some(unsaved) if unsaved >= interval => self.save_presence(),
+            Some(_) => {}
+            None => {
+                // Entries inferred from the home of an earlier version are written once.
+                let inferred = self.state.memory().heard.iter().filter(|(_, heard)| heard.wall == 0);
+                self.step.writes.extend(inferred.map(|(node, heard)| Write::Heard(*node, *heard)));
+                self.state.presence.note_saved(self.state.now);
+            }
         }
+    }
+
+    /// Uses a step that wakes the disk anyway.
+    pub(crate) fn save_presence_along(&mut self) {
+        if self.written() > 0 && self.state.presence.unsaved_for(self.state.now) >= Some(SAVE_INTERVAL_MS) {
+            self.save_presence();
+        }
+    }
+
+    /// Saves who is connected, and the running time.
+    pub(crate) fn save_presence(&mut self) {
+        self.state.presence.note_saved(self.state.now);
         self.connected().clone().into_iter().for_each(|peer| self.save_heard(peer, true));
         self.state.persisted.save_time(self.step);
     }

@@ -36,7 +36,9 @@ pub(super) async fn merge(engine: &Engine, tended: &Tended, listed: &[Listed]) -
     tended.unmerged.lock().unknown_bytes =
         strays.iter().fold(0, |sum, stray| stray.bytes.saturating_add(sum));
     // Each is inside its roll's shards, too.
-    super::logged(merge_catalogs(tended, listed).await);
+    if let Err(error) = merge_catalogs(tended, listed).await {
+        tracing::debug!("work on a bucket is put off: {error}");
+    }
     Ok(())
 }
 

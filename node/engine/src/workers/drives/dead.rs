@@ -1,9 +1,9 @@
 //! A drive that died: nothing on it counts any more, so that what it held is made anew elsewhere.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use safelight_common::blocking;
+use safelight_common::{blocking, timing};
 use safelight_core::event::Event;
 use safelight_drive::{DriveError, Unavailable};
 use safelight_proto::id::VolumeId;
@@ -11,9 +11,6 @@ use safelight_proto::id::VolumeId;
 use super::open;
 use crate::context::Engine;
 use crate::driver::Stopped;
-
-/// A dead drive is tried again this often. Should it read again, what is on it is read through and counts anew.
-const AGAIN: Duration = Duration::from_secs(60);
 
 /// Closes a volume on which nothing can be read, and withdraws all that it held. Only this node's home is written to.
 pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: String) -> Result<(), Stopped> {
@@ -31,7 +28,8 @@ pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: String) -> Result<
         Some(volume) => open::close(engine, volume, &error).await,
         None => open::miss(engine, id, &error).await,
     }
-    engine.volumes.set_dead(id, Instant::now() + AGAIN);
+    // Should it read again then, what is on it is read through and counts anew.
+    engine.volumes.set_dead(id, Instant::now() + timing().dead_drive_retry);
     if let Some(word) = engine.core.ask(move |node| node.dead_volume_record(&id)).await? {
         engine.core.mention(Event::Say(vec![word])).await?;
     }

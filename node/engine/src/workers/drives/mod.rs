@@ -5,36 +5,39 @@
 //! [`tell`] says what is to be known of them, [`dead`] is about those on which nothing can be read any more.
 
 mod dead;
+mod fresh;
 mod open;
 pub mod origin;
 pub mod strays;
 mod tell;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use safelight_common::{Failure, Signal, timing};
 use safelight_core::event::Event;
 use safelight_drive::volumes::timeout::DRIVE_TIMEOUT;
-use safelight_drive::volumes::{is_same_folder, mounts};
+use safelight_drive::volumes::{State, is_same_folder, mounts};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Unavailable};
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Body, Leaver, Retired};
 use tokio::time::timeout;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::intake;
+use super::scrub::Scrubber;
 use crate::context::Engine;
 use crate::driver::Stopped;
+use crate::tasks::{Job, Next, Tasks, Worker};
 
+pub(crate) use self::fresh::report;
+pub use self::fresh::{refresh, refresh_fully};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
 pub use self::tell::trust_declared;
 
-/// Volumes are looked at this often.
-const ROUND: Duration = Duration::from_secs(5);
 /// A node that starts waits so long for its drives to answer; those that do not are opened when they do.
 const ANSWERS: Duration = Duration::from_secs(3);
 /// It waits so long for those that answer, and have to be read through.
@@ -58,27 +61,78 @@ pub async fn start(engine: &Arc<Engine>, volumes: BTreeMap<VolumeId, PathBuf>, t
     }
 }
 
-/// Looks after volumes until the node stops.
-pub async fn run(engine: Arc<Engine>, trust_declared: bool) {
-    let mut looks: BTreeMap<VolumeId, AbortOnDropHandle<Result<(), Stopped>>> = BTreeMap::new();
-    loop {
-        tokio::time::sleep(ROUND).await;
-        for id in engine.volumes.ids() {
-            if looks.get(&id).is_none_or(AbortOnDropHandle::is_finished) {
-                let looking = tokio::spawn(look(Arc::clone(&engine), id, trust_declared));
-                looks.insert(id, AbortOnDropHandle::new(looking));
+/// Starts the workers of each volume.
+pub(crate) struct Drives {
+    engine: Arc<Engine>,
+    started: BTreeSet<VolumeId>,
+    tasks: Tasks,
+}
+
+impl Drives {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self {
+            engine: Arc::clone(engine),
+            started: BTreeSet::new(),
+            tasks: Tasks::new(engine.workers.clone()),
+        }
+    }
+}
+
+impl Worker for Drives {
+    const JOB: Job = Job { name: "drives", activity: "watching its drives" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.engine.volumes.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        for id in self.engine.volumes.ids() {
+            if self.started.insert(id) {
+                self.tasks.start(DriveCheck { engine: Arc::clone(&self.engine), id, is_new: true });
+                self.tasks.start(Scrubber::new(&self.engine, id));
             }
         }
+        Ok(Next::OnChange)
+    }
+}
+
+struct DriveCheck {
+    engine: Arc<Engine>,
+    id: VolumeId,
+    is_new: bool,
+}
+
+impl Worker for DriveCheck {
+    const JOB: Job = Job { name: "drive-check", activity: "checking a drive" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        [self.engine.activity(), vec![&self.engine.volumes.changed]].concat()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let period = timing().drive_check;
+        // Whoever adds a volume does its first check.
+        if std::mem::take(&mut self.is_new) {
+            return Ok(Next::After(period.active));
+        }
+        check(Arc::clone(&self.engine), self.id, trust_declared()).await?;
+        // No signal tells that a drive was plugged in.
+        let is_missed = matches!(self.engine.volumes.all().get(&self.id), Some((_, State::Unavailable(_))));
+        Ok(Next::Within(if is_missed { period.active } else { self.engine.period(period) }))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().drive_check.active
     }
 }
 
 /// One look at every volume, side by side.
 pub async fn check_drives(engine: &Arc<Engine>, trust_declared: bool) -> Result<(), Stopped> {
-    let looks = engine.volumes.ids().into_iter().map(|id| look(Arc::clone(engine), id, trust_declared));
+    let looks = engine.volumes.ids().into_iter().map(|id| check(Arc::clone(engine), id, trust_declared));
     join_all(looks).await.into_iter().collect()
 }
 
-async fn look(engine: Arc<Engine>, id: VolumeId, trust_declared: bool) -> Result<(), Stopped> {
+async fn check(engine: Arc<Engine>, id: VolumeId, trust_declared: bool) -> Result<(), Stopped> {
     let Some(turn) = engine.volumes.turn(&id).await else { return Ok(()) };
     match engine.volumes.get(&id) {
         Some(volume) => match still_ours(&engine, &volume).await {

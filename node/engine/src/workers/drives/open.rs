@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
-use safelight_common::blocking;
+use safelight_common::{blocking, timing};
 use safelight_core::event::{Event, Shard};
 use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
 use safelight_proto::id::{Hash, VolumeId};
@@ -13,9 +12,6 @@ use safelight_proto::vocabulary::Role;
 use super::{origin, tell};
 use crate::context::Engine;
 use crate::transfer;
-
-/// A node that has just started hears so long whether others have its volumes in use.
-pub(super) const HEARING: Duration = Duration::from_secs(15);
 
 pub(super) fn copy_of(path: &Path, original: String) -> DriveError {
     Unavailable::Copy { path: path.to_owned(), original }.into()
@@ -45,7 +41,7 @@ pub enum Claim {
 
 /// Names another node that uses this volume: two drives with one id are copies of each other.
 pub async fn user_elsewhere(engine: &Arc<Engine>, id: VolumeId, right: Claim) -> Option<String> {
-    let started = engine.volumes.started.elapsed() < HEARING;
+    let started = engine.volumes.started.elapsed() < timing().drive_claim;
     let user = engine.core.ask(move |node| {
         let (host, info) = node.manifest().volume(&id)?;
         let is_studio = |id| node.manifest().members().get(&id).is_some_and(|m| m.role == Role::Studio);

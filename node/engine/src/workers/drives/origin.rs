@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use safelight_common::units::quoted;
-use safelight_common::{Advice, Step, advice, blocking, wall_millis};
+use safelight_common::{Advice, Step, advice, blocking, timing, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_drive::{DriveError, Unavailable};
@@ -16,7 +16,7 @@ use safelight_proto::record::{Body, Key};
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
-use super::open::{HEARING, copy_of};
+use super::open::copy_of;
 use super::strays::Strays;
 use crate::context::Engine;
 
@@ -118,7 +118,7 @@ pub(super) async fn check(engine: &Engine, id: VolumeId, path: &Path) -> Result<
     if before == Origin::Own {
         return Ok(());
     }
-    let has_waited = engine.volumes.started.elapsed() >= HEARING;
+    let has_waited = engine.volumes.started.elapsed() >= timing().drive_claim;
     let known = before.clone();
     let now = engine.core.ask(move |node| review(node, id, known, has_waited, wall_millis())).await;
     let now = now.unwrap_or_else(|_| before.clone());
@@ -141,7 +141,7 @@ pub fn is_any_unknown(engine: &Engine) -> bool {
 
 /// One warning for each drive from another computer that is about to be looked through. One that stays away is missed like any other.
 pub fn unread(engine: &Engine) -> Vec<Advice> {
-    let is_starting = engine.volumes.started.elapsed() < 2 * HEARING;
+    let is_starting = engine.volumes.started.elapsed() < 2 * timing().drive_claim;
     let unread = engine.volumes.all().into_iter().filter(|(id, (_, state))| {
         Strays::on(engine, *id).is_unread
             && !matches!(origin(engine, *id), Origin::Copy { .. })

@@ -15,4 +15,5 @@ mod pace;
 mod rounds;
 
 pub use self::examine::{Finding, examine};
-pub use self::rounds::{finish, run};
+pub(crate) use self::rounds::Scrubber;
+pub use self::rounds::finish;

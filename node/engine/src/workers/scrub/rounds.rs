@@ -1,30 +1,26 @@
 //! The rounds that go by the clock.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Bound;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{blocking, wall_millis};
+use safelight_common::{Failure, Signal, blocking, timing, wall_millis};
 use safelight_core::event::{Event, Shard};
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::record::{Body, Scrubbed};
 use safelight_store::StoreError;
 use safelight_store::db::scrubs::Round;
-use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::examine::{Finding, examine};
 use super::pace;
 use crate::context::Engine;
 use crate::scrubs::{Progress, Turn};
+use crate::tasks::{Job, Next, Worker};
 
-/// Between two looks for volumes that came.
-const LOOK: Duration = Duration::from_secs(2);
 /// Longest wait for a round without a look at the clock, which may be set.
 const WAIT_MOST: Duration = Duration::from_secs(60);
-/// After something failed that is not the volume.
-const AGAIN: Duration = Duration::from_secs(30);
 /// How far a round is, is written down this often,
 const SAVE: Duration = Duration::from_secs(30);
 /// or after so many shards.
@@ -36,45 +32,34 @@ const NAP: Duration = Duration::from_millis(100);
 
 type Result<T, E = StoreError> = std::result::Result<T, E>;
 
-/// Scrubs every open volume until the node stops: each by itself, one shard at a time.
-pub async fn run(engine: Arc<Engine>) {
-    let mut tasks = JoinSet::new();
-    let mut kept = BTreeMap::new();
-    loop {
-        while let Some(ended) = tasks.try_join_next_with_id() {
-            let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
-            kept.retain(|_, task| *task != id);
-        }
-        for volume in engine.volumes.open() {
-            let id = volume.id();
-            kept.entry(id).or_insert_with(|| tasks.spawn(keep_volume(Arc::clone(&engine), id)).id());
-        }
-        tokio::time::sleep(LOOK).await;
+/// Scrubs one volume while it is open, one shard in each run.
+pub struct Scrubber {
+    engine: Arc<Engine>,
+    volume: VolumeId,
+    progress: ScrubProgress,
+}
+
+impl Scrubber {
+    pub fn new(engine: &Arc<Engine>, volume: VolumeId) -> Self {
+        Self { engine: Arc::clone(engine), volume, progress: ScrubProgress::new() }
     }
 }
 
-/// Scrubs one volume until it is closed.
-async fn keep_volume(engine: Arc<Engine>, volume: VolumeId) {
-    let (turn, mut period) = (engine.scrubs.turn(volume), engine.scrubs.period.subscribe());
-    let mut course = ScrubProgress {
-        saved: Instant::now(),
-        unsaved: 0,
-        unread: 0,
-        ahead: VecDeque::new(),
-        after: None,
-        left: 0,
-        sitting: None,
-        sat: 0,
-    };
-    while engine.volumes.get(&volume).is_some() {
-        let wait = advance(&engine, volume, &turn, &mut course).await.unwrap_or_else(|error| {
-            tracing::warn!(%volume, "the scrub cannot go on: {error}");
-            AGAIN
-        });
-        if !wait.is_zero() {
-            // A period that was changed is looked at at once.
-            let _ = tokio::time::timeout(wait.min(WAIT_MOST), period.changed()).await;
+impl Worker for Scrubber {
+    const JOB: Job = Job { name: "scrub", activity: "checking stored pieces" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.engine.core.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        if self.engine.volumes.get(&self.volume).is_none() {
+            self.progress = ScrubProgress::new();
+            return Ok(Next::Within(WAIT_MOST));
         }
+        let turn = self.engine.scrubs.turn(self.volume);
+        let wait = advance(&self.engine, self.volume, &turn, &mut self.progress).await?;
+        Ok(if wait.is_zero() { Next::Now } else { Next::Within(wait.min(WAIT_MOST)) })
     }
 }
 
@@ -105,7 +90,7 @@ async fn advance(
 ) -> Result<Duration> {
     let mut progress = turn.round.lock().await;
     load(engine, volume, &mut progress).await?;
-    let (now, period) = (wall_millis(), *engine.scrubs.period.borrow());
+    let (now, period) = (wall_millis(), engine.scrubs.period());
     let mut round = match progress.round {
         // Whatever lies there now was read back when it was placed: its first turn comes in due time.
         None => {
@@ -141,7 +126,8 @@ async fn advance(
         Err(gone) => {
             tracing::info!(%volume, "the scrub waits, nothing on the volume is given up: {gone}");
             save(engine, volume, &round).await?;
-            return Ok(LOOK);
+            engine.volumes.changed.raise();
+            return Ok(timing().drive_check.active);
         }
     };
     match found {
@@ -227,6 +213,19 @@ async fn next(
 }
 
 impl ScrubProgress {
+    fn new() -> Self {
+        Self {
+            saved: Instant::now(),
+            unsaved: 0,
+            unread: 0,
+            ahead: VecDeque::new(),
+            after: None,
+            left: 0,
+            sitting: None,
+            sat: 0,
+        }
+    }
+
     /// Begins a sitting if none is going on, or says how long to wait for the next.
     fn sit_down(
         &mut self,

@@ -4,7 +4,8 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Content, Failure, wall_millis};
+use safelight_common::{Content, Failure, Signal, timing, wall_millis};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::landing::{Arrival, Change, Stage};
 
@@ -16,18 +17,25 @@ use crate::landing::{Landing, Staged, Swept};
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::tally::{Fate, FileTally};
 use crate::walk::SYSTEM;
-use crate::workers::watch::settling::USUAL_WAIT;
 
-const ROUND: Duration = Duration::from_secs(5);
+pub(crate) struct UploadAccount(pub Arc<Library>);
 
-/// Works until the node stops.
-pub(super) async fn keep(library: &Arc<Library>) {
-    loop {
-        report(library).await;
-        if let Err(failure) = unlist_lost(library).await {
-            tracing::debug!(%failure, "lost files stay listed in landing folders for now");
-        }
-        tokio::time::sleep(ROUND).await;
+impl Worker for UploadAccount {
+    const JOB: Job = Job { name: "upload-account", activity: "keeping track of received files" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.0.landing.changed, self.0.engine.core.changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let is_empty = self.0.landing.state.lock().arrivals.is_empty();
+        report(&self.0).await;
+        unlist_lost(&self.0).await?;
+        Ok(Next::unless(is_empty))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
     }
 }
 
@@ -36,8 +44,8 @@ pub(super) async fn report(library: &Library) {
     let (now_ms, before) = (wall_millis(), library.backlog.gaps(&Inlet::Uploads));
     let gap = |Staged { arrival, failed, .. }: &Staged| {
         let usual = match arrival.stage {
-            Stage::Whole => LONGEST_WAIT + USUAL_WAIT,
-            Stage::Unnamed => RENAMING + USUAL_WAIT,
+            Stage::Whole => LONGEST_WAIT + timing().file_overdue,
+            Stage::Unnamed => RENAMING + timing().file_overdue,
             Stage::Partial(_) | Stage::Clutter => return None,
         };
         let (path, shoot) = (shown(arrival), Some(arrival.route.shoot.as_str()));

@@ -7,7 +7,8 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, blocking, wall_millis};
+use safelight_common::{Failure, Signal, blocking, timing, wall_millis};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::Inlet;
 use safelight_store::db::landing::{Arrival, Change, Origin, Route, Stage};
@@ -22,8 +23,7 @@ use crate::landing::uploads::EXPIRY;
 use crate::landing::{Landing, Staged, State};
 use crate::naming::template::Template;
 
-/// Files are taken in when nobody has sent anything for so long, when one has waited so long, or when they are so many.
-const QUIET: Duration = Duration::from_secs(5);
+/// Files are taken in in a lull, when one has waited so long, or when they are so many.
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(120);
 const BATCH_FILES: usize = 2000;
 const BATCH_BYTES: u64 = 2 << 30;
@@ -36,8 +36,6 @@ const CLUTTER_KEPT: Duration = Duration::from_secs(120);
 /// A file that failed waits as long again as it has waited so far, within these.
 const SHORTEST_RETRY: Duration = Duration::from_secs(5);
 const LONGEST_RETRY: Duration = Duration::from_secs(600);
-/// Between two looks at what is here, which is all in memory.
-const ROUND: Duration = Duration::from_secs(1);
 
 /// Files of one route by their names, no two of which are the same.
 struct Batch {
@@ -52,25 +50,27 @@ impl Batch {
     }
 }
 
-/// Works until the node stops.
-pub async fn run(library: Arc<Library>) {
-    tokio::join!(take_all_in(&library), account::keep(&library));
-}
+/// Takes in one batch in each run. A file that fails is retried by itself, and is in the backlog meanwhile.
+pub(super) struct Uploads(pub Arc<Library>);
 
-async fn take_all_in(library: &Arc<Library>) {
-    let landing = &library.landing;
-    loop {
-        while landing.state.lock().arrivals.is_empty() {
-            landing.bell.notified().await;
+impl Worker for Uploads {
+    const JOB: Job = Job { name: "uploads", activity: "storing photos from phones and browsers" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.0.landing.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let landing = &self.0.landing;
+        if landing.state.lock().arrivals.is_empty() {
+            return Ok(Next::OnChange);
         }
-        if let Err(failure) = landing.alone(|landing| landing.expire(wall_millis())).await {
-            tracing::debug!(%failure, "expired uploads stay for now");
-        }
-        let batch = landing.state.lock().due(wall_millis());
-        match batch {
-            Some(batch) => take_in(library, Arc::new(batch)).await,
-            None => tokio::time::sleep(ROUND).await,
-        }
+        let expired = landing.alone(|landing| landing.expire(wall_millis())).await;
+        let Some(batch) = landing.state.lock().due(wall_millis()) else {
+            return expired.map(|()| Next::After(timing().due_check.active));
+        };
+        take_in(&self.0, Arc::new(batch)).await;
+        Ok(Next::Now)
     }
 }
 
@@ -105,7 +105,7 @@ impl State {
                 return Some(batch);
             }
         }
-        let is_quiet = self.last_heard.is_none_or(|heard| heard.elapsed() >= QUIET);
+        let is_quiet = self.last_heard.is_none_or(|heard| heard.elapsed() >= timing().upload_lull);
         (is_quiet || age(oldest, now_ms) >= LONGEST_WAIT).then_some(batch)
     }
 }

@@ -22,10 +22,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, blocking, catch_panic};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, blocking, catch_panic, timing};
 use safelight_core::event::{Event, Measure};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
 use safelight_proto::limit::REFERENCES;
@@ -45,10 +46,8 @@ use crate::restore::target::Target;
 use crate::restore::work::{Attempt, Work};
 use crate::rewrite::shoot_for_replacement;
 
-/// Between two looks at what is due.
-const LOOK: Duration = Duration::from_secs(1);
 /// A roll that could not be packed is tried again after this.
-const AGAIN: Duration = Duration::from_secs(600);
+const RETRY_INTERVAL: Duration = Duration::from_secs(600);
 /// Between two looks for rolls to join: this part of the quarantine, or so many times as long as a look takes.
 const TIDY_DIVISOR: u32 = 1800;
 const TIDY_FACTOR: u32 = 200;
@@ -57,42 +56,60 @@ const HOURS: Duration = Duration::from_secs(5);
 /// Bytes that are read in one go: then others have their turn, and the limit of what comes in is kept to.
 const CHUNK: u64 = 64 << 20;
 
-/// Packs what is due until the node stops. A vault cannot.
-pub async fn run(engine: Arc<Engine>) {
-    if engine.reading_key.is_none() {
-        return;
+/// Packs one roll in each run.
+pub struct Packer {
+    engine: Arc<Engine>,
+    /// The rolls that are left alone for now, with when and why they failed.
+    failed: BTreeMap<RollId, (Instant, Failure)>,
+    joiner: Joiner,
+    rest: Option<Rest>,
+}
+
+impl Packer {
+    pub fn new(engine: &Arc<Engine>) -> Self {
+        Self { engine: Arc::clone(engine), failed: BTreeMap::new(), joiner: Joiner::default(), rest: None }
     }
-    let mut failed: BTreeMap<RollId, Instant> = BTreeMap::new();
-    let (mut joiner, mut rest) = (Joiner::default(), None::<Rest>);
-    loop {
-        tokio::time::sleep(LOOK).await;
-        if measure(&engine).await.is_err() {
-            return;
-        }
-        failed.retain(|_, at| at.elapsed() < AGAIN);
+}
+
+impl Worker for Packer {
+    const JOB: Job = Job { name: "pack", activity: "freeing the room of deleted photos" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        self.engine.activity()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.engine;
+        measure(engine).await?;
+        self.failed.retain(|_, (at, _)| at.elapsed() < RETRY_INTERVAL);
+        let next = Next::Within(engine.period(timing().due_check));
         if engine.scrubs.is_busy() || engine.home.is_full() {
-            continue;
+            return Ok(next);
         }
-        let skip: BTreeSet<RollId> = failed.keys().copied().collect();
-        let asked = engine.core.ask(move |node| (node.pack_due(&skip), node.settings().quarantine));
-        let Ok((due, quarantine)) = asked.await else { return };
-        let Some((old, left_out)) = due else {
-            if rest.as_ref().is_none_or(|rest| rest.is_over(Duration::from_millis(quarantine))) {
-                rest = tidy(&engine, &mut joiner).await;
+        let skip: BTreeSet<RollId> = self.failed.keys().copied().collect();
+        let (due, quarantine) =
+            engine.core.ask(move |node| (node.pack_due(&skip), node.settings().quarantine)).await?;
+        if let Some((old, left_out)) = due {
+            let roll = old.roll;
+            tracing::info!(%roll, deleted = left_out.len(), "a roll is packed anew, without what was deleted");
+            match catch_panic("packing", pack(engine, old, left_out, None)).await.flatten() {
+                Ok(new) => {
+                    tracing::info!(%roll, %new, "a roll was packed anew; it goes once the new one is safe");
+                    return Ok(next);
+                }
+                Err(failure) => {
+                    tracing::warn!(%roll, "a roll could not be packed anew, it stays as it is: {failure}");
+                    self.failed.insert(roll, (Instant::now(), failure));
+                }
             }
-            continue;
-        };
-        let roll = old.roll;
-        tracing::info!(%roll, deleted = left_out.len(), "a roll is packed anew, without what was deleted");
-        match catch_panic("packing", pack(&engine, old, left_out, None)).await.flatten() {
-            Ok(new) => {
-                tracing::info!(%roll, %new, "a roll was packed anew; it goes once the new one is safe")
-            }
-            Err(failure) => {
-                tracing::warn!(%roll, "a roll could not be packed anew, it stays as it is: {failure}");
-                failed.insert(roll, Instant::now());
-            }
+        } else if self.rest.as_ref().is_none_or(|rest| rest.is_over(Duration::from_millis(quarantine))) {
+            self.rest = tidy(engine, &mut self.joiner).await;
         }
+        self.failed.values().next().map_or(Ok(next), |(_, failure)| Err(failure.clone()))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().due_check.active
     }
 }
 
@@ -104,8 +121,8 @@ struct Rest {
 
 impl Rest {
     fn is_over(&self, quarantine: Duration) -> bool {
-        let by_cost = (self.look_took * TIDY_FACTOR).min(6 * AGAIN).min(5 * quarantine);
-        self.since.elapsed() >= (quarantine / TIDY_DIVISOR).min(AGAIN).max(by_cost)
+        let by_cost = (self.look_took * TIDY_FACTOR).min(6 * RETRY_INTERVAL).min(5 * quarantine);
+        self.since.elapsed() >= (quarantine / TIDY_DIVISOR).min(RETRY_INTERVAL).max(by_cost)
     }
 }
 

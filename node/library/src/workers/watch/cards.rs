@@ -1,10 +1,11 @@
 //! `watch cards`: each memory card is taken in once for each time that it is plugged in.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
-use safelight_common::{DEFAULT_TIMEOUT, Reporter, blocking};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, blocking, timing};
+use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::cards::{CardDoc, card_at, plugged_in};
 use crate::context::Library;
@@ -12,22 +13,37 @@ use crate::ingest::survey::{Found, sources};
 use crate::ingest::{Ingest, gaps, ingest};
 use crate::watches::{CardWatch, WatchState, WatchTarget};
 
-/// Between two looks at what is mounted.
-const ROUND: Duration = Duration::from_secs(2);
 /// The shoot of a card on which no photo tells a day.
 const UNDATED: &str = "Memory cards";
 
-pub async fn keep(library: &Arc<Library>, watch: &CardWatch) {
-    let mut seen = BTreeSet::new();
-    loop {
-        let now = blocking(plugged_in).await;
-        for (folder, _) in now.difference(&seen) {
+pub struct CardReader {
+    library: Arc<Library>,
+    watch: CardWatch,
+    seen: BTreeSet<(PathBuf, String)>,
+}
+
+impl CardReader {
+    pub fn new(library: Arc<Library>, watch: CardWatch) -> Self {
+        Self { library, watch, seen: BTreeSet::new() }
+    }
+}
+
+impl Worker for CardReader {
+    const JOB: Job = Job { name: "cards", activity: "watching for memory cards" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        Vec::new()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let mounted = blocking(plugged_in).await;
+        for (folder, _) in mounted.difference(&self.seen) {
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
-            let Some(card) = card_at(&library.engine, folder, &reporter).await else { continue };
-            take_in(library, watch, card, &reporter).await;
+            let Some(card) = card_at(&self.library.engine, folder, &reporter).await else { continue };
+            take_in(&self.library, &self.watch, card, &reporter).await;
         }
-        seen = now;
-        tokio::time::sleep(ROUND).await;
+        self.seen = mounted;
+        Ok(Next::After(timing().card_check))
     }
 }
 

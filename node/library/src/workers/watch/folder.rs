@@ -9,26 +9,23 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::blocking;
+use safelight_common::{blocking, timing};
 use safelight_engine::settings::working_folder;
 use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy};
 use safelight_platform::path::{canonical, portable, real};
 use safelight_platform::watch::{ChangeHints, Changed};
 
 use self::watcher::Watcher;
-use super::settling::SETTLED;
 use crate::context::Library;
 use crate::folders::look::{Look, Scope, Within, look};
 use crate::watches::{WatchTarget, WatchedFolder};
 use crate::working::{WorkingError, staging};
 
-/// Between two looks when the system tells of no change: this, or so many times as long as a look takes.
-const RESCAN: Duration = Duration::from_secs(10);
+/// Between two looks when the system tells of no change: so many times as long as a look takes.
 const RESCAN_FACTOR: u32 = 100;
 /// And this long for each file, without a limit: a look takes some 10 µs for one.
 const RESCAN_PER_FILE: Duration = Duration::from_millis(2);
 /// The same when it does.
-const REST: Duration = Duration::from_secs(1);
 const REST_FACTOR: u32 = 5;
 /// No pause is longer. Those after failures double up to it, and a first look that takes longer is told of.
 const LONGEST: Duration = Duration::from_secs(600);
@@ -56,18 +53,26 @@ struct Pace {
 
 impl Pace {
     fn new() -> Self {
-        Self { again: None, backoff: RESCAN, rescan: Instant::now(), patience: LONGEST, files: 0 }
+        Self {
+            again: None,
+            backoff: timing().folder_rescan,
+            rescan: Instant::now(),
+            patience: LONGEST,
+            files: 0,
+        }
     }
 
     /// Notes a round, with the cost of its look if that was at everything.
     fn note(&mut self, has_failures: bool, whole_look: Option<Duration>) {
         if !has_failures {
-            (self.again, self.backoff) = (None, RESCAN);
+            (self.again, self.backoff) = (None, timing().folder_rescan);
         } else if self.again.is_none() {
             (self.again, self.backoff) = (Some(Instant::now() + self.backoff), LONGEST.min(2 * self.backoff));
         }
         if let Some(cost) = whole_look {
-            let pause = (cost * RESCAN_FACTOR).clamp(RESCAN, LONGEST).max(RESCAN_PER_FILE * self.files);
+            let pause = (cost * RESCAN_FACTOR)
+                .clamp(timing().folder_rescan, LONGEST)
+                .max(RESCAN_PER_FILE * self.files);
             (self.rescan, self.patience) = (Instant::now() + pause, pause.max(HANGS));
         }
     }
@@ -135,7 +140,8 @@ pub async fn keep(
         if !waits {
             changed = Changed::NOWHERE;
         }
-        let next = if waits { Instant::now() + SETTLED - REST } else { pace.rescan };
+        let next =
+            if waits { Instant::now() + timing().file_settled - timing().folder_pause } else { pace.rescan };
         changed
             .add(pause(&mut watcher, &hints, &mut hurry, due.map_or(next, |due| due.min(next)), cost).await);
     }
@@ -155,8 +161,8 @@ async fn pause(
         more = hints.changed() => changed.add(more),
         _ = hurry.changed() => watcher.gathered.force(Instant::now()),
     }
-    let rest = if watcher.settling.has_queue() { REST } else { cost * REST_FACTOR };
-    tokio::time::sleep(rest.clamp(REST, LONGEST)).await;
+    let rest = if watcher.settling.has_queue() { timing().folder_pause } else { cost * REST_FACTOR };
+    tokio::time::sleep(rest.clamp(timing().folder_pause, LONGEST)).await;
     changed.add(hints.take());
     changed
 }

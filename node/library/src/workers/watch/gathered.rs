@@ -8,12 +8,11 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use safelight_common::blocking;
+use safelight_common::{blocking, timing};
 use safelight_platform::fs::times::{Times, set_modified};
 use safelight_platform::fs::{dir, durable, file, rights};
 use safelight_proto::id::Hash;
 
-use super::settling::SETTLED;
 use crate::context::Library;
 use crate::folders::look::{Seen, Within};
 use crate::ingest::survey::Source;
@@ -117,7 +116,7 @@ impl Gathered {
     pub fn note_editing(&mut self, now: Instant, longest: Duration) -> bool {
         let began = self.spell.filter(|(_, last)| now - *last < longest).map_or(now, |(began, _)| began);
         self.spell = Some((began, now));
-        self.pause(longest) > SETTLED
+        self.pause(longest) > timing().file_settled
     }
 
     fn pause(&self, longest: Duration) -> Duration {
@@ -129,11 +128,11 @@ impl Gathered {
         let bytes: u64 = self.saves.iter().map(|save| save.source.len).sum();
         let is_full = self.saves.len() >= MAX_SAVES || bytes >= MAX_BYTES;
         // Each has been seen to stand still for a while before it came here.
-        let latest = self.since + longest.saturating_sub(2 * SETTLED);
+        let latest = self.since + longest.saturating_sub(2 * timing().file_settled);
         let paused = self
             .spell
             .filter(|_| !are_settling)
-            .map(|(_, last)| last + self.pause(longest).saturating_sub(SETTLED));
+            .map(|(_, last)| last + self.pause(longest).saturating_sub(timing().file_settled));
         let usual = if is_full { self.since } else { paused.map_or(latest, |paused| paused.min(latest)) };
         self.saves.first().map(|_| self.forced.unwrap_or(usual))
     }

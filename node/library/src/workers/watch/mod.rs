@@ -11,14 +11,16 @@ mod gathered;
 mod guard;
 mod recent;
 mod round;
-pub(crate) mod settling;
+mod settling;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::{Failure, Signal};
 use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_engine::settings::{keep_local, working_folder};
+use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use tokio_util::task::AbortOnDropHandle;
@@ -27,16 +29,18 @@ use crate::context::Library;
 use crate::folders::alarm::Alarm;
 use crate::watches::{self, CardWatch, WatchSettings, WatchTarget, WatchedFolder};
 
+const FOLDER: Job = Job { name: "folder", activity: "watching a folder" };
+
 /// One task, with all that it goes by.
 #[derive(Clone, PartialEq, Eq)]
-enum Job {
+enum Watch {
     Folder(WatchedFolder),
     Working(PathBuf),
     Recent(Duration),
     Cards(CardWatch),
 }
 
-impl Job {
+impl Watch {
     fn all(store: &Store) -> Vec<Self> {
         let WatchSettings { folders, cards } = WatchSettings::of(store);
         let recent = Some(keep_local(store)).filter(|span| !span.is_zero()).map(Self::Recent);
@@ -61,69 +65,86 @@ impl Job {
         }
     }
 
-    async fn run(self, library: Arc<Library>) {
-        match &self {
+    fn start(self, library: &Arc<Library>) -> AbortOnDropHandle<()> {
+        let workers = &library.engine.workers;
+        let subject = self.subject();
+        let library = Arc::clone(library);
+        let task = match self {
             Self::Folder(folder) => {
-                folder::keep(&library, self.subject(), folder.path.as_path(), Some(folder)).await
+                let keep = async move {
+                    folder::keep(&library, subject, folder.path.as_path(), Some(&folder)).await
+                };
+                workers.guard(FOLDER, Box::pin(keep))
             }
-            Self::Working(path) => folder::keep(&library, self.subject(), path, None).await,
-            Self::Recent(span) => recent::keep(&library, *span).await,
-            Self::Cards(watch) => cards::keep(&library, watch).await,
-        }
+            Self::Working(path) => workers
+                .guard(FOLDER, Box::pin(async move { folder::keep(&library, subject, &path, None).await })),
+            Self::Recent(span) => workers.run(recent::RecentShoots::new(library, span)),
+            Self::Cards(watch) => workers.run(cards::CardReader::new(library, watch)),
+        };
+        AbortOnDropHandle::new(tokio::spawn(task))
     }
 }
 
-/// Keeps a task running for all that is to be watched, until the node stops.
-pub async fn run(library: Arc<Library>) {
-    let mut running: Vec<(Job, AbortOnDropHandle<()>)> = Vec::new();
-    loop {
-        let mut jobs = Job::all(&library.store);
-        running.retain(|(job, _)| jobs.contains(job));
+/// Keeps a task running for all that is to be watched.
+pub struct Supervisor {
+    library: Arc<Library>,
+    running: Vec<(Watch, AbortOnDropHandle<()>)>,
+}
+
+impl Supervisor {
+    pub fn new(library: &Arc<Library>) -> Self {
+        Self { library: Arc::clone(library), running: Vec::new() }
+    }
+}
+
+impl Worker for Supervisor {
+    const JOB: Job = Job { name: "watches", activity: "backing up watched and working folders" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![&self.library.watches.changed]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let Self { library, running } = self;
+        let store = &library.engine.store;
+        let mut wanted = Watch::all(store);
+        running.retain(|(watch, _)| wanted.contains(watch));
         library
             .watches
             .courses
             .lock()
-            .retain(|subject, _| running.iter().any(|(job, _)| job.subject() == *subject));
+            .retain(|subject, _| running.iter().any(|(watch, _)| watch.subject() == *subject));
         // A folder whose setting cannot be read was not given up.
-        if ![watches::KEY, WORKING_FOLDER].iter().any(|key| library.store.is_unreadable(key)) {
-            forget_others(&library, &jobs).await;
-        }
-        jobs.retain(|job| running.iter().all(|(known, _)| known != job));
-        let start = |job: Job| {
-            (
-                job.clone(),
-                AbortOnDropHandle::new(tokio::spawn(
-                    library.crashes.clone().guard("watching a folder", job.run(Arc::clone(&library))),
-                )),
-            )
-        };
-        running.extend(jobs.into_iter().map(start));
-        library.watches.bell.notified().await;
+        let is_known = ![watches::KEY, WORKING_FOLDER].iter().any(|key| store.is_unreadable(key));
+        let forgotten = if is_known { forget_others(library, &wanted).await } else { Ok(()) };
+        wanted.retain(|watch| running.iter().all(|(known, _)| known != watch));
+        running.extend(wanted.into_iter().map(|watch| (watch.clone(), watch.start(library))));
+        forgotten.map(|()| Next::OnChange)
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        Duration::ZERO
     }
 }
 
 /// Whether some folder has not been scanned yet, or has changes that wait to be stored.
 pub(super) fn is_busy(library: &Library) -> bool {
-    let jobs = Job::all(&library.store);
+    let wanted = Watch::all(&library.store);
     let is_gathering = !library.watches.gathering.borrow().is_empty();
     let states = library.watches.courses.lock();
-    let waits = |job: &Job| states.get(&job.subject()).is_none_or(|state| state.tally.waiting > 0);
-    is_gathering || jobs.iter().filter(|job| job.folder().is_some()).any(waits)
+    let waits = |watch: &Watch| states.get(&watch.subject()).is_none_or(|state| state.tally.waiting > 0);
+    is_gathering || wanted.iter().filter(|watch| watch.folder().is_some()).any(waits)
 }
 
-/// Drops the backlog, gathered edits and alarms of the folders that have no job.
-async fn forget_others(library: &Arc<Library>, jobs: &[Job]) {
-    let folders = jobs.iter().filter(|job| job.folder().is_some());
-    let inlets: Vec<Inlet> = folders.map(|job| job.subject().inlet()).collect();
+/// Drops the backlog, gathered edits and alarms of the folders that are not watched.
+async fn forget_others(library: &Arc<Library>, wanted: &[Watch]) -> Result<(), Failure> {
+    let folders = wanted.iter().filter(|watch| watch.folder().is_some());
+    let inlets: Vec<Inlet> = folders.map(|watch| watch.subject().inlet()).collect();
     library
         .backlog
         .close(|inlet| matches!(inlet, Inlet::Watched(_) | Inlet::Working) && !inlets.contains(inlet))
         .await;
-    let paths: Vec<String> = jobs.iter().filter_map(Job::folder).collect();
+    let paths: Vec<String> = wanted.iter().filter_map(Watch::folder).collect();
     gathered::keep_only(library, paths.clone()).await;
-    if let Err(failure) =
-        Alarm::change(library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
-    {
-        tracing::debug!(%failure, "the alarm of a folder that is not watched any more stays for now");
-    }
+    Alarm::change(library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
 }

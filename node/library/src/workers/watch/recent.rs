@@ -4,7 +4,8 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, wall_millis};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing, wall_millis};
+use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::browse::index;
 use crate::context::Library;
@@ -15,28 +16,53 @@ use crate::working::WorkingError;
 use crate::working::fill::WorkingCopy;
 use crate::working::plan::WorkingCopyOptions;
 
-/// Between two looks whether the library has changed, and after a failure; the latter doubles up to the third.
-const ROUND: Duration = Duration::from_secs(5);
-const AGAIN: Duration = Duration::from_secs(60);
-const LONGEST: Duration = Duration::from_secs(3600);
+/// A fetch that failed may have downloaded much, so the pause after it doubles up to this.
+const MAX_BACKOFF: Duration = Duration::from_secs(3600);
 
 /// Fetches the shoots with a photo that was taken within `span`.
-pub async fn keep(library: &Arc<Library>, span: Duration) {
-    let (mut done, mut seen, mut backoff) = (HashSet::new(), None, AGAIN);
-    while let Ok(version) = library.core.ask(|node| node.manifest().version()).await {
-        let version = version + library.names.version();
+pub struct RecentShoots {
+    library: Arc<Library>,
+    span: Duration,
+    fetched: HashSet<String>,
+    /// The version of manifest and names when all were fetched.
+    done: Option<u64>,
+    backoff: Duration,
+}
+
+impl RecentShoots {
+    pub fn new(library: Arc<Library>, span: Duration) -> Self {
+        Self { library, span, fetched: HashSet::new(), done: None, backoff: Duration::ZERO }
+    }
+}
+
+impl Worker for RecentShoots {
+    const JOB: Job = Job { name: "recent", activity: "fetching recent shoots" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        [self.library.engine.activity(), vec![self.library.engine.names.changed()]].concat()
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let engine = &self.library.engine;
+        let version = Some(engine.core.ask(|node| node.manifest().version()).await? + engine.names.version());
         // An ingest makes its own copy, with the names that it was asked for.
-        if seen != Some(version) && !library.scrubs.is_busy() {
-            let outcome = round(library, span, &mut done).await;
-            seen = (outcome == Ok(true)).then_some(version);
-            let problem = outcome.as_ref().err().map(|failure| failure.message.clone());
-            library.watches.note(WatchTarget::Recent, WatchState { problem, ..WatchState::default() });
-            if outcome.is_err() {
-                tokio::time::sleep(backoff).await;
-            }
-            backoff = if outcome.is_err() { LONGEST.min(2 * backoff) } else { AGAIN };
+        if self.done == version || engine.scrubs.is_busy() {
+            return Ok(Next::OnChange);
         }
-        tokio::time::sleep(ROUND).await;
+        let outcome = round(&self.library, self.span, &mut self.fetched).await;
+        let problem = outcome.as_ref().err().map(|failure| failure.message.clone());
+        self.library.watches.note(WatchTarget::Recent, WatchState { problem, ..WatchState::default() });
+        let Ok(is_whole) = outcome else {
+            self.backoff = (2 * self.backoff).clamp(timing().max_retry, MAX_BACKOFF);
+            return Ok(Next::After(self.backoff));
+        };
+        self.backoff = Duration::ZERO;
+        self.done = version.filter(|_| is_whole);
+        Ok(Next::unless(is_whole))
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
     }
 }
 

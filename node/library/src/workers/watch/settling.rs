@@ -2,16 +2,12 @@
 //!
 //! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
 
+use safelight_common::timing;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use crate::folders::look::Seen;
-
-/// A file that has stayed the same for so long is finished.
-pub const SETTLED: Duration = Duration::from_secs(5);
-/// A file is usually in the library so long after it was first seen. From then on it counts in the verdict.
-pub const USUAL_WAIT: Duration = Duration::from_secs(30);
 
 /// Files that are taken in at a time: after a restart no more are read again. In a large folder this part of it, since each round
 /// looks at all of it.
@@ -72,7 +68,7 @@ impl Settling {
             };
             let has_room =
                 settled.len() < self.most || settled.last().is_some_and(|last| stem(last) == stem(file));
-            let is_ready = !pending.was_given && now - pending.last_changed >= SETTLED;
+            let is_ready = !pending.was_given && now - pending.last_changed >= timing().file_settled;
             let is_due = has_room && is_ready;
             self.has_queue |= is_ready && !is_due;
             pending.was_given |= is_due;
@@ -94,7 +90,7 @@ impl Settling {
         self.files.iter().map(move |(path, pending)| {
             let delay = match &pending.failure {
                 Some(why) => Delay::Failed(why),
-                None if now - pending.first_seen < USUAL_WAIT => Delay::Usual,
+                None if now - pending.first_seen < timing().file_overdue => Delay::Usual,
                 None if pending.last_changed > pending.first_seen => Delay::Restless,
                 None => Delay::Queued,
             };
@@ -118,7 +114,9 @@ impl Settling {
     /// Whether nothing waits but files that never stand still. They do not hold up the rest of the folder.
     pub fn is_at_rest(&self, now: Instant) -> bool {
         self.files.values().all(|file| {
-            file.was_given || (now - file.first_seen >= USUAL_WAIT && now - file.last_changed < SETTLED)
+            file.was_given
+                || (now - file.first_seen >= timing().file_overdue
+                    && now - file.last_changed < timing().file_settled)
         })
     }
 
@@ -157,14 +155,14 @@ mod tests {
         let (mut settling, start) = (Settling::default(), Instant::now());
         assert!(settled(&mut settling, start).is_empty());
         assert!(settling.delays(start).all(|(_, delay)| delay == Delay::Usual));
-        assert!(settling.delays(start + USUAL_WAIT).all(|(_, delay)| delay == Delay::Queued));
+        assert!(settling.delays(start + timing().file_overdue).all(|(_, delay)| delay == Delay::Queued));
         put("grows.CR3", "photo", SystemTime::UNIX_EPOCH);
-        assert_eq!(settled(&mut settling, start + SETTLED), ["tomorrow.CR3"]);
+        assert_eq!(settled(&mut settling, start + timing().file_settled), ["tomorrow.CR3"]);
         settling.conclude(&dir.path().join("tomorrow.CR3"), Some("no room".into()));
-        assert!(settled(&mut settling, start + SETTLED).is_empty() && settling.has_failures());
-        let delays: Vec<_> = settling.delays(start + USUAL_WAIT).map(|(_, delay)| delay).collect();
+        assert!(settled(&mut settling, start + timing().file_settled).is_empty() && settling.has_failures());
+        let delays: Vec<_> = settling.delays(start + timing().file_overdue).map(|(_, delay)| delay).collect();
         assert!(delays.contains(&Delay::Restless) && delays.contains(&Delay::Failed("no room")));
         settling.try_again();
-        assert_eq!(settled(&mut settling, start + SETTLED), ["tomorrow.CR3"]);
+        assert_eq!(settled(&mut settling, start + timing().file_settled), ["tomorrow.CR3"]);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::time::Instant;
 
 use safelight_common::units::about;
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, blocking, timing};
 use safelight_core::files::split;
 use safelight_engine::settings::gather;
 use safelight_store::db::backlog::Gap;
@@ -12,7 +12,6 @@ use safelight_store::db::working::{Presence, WorkingFile};
 
 use super::super::account::Account;
 use super::super::gathered::{MAX_FILE_BYTES, MAX_SAVES};
-use super::RESCAN;
 use super::watcher::Watcher;
 use crate::folders::look::{Look, Scope, Seen, look, record_of};
 use crate::listing::kind::Kind;
@@ -107,7 +106,7 @@ impl Watcher<'_> {
         self.publish();
         let _alone = self.working_round().await;
         self.unsent = self.send().await.err().map(|failure| failure.message);
-        self.gathered.force(Instant::now() + RESCAN);
+        self.gathered.force(Instant::now() + timing().folder_rescan);
         self.publish();
         true
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::plain;
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, blocking, timing};
 use safelight_core::node::Node;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::Subject;
@@ -22,8 +22,8 @@ use super::super::gathered::Gathered;
 use super::super::guard::Guard;
 use super::super::round::{Round, adopt};
 use super::super::settling::Settling;
+use super::LONGEST;
 use super::gathering::{ONLY_HERE, simple};
-use super::{LONGEST, RESCAN};
 use crate::backlog::file_gap;
 use crate::context::Library;
 use crate::folders::look::{Look, Seen, Within, record_of};
@@ -35,8 +35,8 @@ use crate::watches::{WatchState, WatchTarget, WatchedFolder};
 
 /// Between two checks against the library: so many times as long as one takes.
 const CHECK_FACTOR: u32 = 30;
-/// The index of known files follows a move or a packing within this time.
-const INDEX_LAG: Duration = Duration::from_secs(4);
+/// The catalog of a move or a packing is waited for so long.
+const CATALOG_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Watcher<'a> {
     pub library: &'a Arc<Library>,
@@ -266,7 +266,7 @@ impl<'a> Watcher<'a> {
         // Files become overdue also while a slow or hanging drive is read.
         let reporting = async {
             loop {
-                tokio::time::sleep(RESCAN).await;
+                tokio::time::sleep(timing().folder_rescan).await;
                 self.report(account, WatchState { taken: 0, ..library.watches.course(&self.subject) }).await;
             }
         };
@@ -326,7 +326,12 @@ impl<'a> Watcher<'a> {
         let is_news = |hash: &Hash| found[hash] != Custody::Kept && !self.lacking.contains_key(hash);
         let doubted: Vec<_> = there().filter(|content| is_news(&content.hash)).collect();
         if !doubted.is_empty() {
-            tokio::time::sleep(INDEX_LAG).await;
+            let engine = &self.library.engine;
+            engine
+                .core
+                .until(CATALOG_TIMEOUT, |node| node.has_synced_with_all() && node.missing_catalogs() == 0)
+                .await?;
+            crate::index::catch_up(engine).await?;
             found.extend(custody(&self.library.engine, doubted, is_recoverable).await?);
         }
         self.lacking = found.into_iter().filter(|(_, custody)| *custody != Custody::Kept).collect();

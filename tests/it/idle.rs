@@ -1,0 +1,82 @@
+//! A node that has nothing to do rests, and what it says is fresh all the same.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use safelight_common::Timing;
+use serde_json::Value;
+
+use crate::support::http::Http;
+use crate::support::photos::handful;
+use crate::support::{Cluster, disk, eventually};
+use crate::words;
+
+fn runs(status: &Value, worker: &str) -> u64 {
+    let workers = status["workers"].as_array().expect("a list");
+    workers.iter().find(|one| one["name"] == worker).and_then(|one| one["runs"].as_u64()).expect(worker)
+}
+
+fn modified(folders: [PathBuf; 2]) -> BTreeMap<PathBuf, SystemTime> {
+    let files = folders.iter().flat_map(|folder| disk::files(folder));
+    files.filter_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?))).collect()
+}
+
+/// A safe shoot, once several periods have passed in which no drive was checked, nothing was searched and the vault wrote nothing.
+fn at_rest() -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    handful(&cluster.place("card"), 42);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+    let activity = || {
+        let [studio, friend] = ["studio", "friend"].map(|node| Http::of(&cluster, node).command("status"));
+        (
+            ["drive-check", "index", "journal", "cache", "moves", "setup", "doubles", "strays"]
+                .map(|name| runs(&studio, name)),
+            ["drive-check", "home", "scrub", "uploads"].map(|name| runs(&friend, name)),
+            modified([cluster.home("friend"), cluster.volume("friend", "nas")]),
+        )
+    };
+    eventually(|| {
+        let before = activity();
+        std::thread::sleep(3 * Timing::QUICK.drive_check.active);
+        let after = activity();
+        if before == after { Ok(()) } else { Err(format!("{before:?} became {after:?}")) }
+    });
+    // Asking has had the drives checked.
+    std::thread::sleep(Timing::QUICK.drive_freshness);
+    cluster
+}
+
+#[test]
+fn a_card_gets_no_green_light_from_a_drive_that_left_a_resting_node() {
+    std::thread::scope(|scope| {
+        for (node, media) in [("friend", "nas"), ("studio", "hdd")] {
+            scope.spawn(move || {
+                let cluster = at_rest();
+                fs::rename(cluster.volume(node, media), cluster.place("drawer")).expect("unplugged");
+                let again = cluster
+                    .ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Smith"])
+                    .json();
+                assert_eq!(again["safe_to_format"], false, "{node}: {again}");
+            });
+        }
+    });
+}
+
+#[test]
+fn asking_for_the_verdict_has_a_resting_vault_check_its_drive() {
+    let cluster = at_rest();
+    fs::rename(cluster.volume("friend", "nas"), cluster.place("drawer")).expect("unplugged");
+    cluster.until("studio", "the drive is missed", |status| {
+        status["silent"].as_array().is_some_and(|all| !all.is_empty())
+    });
+    let said = cluster.said("friend");
+    let line = said.lines().find(|line| line.contains("a volume went away")).expect("it is logged");
+    assert!(!line.contains("drive-check"), "only the worker found out, a minute later: {line}");
+}
