@@ -56,6 +56,7 @@ fn sites_of(document: &Value) -> Vec<&str> {
 
 #[test]
 fn the_studio_burns_and_every_byte_comes_back_from_the_phrase_and_both_vaults() {
+    crate::support::process::use_real_delays();
     let (mut cluster, went) = a_safe_wedding(1);
     let status = cluster.ask("studio", &words!["status"]).done();
     assert_eq!(status["verdict"], "safe");

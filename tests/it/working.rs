@@ -31,6 +31,7 @@ fn names(folder: &Path) -> Vec<String> {
 
 #[test]
 fn edits_come_back_as_versions_of_the_right_photo() {
+    crate::support::process::use_real_delays();
     let (cluster, day) = two_cameras();
     assert_eq!(
         names(&day),

@@ -1,13 +1,26 @@
 //! Blocking work on the async runtime.
 
+use std::any::Any;
 use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt;
 
 use crate::failure::{Failure, NodeError};
 
+/// A result on its way through code that is compiled once, and not for each of its several hundred callers.
+pub type Erased = Box<dyn Any + Send>;
+
+/// Gives an [`Erased`] result its type back.
+pub fn unerase<T: 'static>(result: Erased) -> T {
+    *result.downcast().expect("the type that went in")
+}
+
 /// Runs work that blocks where it may.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    unerase(run_blocking(Box::new(|| Box::new(work()))).await)
+}
+
+async fn run_blocking(work: Box<dyn FnOnce() -> Erased + Send>) -> Erased {
     match tokio::task::spawn_blocking(work).await {
         Ok(value) => value,
         Err(error) => match error.try_into_panic() {

@@ -8,27 +8,23 @@
 
 mod changes;
 mod clock;
+mod handle;
 #[cfg(test)]
 mod tests;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, NodeError, Signal};
 use safelight_core::event::{Effect, Event, Step, Token};
 use safelight_core::node::Node;
 use safelight_store::{Store, StoreError};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-use self::changes::Changes;
 use self::clock::Clock;
+pub use self::handle::{Core, Inbox, Stopped, Unsettled, channel};
+use self::handle::{Message, QueuedEvent, Settled};
 
-/// Events that wait for the core; who has more waits.
-const WAITING: usize = 1024;
-/// Questions that wait beside them, so that they are answered however many events wait for room on the disk.
-const QUESTIONS: usize = 256;
 /// Events that share one commit.
 const TOGETHER: usize = 256;
 /// Steps that found no room are tried again after this, once the disk has room; after every failure it is twice as long.
@@ -36,165 +32,12 @@ const AGAIN: Duration = Duration::from_secs(1);
 /// They are tried again after this whatever the disk says: a quota does not show.
 const AGAIN_ANYHOW: Duration = Duration::from_secs(30);
 
-/// The core is gone: the node is stopping, or its database failed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("Safelight is stopping")]
-pub struct Stopped;
-
-/// Why an event was not settled.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Unsettled {
-    /// There is no core any more.
-    #[error(transparent)]
-    Stopped(#[from] Stopped),
-    /// The disk is full, so the core was not told of it.
-    #[error("the disk with this computer's data folder is full, so nothing was changed")]
-    NoRoom,
-    /// The core knows it, but the disk was full when it was to be written down. A power cut now would undo it.
-    #[error(
-        "the disk with this computer's data folder is full, so this is done only when there is room again"
-    )]
-    Waits,
-}
-
-/// Somebody who waits until an event is settled.
-type Settled = oneshot::Sender<Result<(), Unsettled>>;
-type Question = Box<dyn FnOnce(&Node) + Send>;
-
-/// An event on its way to the core.
-struct QueuedEvent {
-    event: Box<Event>,
-    settled: Option<Settled>,
-    /// Its place among those that may wait; a tick and settings need none.
-    _place: Option<OwnedSemaphorePermit>,
-}
-
-enum Message {
-    Event(QueuedEvent),
-    Question(Question),
-    Stop,
-}
-
 /// Performs effects. Called on the core's thread: it hands work over and returns.
 pub trait Perform: Send {
     /// Starts to perform one effect.
     fn perform(&mut self, effect: Effect);
     /// Lets someone go who waits for an answer that cannot be given now.
     fn turn_away(&mut self, token: Token);
-}
-
-/// The way to the core, for everyone else. Cheap to clone.
-#[derive(Clone)]
-pub struct Core {
-    messages: mpsc::Sender<Message>,
-    places: Arc<Semaphore>,
-    held_up: Arc<AtomicBool>,
-    changes: Arc<Changes>,
-}
-
-impl Core {
-    /// Tells the core what happened.
-    pub async fn tell(&self, event: Event) {
-        // A core that is gone has no use for news.
-        let _ = self.send(event, None).await;
-    }
-
-    /// Tells the core what happened, and returns when what follows from it is durable.
-    pub async fn settle(&self, event: Event) -> Result<(), Unsettled> {
-        if self.is_held_up() {
-            // All places may be taken by what waits for room.
-            return Err(Unsettled::NoRoom);
-        }
-        let (done, settled) = oneshot::channel();
-        self.send(event, Some(done)).await?;
-        settled.await.map_err(|_| Stopped)?
-    }
-
-    /// The same for what will be said again anyhow: while there is no room to write it down, it is let go of.
-    pub async fn mention(&self, event: Event) -> Result<(), Stopped> {
-        match self.settle(event).await {
-            Err(Unsettled::Stopped(stopped)) => Err(stopped),
-            Ok(()) | Err(Unsettled::NoRoom | Unsettled::Waits) => Ok(()),
-        }
-    }
-
-    async fn send(&self, event: Event, settled: Option<Settled>) -> Result<(), Stopped> {
-        let place = match event {
-            // Time goes on however many events wait, and whoever makes it go on puts the settings of the hour to work.
-            Event::Tick | Event::Configure(_) | Event::Stopping => None,
-            _ => Some(Arc::clone(&self.places).acquire_owned().await.map_err(|_| Stopped)?),
-        };
-        let told = QueuedEvent { event: Box::new(event), settled, _place: place };
-        self.messages.send(Message::Event(told)).await.map_err(|_| Stopped)
-    }
-
-    /// Asks the core something. What it answers is durable already, unless it [is held up](Self::is_held_up).
-    pub async fn ask<T: Send + 'static>(
-        &self,
-        question: impl FnOnce(&Node) -> T + Send + 'static,
-    ) -> Result<T, Stopped> {
-        let (answer, answered) = oneshot::channel();
-        let question: Question = Box::new(move |node| drop(answer.send(question(node))));
-        self.messages.send(Message::Question(question)).await.map_err(|_| Stopped)?;
-        answered.await.map_err(|_| Stopped)
-    }
-
-    /// Whether some of what the core knows waits for room on the disk, and would be lost by a power cut. Within a question it
-    /// is the truth of that moment.
-    pub fn is_held_up(&self) -> bool {
-        self.held_up.load(Ordering::Acquire)
-    }
-
-    /// Raised when records, shards, catalogs, peers or settings have changed, once that is durable.
-    pub fn changed(&self) -> &Signal {
-        &self.changes.signal
-    }
-
-    /// Whether nothing has changed for a while.
-    pub(crate) fn is_quiet(&self) -> bool {
-        self.changes.is_quiet() && !self.is_held_up()
-    }
-
-    /// Waits until `holds`, which is asked after each [change](Self::changed), or until the time is up.
-    pub async fn until(&self, timeout: Duration, holds: fn(&Node) -> bool) -> Result<(), Stopped> {
-        let deadline = tokio::time::Instant::now() + timeout;
-        let mut changes = self.changed().subscribe();
-        while !self.ask(holds).await? && tokio::time::Instant::now() < deadline {
-            let _ = tokio::time::timeout_at(deadline, changes.changed()).await;
-        }
-        Ok(())
-    }
-
-    /// Ends the core, after all it was told before.
-    pub async fn stop(&self) {
-        self.tell(Event::Stopping).await;
-        // A core that is gone has stopped.
-        drop(self.messages.send(Message::Stop).await);
-    }
-}
-
-/// The receiving end, before the thread runs.
-pub struct Inbox {
-    messages: mpsc::Receiver<Message>,
-    places: Arc<Semaphore>,
-    held_up: Arc<AtomicBool>,
-    changes: Arc<Changes>,
-}
-
-impl Drop for Inbox {
-    fn drop(&mut self) {
-        // Who waits for a place waits no longer.
-        self.places.close();
-    }
-}
-
-/// A way to a core that does not run yet.
-pub fn channel() -> (Core, Inbox) {
-    let (sender, messages) = mpsc::channel(WAITING + QUESTIONS);
-    let places = Arc::new(Semaphore::new(WAITING));
-    let core = Core { messages: sender, places, held_up: Arc::default(), changes: Arc::default() };
-    let Core { places, held_up, changes, .. } = core.clone();
-    (core, Inbox { messages, places, held_up, changes })
 }
 
 /// Whether the core goes on.
@@ -377,21 +220,5 @@ fn tell(settled: impl Iterator<Item = Settled>, outcome: Result<(), Unsettled>) 
     for settled in settled {
         // Whoever asked may have gone.
         let _ = settled.send(outcome);
-    }
-}
-
-impl From<Stopped> for Failure {
-    fn from(_: Stopped) -> Self {
-        NodeError::Stopping.into()
-    }
-}
-
-impl From<Unsettled> for Failure {
-    fn from(unsettled: Unsettled) -> Self {
-        match unsettled {
-            Unsettled::Stopped(stopped) => stopped.into(),
-            Unsettled::Waits => NodeError::WaitsForRoom.into(),
-            Unsettled::NoRoom => NodeError::HomeFull.into(),
-        }
     }
 }

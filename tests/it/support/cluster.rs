@@ -12,9 +12,7 @@ use tempfile::TempDir;
 
 use super::http::Http;
 use super::process::{Job, NodeProcess, Reply};
-
-/// Pause between two looks at the library.
-const LOOK_PAUSE: Duration = Duration::from_millis(150);
+use super::{RETRY_PAUSE, pause};
 
 /// Longest wait for something that has to come true.
 pub const DEADLINE: Duration = Duration::from_secs(120);
@@ -191,7 +189,7 @@ impl Cluster {
     pub fn start_with(&mut self, node: &str, extra: &[&str]) {
         let process = NodeProcess::start(&self.home(node), &self.log(node), extra);
         assert!(self.running.insert(node.to_owned(), process).is_none(), "{node} runs already");
-        let deadline = Instant::now() + DEADLINE;
+        let begun = Instant::now();
         loop {
             let reply = self.ask(node, &words!["nodes"]);
             if reply.code == Some(0) {
@@ -199,8 +197,8 @@ impl Cluster {
             }
             let ended = self.running.get_mut(node).and_then(NodeProcess::ended);
             assert!(ended.is_none(), "{node} ended while it started: {ended:?}");
-            assert!(Instant::now() < deadline, "{node} does not answer: {reply:#?}");
-            thread::sleep(LOOK_PAUSE);
+            assert!(begun.elapsed() < DEADLINE, "{node} does not answer: {reply:#?}");
+            pause(begun, RETRY_PAUSE);
         }
     }
 
@@ -309,15 +307,15 @@ impl Cluster {
     /// Waits until the status of a node is as wanted. It asks over HTTP, which costs far less than a process.
     #[track_caller]
     pub fn until(&self, node: &str, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
-        let deadline = Instant::now() + DEADLINE;
+        let begun = Instant::now();
         let api = Http::of(self, node);
         loop {
             let status = api.command("status");
             if wanted(&status) {
                 return status;
             }
-            assert!(Instant::now() < deadline, "not within {DEADLINE:?}: {what}\n{status:#}");
-            thread::sleep(LOOK_PAUSE);
+            assert!(begun.elapsed() < DEADLINE, "not within {DEADLINE:?}: {what}\n{status:#}");
+            pause(begun, RETRY_PAUSE);
         }
     }
 

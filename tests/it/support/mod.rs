@@ -30,6 +30,10 @@ pub use cluster::Cluster;
 pub use photos::{Tree, assert_same, tree};
 pub use process::Reply;
 use serde_json::Value;
+use std::time::{Duration, Instant};
+
+/// The shortest pause between two questions to a node.
+const RETRY_PAUSE: Duration = Duration::from_millis(150);
 
 /// Whether a warning in `status` has these words.
 pub fn warns(status: &Value, words: &str) -> bool {
@@ -70,12 +74,17 @@ pub fn column(list: &Value, key: &str) -> Vec<String> {
 /// Tries until it works; in the end the last reason fails the test.
 #[track_caller]
 pub fn eventually<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
-    let deadline = std::time::Instant::now() + cluster::DEADLINE;
+    let begun = Instant::now();
     loop {
         match attempt() {
             Ok(done) => return done,
-            Err(reason) => assert!(std::time::Instant::now() < deadline, "not in time: {reason}"),
+            Err(reason) => assert!(begun.elapsed() < cluster::DEADLINE, "not in time: {reason}"),
         }
-        std::thread::sleep(std::time::Duration::from_millis(150));
+        pause(begun, RETRY_PAUSE);
     }
+}
+
+/// Pauses between two tries: the longer a wait has lasted, the less processor time it takes from those that it waits for.
+pub fn pause(begun: Instant, least: Duration) {
+    std::thread::sleep((begun.elapsed() / 4).clamp(least, 5 * least));
 }

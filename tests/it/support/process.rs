@@ -6,7 +6,6 @@ use std::fs::{self, File, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use safelight_common::QUICK_VARIABLE;
@@ -15,9 +14,6 @@ use serde_json::Value;
 
 /// The program under test, unless `SAFELIGHT_TEST_PROGRAM` has the full path of another one, such as a release.
 const PROGRAM: &str = env!("CARGO_BIN_EXE_safelight");
-
-/// Pause between two looks at a process.
-const LOOK_PAUSE: Duration = Duration::from_millis(10);
 
 /// Longest time a command may take before the test gives up on it.
 pub const PATIENCE: Duration = Duration::from_secs(120);
@@ -242,12 +238,12 @@ impl Drop for NodeProcess {
 }
 
 fn wait(child: &mut Child, limit: Duration) -> Option<ExitStatus> {
-    let deadline = Instant::now() + limit;
+    let begun = Instant::now();
     loop {
         match child.try_wait().expect("our child") {
             Some(status) => return Some(status),
-            None if Instant::now() >= deadline => return None,
-            None => thread::sleep(LOOK_PAUSE),
+            None if begun.elapsed() >= limit => return None,
+            None => super::pause(begun, Duration::from_millis(15)),
         }
     }
 }

@@ -9,6 +9,7 @@ use safelight_proto::id::{LibraryId, NodeId};
 use safelight_proto::record::{Admit, Body, Hlc, NodeInfo, Record};
 use safelight_proto::vocabulary::{Role, Site};
 
+use super::handle::WAITING;
 use super::*;
 
 /// What the core's thread did with effects and with those who wait.

@@ -246,7 +246,7 @@ impl Store {
     /// Has every write find the disk full, or not any more.
     #[cfg(feature = "test-support")]
     pub fn set_full(&self, full: bool) {
-        self.db.no_room.store(full, Ordering::Relaxed);
+        self.db.no_room.store(full, std::sync::atomic::Ordering::Relaxed);
     }
 
     /// All records. They were verified before they were written.
