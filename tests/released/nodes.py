@@ -83,13 +83,13 @@ class Node:
             self.process = subprocess.Popen(command, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.until("it answers", lambda: run(self.program, "nodes", home=self.home)[0] == 0)
 
-    def until(self, what, holds):
+    def until(self, what, holds, pause=0.2):
         """Waits until `holds()`, and gives what it gives."""
         deadline = time.monotonic() + PATIENCE
         while not (held := holds()):
             must(self.process.poll() is None, f"{self.name} ended before {what}: {self.last_words()}")
             must(time.monotonic() < deadline, f"{self.name}: not within {PATIENCE} s: {what}; {self.last_words()}")
-            time.sleep(0.2)
+            time.sleep(pause)
         return held
 
     def until_safe(self, shoots, nodes):
