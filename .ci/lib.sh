@@ -1,12 +1,9 @@
 # shellcheck shell=bash
-# Shared by .ci/run and .ci/full: steps, skips, tools and the cache. Source it in the root of the repository.
+# Shared by .ci/run and .ci/full: steps, skips, tools, builds and the cache. Source it in the root of the repository.
 
 # Everything is built once, so incremental state would only cost time and room. Panics name their line without debug info.
 export CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=0 CARGO_PROFILE_RELEASE_DEBUG=0
 export CARGO_TERM_COLOR=never CARGO_NET_RETRY=5
-# Most tests of the real program wait for nodes to notice something.
-RUST_TEST_THREADS=$((3 * $(nproc)))
-export RUST_TEST_THREADS
 # The scripts look for programs in ./target.
 unset CARGO_TARGET_DIR SAFELIGHT_PROGRAM SAFELIGHT_TEST_PROGRAM
 export PATH=$PWD/target/tools/bin:$PWD/target/minio-server/bin:$PWD/target/promtool/usr/bin:$PWD/target/proxies/usr/bin:$PWD/target/proxies/usr/sbin:$PATH:/usr/sbin:/sbin
@@ -15,6 +12,9 @@ export PATH=$PWD/target/tools/bin:$PWD/target/minio-server/bin:$PWD/target/promt
 photos=${SAFELIGHT_PHOTOS:-../shared/photos}
 releases=${SAFELIGHT_RELEASED:-../shared/released}
 advisories=${SAFELIGHT_ADVISORIES:-../shared/advisories}
+
+# On which sources each part of .ci/full has passed.
+record=.ci/passed.txt
 
 # --- Steps ---
 
@@ -71,25 +71,25 @@ step() {
 
 # fail NAME WHY [STATUS]
 fail() {
-  summary "$logs"
+  summary
   # The nodes' logs follow a failed assertion, and push it out of the end that people read.
   grep --text --max-count 5 --after-context 3 ' panicked at ' "$logs/$1.log" | cut -c 1-300 || true
   printf 'CI FAILED in "%s" after %d s: %s\n' "$1" "$SECONDS" "$2"
   exit "${3:-1}"
 }
 
-# summary FOLDER...: times and skips of these runs.
+# The times and skips of this run.
 summary() {
   printf '\n%6s %6s  %s\n' 'wall s' 'CPU s' step
-  cat "${@/%//times}"
-  sed 's/^/build of /' "${@/%//origin}"
-  cat "${@/%//skips}"
-  printf 'skipped: %d\n' "$(cat "${@/%//skips}" | wc -l)"
+  cat "$logs/times"
+  sed 's/^/build of /' "$logs/origin"
+  cat "$logs/skips"
+  printf 'skipped: %d\n' "$(wc -l <"$logs/skips")"
 }
 
-# The files of the repository, with or without Git.
+# The files of the repository, with or without Git, except the record.
 files() {
-  find . \( -name .git -o -name target -o -name __pycache__ \) -prune -o -type f -printf '%P\n' | LC_ALL=C sort
+  find . \( -name .git -o -name target -o -name __pycache__ \) -prune -o -type f ! -path "./$record" -printf '%P\n' | LC_ALL=C sort
 }
 
 # checksum: of the files that standard input names.
@@ -103,13 +103,24 @@ by_hand() {
   timeout 600 bash -euo pipefail -c "trap 'kill \$(jobs -p) 2>/dev/null || true' EXIT; $script"
 }
 
+# demo_with_photos PROGRAM
+demo_with_photos() {
+  if machine_has photos; then
+    "$1" demo --photos "$photos/card"
+  elif [[ -n ${SAFELIGHT_PHOTOS:-} ]]; then
+    "$1" demo --photos "$photos"
+  else
+    skip "demo with photos" "SAFELIGHT_PHOTOS names no folder" photos
+  fi
+}
+
 # --- Skips ---
 #
 # Tests (tests/skip.rs) and scripts report a skip with one line:
 #
 #   !!! SKIPPED: WHAT: WHY [needs NEED...]
 #
-# It is excused only if this machine lacks one of the needs. A missing tool is no excuse: add it to `install_tools`.
+# It is excused only if this machine lacks one of the needs. A missing tool is no excuse: install it before the step.
 
 # skip WHAT WHY NEED
 skip() { printf '!!! SKIPPED: %s: %s [needs %s]\n' "$@"; }
@@ -146,13 +157,29 @@ machine_has() {
   esac </dev/null >/dev/null 2>&1
 }
 
+# can_run WHAT NEED...: reports a skip and fails if this machine lacks one of them.
+can_run() {
+  local need
+  for need in "${@:2}"; do
+    machine_has "$need" || { skip "$1" "this machine has no $need" "$need" && return 1; }
+  done
+}
+
+# part_needs NEED...: the same outside a step, for a whole part of .ci/full.
+part_needs() { can_run "the whole part" "$@" >>"$logs/skips"; }
+
+# is_excused LINE
+is_excused() {
+  local need needs=()
+  if [[ $1 =~ \[needs\ ([a-z -]+)\]$ ]]; then read -ra needs <<<"${BASH_REMATCH[1]}"; fi
+  for need in "${needs[@]}"; do machine_has "$need" || return 0; done
+  return 1
+}
+
 judge_skips() {
-  local line needs need is_excused unexcused=0
+  local line unexcused=0
   while IFS= read -r line; do
-    needs=() is_excused=0
-    if [[ $line =~ \[needs\ ([a-z -]+)\]$ ]]; then read -ra needs <<<"${BASH_REMATCH[1]}"; fi
-    for need in "${needs[@]}"; do machine_has "$need" || is_excused=1; done
-    if ((!is_excused)); then
+    if ! is_excused "$line"; then
       line+=" <- NOT EXCUSED"
       unexcused=$((unexcused + 1))
     fi
@@ -172,7 +199,7 @@ debian() {
   ((${#missing[@]})) || return 0
   echo "installing ${missing[*]}"
   apt-get update -qq || true
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
+  DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends "${missing[@]}"
 }
 
 # conda PACKAGE: installs it into target/PACKAGE.
@@ -180,43 +207,34 @@ conda() {
   [[ -d target/$1/bin ]] || micromamba create --yes --quiet --prefix "$PWD/target/$1" --channel conda-forge "$1"
 }
 
-compilers() {
-  debian cc:gcc /usr/include/stdio.h:libc6-dev
-  cargo --version
-  rustc --version
-  cargo fmt --version
-  cargo clippy --version
+# unpack PACKAGE FOLDER: into target/FOLDER, for a Debian package that would start a server if it were installed.
+unpack() {
+  apt-get update -qq || true
+  mkdir -p "target/$2"
+  (cd "target/$2" && apt-get download -qq "$1" && dpkg-deb --extract "$1"_*.deb .)
 }
 
-# The tools of .ci/run. Those that only .ci/full needs are listed there.
-install_tools() {
-  debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip shellcheck:shellcheck \
+# compilers [COMMAND:PACKAGE...]
+compilers() {
+  debian cc:gcc /usr/include/stdio.h:libc6-dev "$@"
+  cargo --version
+  rustc --version
+}
+
+# test_tools [COMMAND:PACKAGE...]: what `cargo test`, the scripts in tests/ and `machine_has` call.
+test_tools() {
+  debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip \
     ip:iproute2 nft:nftables losetup:mount mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools mkfs.btrfs:btrfs-progs bindfs:bindfs \
-    strace:strace faketime:faketime perl:perl systemd-analyze:systemd rclone:rclone pebble:pebble \
-    WebKitWebDriver:webkit2gtk-driver xvfb-run:xvfb xauth:xauth certutil:libnss3-tools \
-    chromium:chromium chromedriver:chromium-driver /usr/share/fonts/opentype/inter:fonts-inter
-  if ! cmp --silent .ci/tools.txt target/tools/tools.txt; then
-    rm -rf target/tools
-    pip3 install --quiet --target target/tools --no-deps --only-binary :all: --require-hashes --requirement .ci/tools.txt
-    cp .ci/tools.txt target/tools/
-  fi
+    strace:strace faketime:faketime perl:perl systemd-analyze:systemd rclone:rclone "$@"
   if machine_has micromamba; then conda minio-server; fi
-  # Their packages would start them, so nginx and Caddy are only unpacked.
-  local server
-  for server in nginx caddy; do
-    command -v "$server" >/dev/null && continue
-    apt-get update -qq || true
-    mkdir -p target/proxies
-    (cd target/proxies && apt-get download -qq "$server" && dpkg-deb --extract "$server"_*.deb .)
-  done
-  # Debian's package would start a Prometheus server, so promtool is only unpacked from it. Debian 13 has it separately.
-  if ! command -v promtool >/dev/null; then
-    local package=prometheus
-    apt-get update -qq || true
-    if apt-cache show promtool 2>/dev/null | grep '^Package:' >/dev/null; then package=promtool; fi
-    mkdir -p target/promtool
-    (cd target/promtool && apt-get download -qq "$package" && dpkg-deb --extract "$package"_*.deb .)
-  fi
+}
+
+chromium_tools() { debian chromium:chromium chromedriver:chromium-driver /usr/share/fonts/opentype/inter:fonts-inter; }
+
+# toolchains PART...: of deploy/toolchains.
+toolchains() {
+  compilers c++:g++ pip3:python3-pip ip:iproute2
+  deploy/toolchains "$@"
 }
 
 # cross COMMAND...: with the compilers of deploy/toolchains.
@@ -227,6 +245,35 @@ cross() (
 
 # offline COMMAND...: in a network with nothing but loopback, so that nodes call neither router nor neighbours.
 offline() { unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
+
+# --- Builds that several parts of .ci/full share ---
+
+# shellcheck disable=SC2034 # The parts read these.
+{
+  program_sources=(proto/ node/ deploy/safelight.service)
+  test_sources=("${program_sources[@]}" tests/{it/,testdata/,skip.rs} deploy/{alerts.yaml,cloud-init.yaml,grafana.json})
+  shipped=$PWD/target/dist/safelight
+}
+
+# The gate's program and tests/it. `cargo build` would choose other features, and so build most of it again.
+build_tests() {
+  compilers
+  restore_cache debug
+  cargo test --workspace --test it --no-run
+}
+
+build_simulator() {
+  compilers
+  restore_cache release
+  cargo build --release --package simulations
+}
+
+build_shipped() {
+  compilers nasm:nasm
+  restore_cache dist
+  deploy/program.sh
+  save_cache dist
+}
 
 # --- Cache of built dependencies ---
 #
@@ -265,7 +312,7 @@ restore_cache() {
     else
       echo "$folder: from nothing"
     fi
-  done | tee "$logs/origin"
+  done | tee --append "$logs/origin"
   rm -rf "$incoming"
 }
 

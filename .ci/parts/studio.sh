@@ -1,0 +1,15 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
+about="cards, Samba, hash lists and the keyring"
+inputs=("${program_sources[@]}" tests/studio/)
+
+tools() {
+  test_tools mcopy:mtools fusefat:fusefat mkfs.exfat:exfatprogs mount.exfat-fuse:exfat-fuse smbd:samba smbclient:smbclient \
+    dbus-daemon:dbus gnome-keyring-daemon:gnome-keyring secret-tool:libsecret-tools
+  pip3 install --quiet --upgrade --target target/ascmhl ascmhl==1.2
+}
+
+run() {
+  step "tools" tools
+  step "tests are built" build_tests
+  step "studio" env PATH="$PWD/target/ascmhl/bin:$PATH" PYTHONPATH="$PWD/target/ascmhl" tests/studio/run target/debug/safelight
+}

@@ -1,0 +1,13 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
+about="the portable tests and the demo under Wine"
+inputs=("${test_sources[@]}" deploy/toolchains simulations/ simulations/DURABILITY.md README.md)
+
+run() {
+  local target=x86_64-pc-windows-gnu
+  part_needs micromamba namespaces || return 0
+  step "toolchains" toolchains wine
+  step "tests are built" cross cargo test --locked --workspace --target "$target" --no-run
+  # Wine starts programs slowly, so the stories of the real program would only wait for each other.
+  step "tests" cross offline cargo test --locked --workspace --target "$target" -- --test-threads "$(nproc)"
+  step "demo" cross offline on-windows "target/cross/build/$target/debug/safelight.exe" demo
+}
