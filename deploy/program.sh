@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program for this machine, fully optimised, and prints its path. deploy/release builds it for all others.
+# Builds the program for this machine with the profile `dist`, and prints its path. deploy/release builds it for all others.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
