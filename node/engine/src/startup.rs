@@ -95,6 +95,8 @@ impl Running {
             library: loaded.identity.library,
             mdns: !loopback,
             asks_router: !loopback,
+            // Nobody waits for a restore at a vault.
+            pings_seldom: loaded.identity.reading_key.is_none(),
         };
         let (net, events) = Net::start(config).await?;
         let (core, inbox) = driver::channel();

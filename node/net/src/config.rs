@@ -22,6 +22,8 @@ pub struct NetConfig {
     pub mdns: bool,
     /// Whether to ask the router for a port that leads here.
     pub asks_router: bool,
+    /// Whether to ping seldom. That saves wakeups, and a silent peer is noticed later.
+    pub pings_seldom: bool,
 }
 
 /// Why the network did not start.

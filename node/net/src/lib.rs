@@ -65,6 +65,7 @@ impl Net {
     /// Starts the network: listens, then serves in a task of its own until it is told to shut down
     /// or the receiver is dropped. Until [`NetHandle::set_members`] everyone is a stranger.
     pub async fn start(config: NetConfig) -> Result<(NetHandle, mpsc::Receiver<NetEvent>), NetError> {
-        task::start(config, limits::TIMEOUTS).await
+        let timeouts = if config.pings_seldom { limits::SELDOM_PINGS } else { limits::TIMEOUTS };
+        task::start(config, timeouts).await
     }
 }

@@ -118,6 +118,8 @@ pub(super) const TIMEOUTS: Patience = Patience {
     doubt: Duration::from_secs(15),
     silence: Duration::from_secs(45),
 };
+pub(super) const SELDOM_PINGS: Patience =
+    Patience { ping: Duration::from_secs(15), doubt: Duration::from_secs(25), ..TIMEOUTS };
 /// How long binding the listeners may take.
 pub(crate) const LISTEN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long "all IPv6 interfaces" may take to name one, beside IPv4: there may be none.

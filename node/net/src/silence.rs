@@ -49,7 +49,7 @@ impl Watch {
 
     /// How often a connection is looked at: also soon after the machine was suspended, when its timers stood still.
     fn glance(&self) -> Duration {
-        self.patience.doubt / 2
+        self.patience.ping + self.patience.ping / 10
     }
 }
 

@@ -87,7 +87,15 @@ pub(super) async fn network(
     library: LibraryId,
     mdns: bool,
 ) -> Result<(NetHandle, Receiver<NetEvent>), Failure> {
-    let config = |listen| NetConfig { secret, listen, called: None, library, mdns, asks_router: false };
+    let config = |listen| NetConfig {
+        secret,
+        listen,
+        called: None,
+        library,
+        mdns,
+        asks_router: false,
+        pings_seldom: false,
+    };
     // On the usual port, so that it can be called. Another node may have it on this machine.
     let started = match Net::start(config(everywhere())).await {
         Err(NetError::Listen(_)) => Net::start(config(vec![([0, 0, 0, 0], 0).into()])).await,
@@ -253,6 +261,7 @@ mod tests {
             library: LibraryId([7; 32]),
             mdns: false,
             asks_router: false,
+            pings_seldom: false,
         };
         Net::start(config).await.expect("a network on loopback")
     }

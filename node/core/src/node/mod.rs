@@ -239,7 +239,8 @@ impl Router {
         self.levelling.tick(&mut state.context());
         self.packs.tick(&mut state.context());
         self.joins.tick(&mut state.context());
-        let forgotten = self.forgetting.tick(&mut state.context());
+        let forgotten =
+            self.forgetting.tick(&mut state.context(), &|state, roll| self.trash.has_strays(state, roll));
         self.catalogs
             .drop_all(state, forgotten)
             .into_iter()

@@ -50,6 +50,7 @@ fn config(seed: u8, port: u16) -> NetConfig {
         library: LibraryId([7; 32]),
         mdns: false,
         asks_router: false,
+        pings_seldom: false,
     }
 }
 

@@ -127,9 +127,15 @@ impl Worker for Listeners {
     async fn work(&mut self) -> Result<Next, Failure> {
         apply(&self.0).await;
         let state = self.0.state();
-        let period = timing().web_check;
         let waits_for_others = state.behind.is_some() || !state.troubles.is_empty();
-        Ok(Next::Within(if waits_for_others { period.active } else { self.0.engine.period(period) }))
+        let serves = state.dashboard.is_some() || state.gateway.is_some() || !self.0.shelf.is_empty();
+        Ok(if waits_for_others {
+            Next::Within(timing().web_check.active)
+        } else if serves {
+            Next::Within(self.0.engine.period(timing().web_check))
+        } else {
+            Next::OnChange
+        })
     }
 
     fn pause(_cost: Duration) -> Duration {

@@ -29,7 +29,11 @@ pub(crate) struct Forgetting {
 
 impl Forgetting {
     /// Returns the catalogs of the rolls that were forgotten.
-    pub(crate) fn tick(&mut self, cx: &mut Context<Self>) -> BTreeSet<Hash> {
+    pub(crate) fn tick(
+        &mut self,
+        cx: &mut Context<Self>,
+        has_strays: &dyn Fn(&State, &RollId) -> bool,
+    ) -> BTreeSet<Hash> {
         let now = cx.now().steady;
         if self.scan_due > now || !cx.belongs() || !cx.has_synced_with_all() {
             return BTreeSet::new();
@@ -46,6 +50,11 @@ impl Forgetting {
         let members: Vec<NodeId> = members.filter(|id| cx.is_near(id) || cx.counts(id)).collect();
         let state = (cx.manifest().version(), members.clone());
         if self.done.replace(state.clone()) == Some(state) {
+            return BTreeSet::new();
+        }
+        // Only a roll's records tell which of the files that a power cut has left are its shards.
+        if cx.manifest().entombed().any(|(roll, _)| cx.is_dead(&roll) && has_strays(cx, &roll)) {
+            self.done = None;
             return BTreeSet::new();
         }
         cx.publish(receipts(cx));

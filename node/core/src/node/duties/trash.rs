@@ -59,6 +59,18 @@ impl Trash {
         self.strays.remove(volume);
     }
 
+    /// Whether files of `roll` that the ledger does not count wait to be removed.
+    pub(crate) fn has_strays(&self, state: &State, roll: &RollId) -> bool {
+        self.strays.values().filter(|strays| !strays.is_empty()).any(|strays| {
+            state
+                .manifest()
+                .codings(roll)
+                .values()
+                .flat_map(|coding| &coding.shards)
+                .any(|hash| strays.contains(hash))
+        })
+    }
+
     /// Frees this node's shards of abandoned rolls. Every tick repeats it, because a volume may open later.
     pub(crate) fn abandon(&mut self, cx: &mut Context<Self>, rolls: Vec<RollId>) {
         self.abandoned.extend(rolls);

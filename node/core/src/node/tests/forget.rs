@@ -72,3 +72,24 @@ fn a_tombstone_for_photos_that_are_there_is_a_deletion_that_can_be_taken_back() 
     assert!(is_safe(&world, 1, &KEPT) && !world.node(2).is_dead(&KEPT));
     assert_eq!(all_files(&world, 40), 4);
 }
+
+#[test]
+fn a_roll_is_not_forgotten_before_the_files_that_a_power_cut_left_of_it_are_gone() {
+    let (mut world, rolls) = library();
+    let quarantine =
+        |quarantine| Event::Configure(Settings { quarantine, brake_percent: 0, ..Settings::default() });
+    let before = world.disk(2);
+    world.tell(1, quarantine(100 * SECOND));
+    rolls.iter().for_each(|roll| delete(&mut world, 1, *roll));
+    world.pass(30 * SECOND);
+    let after = world.disk(2);
+    let left = *before.difference(&after).next().expect("freed");
+    world.leave_file(left);
+    // The cut also took running time that was not saved yet.
+    world.tell(2, quarantine(300 * SECOND));
+    world.tell(2, Event::Unrecorded { volume: left.0, hashes: vec![left.1] });
+    world.tell(1, quarantine(10 * SECOND));
+    world.pass(330 * SECOND);
+    assert_eq!(world.disk(2), after);
+    assert_eq!(known(&world, 2), 1);
+}
