@@ -50,6 +50,13 @@ groups:
         annotations:
           summary: "The disk with Safelight's data folder is nearly full"
           description: "`safelight status` says how much to free."
+      - alert: SafelightWorkerFailing
+        expr: safelight_worker_ok == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The background work '{{ $labels.worker }}' has been failing for an hour"
+          description: "`safelight doctor` on that computer says why."
       - alert: SafelightGone
         expr: absent(safelight_info)
         for: 1h

@@ -106,3 +106,16 @@ tests:
             exp_annotations:
               summary: "No computer of the library answers Prometheus"
               description: "See whether Safelight runs, and whether Prometheus has its present token."
+  - interval: 1m
+    input_series:
+      - series: 'safelight_worker_ok{worker="scrub"}'
+        values: 1x90 0x90
+    alert_rule_test:
+      - {alertname: SafelightWorkerFailing, eval_time: 140m}
+      - alertname: SafelightWorkerFailing
+        eval_time: 160m
+        exp_alerts:
+          - exp_labels: {severity: warning, worker: scrub}
+            exp_annotations:
+              summary: "The background work 'scrub' has been failing for an hour"
+              description: "`safelight doctor` on that computer says why."

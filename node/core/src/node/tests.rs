@@ -27,6 +27,7 @@ mod economy;
 mod forecast;
 mod forget;
 mod hours;
+mod idle;
 mod inbox;
 mod join;
 mod levelling;
