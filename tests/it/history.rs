@@ -158,6 +158,10 @@ fn two_edits_of_one_version_are_both_kept_and_told() {
     }
     until_files(&cluster, "Smith", 5);
     cluster.until("studio", "people are told", |status| warns(status, "two edits"));
+    cluster.ask("studio", &words!["support-bundle", cluster.place("bundle")]).done();
+    let bundle = fs::read_to_string(cluster.place("bundle")).expect("written");
+    assert!(bundle.contains("two edits") && bundle.contains("edit-conflict"), "{bundle}");
+    assert!(!bundle.contains("IMG_1") && !bundle.contains("Smith"), "{bundle}");
     let back = cluster.restore_all("studio", "back", &["--latest"]).join("Smith/DCIM");
     let sidecars = tree(&back).into_keys().filter(|name| name.to_string_lossy().ends_with(".xmp"));
     let mut edits: Vec<_> = sidecars.map(|name| fs::read_to_string(back.join(name)).expect("read")).collect();

@@ -1,6 +1,6 @@
 //! What can go wrong with a bucket, in words for its owner. No error holds a key.
 
-use safelight_common::{Advice, Exit, Explain};
+use safelight_common::{Exit, Explain, Notice};
 use safelight_store::StoreError;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -89,7 +89,7 @@ impl From<StoreError> for BucketError {
 }
 
 impl Explain for BucketError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         let next = match self {
             Self::NotABucketAddress { .. } | Self::NotS3 => {
                 "give the provider's S3 endpoint and the bucket's name, such as https://s3.eu-central-003.backblazeb2.com/my-photos"

@@ -12,7 +12,7 @@ use crate::app::App;
 /// A request to a running node, with its handler.
 pub trait Action: Serialize + DeserializeOwned + JsonSchema + Send {
     /// What it answers with.
-    type Document: Serialize + JsonSchema;
+    type Document: Serialize + JsonSchema + Send + Sync + 'static;
 
     /// It changes what others rely on, so it is refused on a node that does not belong to the library.
     const MEMBERS_ONLY: bool = true;

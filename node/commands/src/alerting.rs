@@ -63,7 +63,7 @@ impl Worker for Alerts {
 
 async fn deliver(app: Arc<App>, parcel: Parcel) {
     let sent = catch_panic("sending", send(&parcel.way.how, &parcel.message)).await;
-    let result = sent.unwrap_or_else(|failure| Err(failure.to_string()));
+    let result = sent.unwrap_or_else(|failure| Err(failure.to_string().into()));
     if let Err(reason) = &result {
         tracing::warn!("a message by {} did not arrive: {reason}", parcel.way.name);
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use safelight_common::Advice;
+use safelight_common::Notice;
 use safelight_core::manifest::Standing;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Exposure, Risks, Verdict};
@@ -25,7 +25,7 @@ pub struct Board {
     rows: BTreeMap<Key, Row>,
     loads: HashMap<RollId, Load>,
     /// What helps the shoots that lack room, by their rule, as far as it was asked for since anything changed.
-    remedies: BTreeMap<Rule, Option<Advice>>,
+    remedies: BTreeMap<Rule, Option<Notice>>,
 }
 
 /// What the rows were judged by.
@@ -238,7 +238,7 @@ fn remedy<'a>(
     sight: &VisibleDrives,
     rule: Rule,
     rows: impl Iterator<Item = &'a Row>,
-) -> Option<Advice> {
+) -> Option<Notice> {
     let rolls = rows.flat_map(|row| node.rolls_with_references(&row.ids.iter().copied().collect()));
     node.remedy_for(sight, &rule, rolls).as_ref().map(advise)
 }

@@ -5,7 +5,7 @@ use safelight_library::folders::{everything, export};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Outcome, Reporter};
+use safelight_common::{DEFAULT_TIMEOUT, Document, Failure, Outcome, Reporter};
 use safelight_engine::rights;
 use safelight_library::ingest::{self, preview};
 use safelight_library::{drill, restore};
@@ -39,14 +39,14 @@ macro_rules! commands {
                 vec![$((kebab(stringify!($name)), schemas.subschema_for::<<$request as Action>::Document>()),)*]
             }
 
-            pub async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome, Failure> {
+            pub async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Document>, Failure> {
                 drives::refresh(&app.engine).await;
                 match self {
                     $(Self::$name(request) => {
                         if <$request as Action>::MEMBERS_ONLY {
                             rights::members_only(&app.engine).await?;
                         }
-                        Ok(Box::pin(request.perform(app, reporter)).await?.encode())
+                        Ok(Box::pin(request.perform(app, reporter)).await?.map(Document::new))
                     })*
                 }
             }

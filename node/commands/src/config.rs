@@ -4,8 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::notice::terminal;
 use safelight_common::units::understood::{self, Interpretation};
-use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, blocking};
+use safelight_common::{Exit, Explain, Failure, Notice, Outcome, Reporter, Step, blocking};
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
@@ -109,7 +110,14 @@ pub enum SettingError {
 }
 
 impl Explain for SettingError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::NoSuchSetting { known, .. } => Some(terminal(known, "those under Details")),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         matches!(self, Self::NoSuchSetting { .. }).then(|| Step::Config.into())
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use safelight_common::units::short;
-use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice};
+use safelight_common::{Exit, Explain, Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::event::Event;
 use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
@@ -192,8 +192,8 @@ fn whose(node: &Node, vaults: &BTreeSet<NodeId>, verb: &str, what: &Selection) -
         Selection::Shoot(shoot) => last_word(shoot),
     };
     let step = |vault| Step::DecideInbox { verb: verb.into(), vault, shoots: target.clone() };
-    let each = words.iter().cloned().map(step).map(Advice::from);
-    let commands = each.reduce(|all, one| advice!("{} or {}", all, one)).unwrap_or_default();
+    let each = words.iter().cloned().map(step).map(Notice::from);
+    let commands = each.reduce(|all, one| notice!("{} or {}", all, one)).unwrap_or_default();
     InboxError::SeveralVaults { vaults: words.join(", "), commands }.into()
 }
 
@@ -206,11 +206,11 @@ pub enum InboxError {
     #[error("nothing that '{vault}' took in there waits in the inbox")]
     NothingFrom { vault: String },
     #[error("several computers took photos in there. Whose do you mean: {vaults}?")]
-    SeveralVaults { vaults: String, commands: Advice },
+    SeveralVaults { vaults: String, commands: Notice },
 }
 
 impl Explain for InboxError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NothingOf { .. } | Self::NothingFrom { .. } => Step::Inbox.into(),
             Self::SeveralVaults { commands, .. } => commands.clone(),

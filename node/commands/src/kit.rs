@@ -190,7 +190,7 @@ pub fn addresses(node: &NodeDoc) -> Vec<(String, bool)> {
 const USUAL_PORT: &str = "3210";
 
 /// An address as people type it, with the port where it is not the usual one, and whether it means something near by only.
-fn typable_address(address: &str) -> Option<(String, bool)> {
+pub fn typable_address(address: &str) -> Option<(String, bool)> {
     let parts: Vec<&str> = address.split('/').collect();
     let [_, _, host, "tcp" | "udp", port, ..] = parts[..] else { return None };
     if address.contains("/p2p-circuit") {

@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::sync::Arc;
 
-use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking};
+use safelight_common::{Exit, Explain, Failure, Notice, Outcome, Reporter, Step, blocking, notice};
 use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;
@@ -137,7 +137,7 @@ pub struct LandingsDoc {
     /// Files from phones and browsers that are received, and not taken in yet.
     pub waiting_files: u64,
     /// What keeps files from the library; null when nothing does.
-    pub trouble: Option<String>,
+    pub trouble: Option<Notice>,
     /// The files that the folders list.
     #[serde(default)]
     pub tally: FileTally,
@@ -169,16 +169,16 @@ pub enum LandingError {
 }
 
 impl Explain for LandingError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::BadLandingName { .. } => {
                 "choose a short name of letters, digits and hyphens, such as anna-phone".into()
             }
-            Self::BadNaming { .. } => advice!("`{}` explains templates", Step::NamingHelp),
+            Self::BadNaming { .. } => notice!("`{}` explains templates", Step::NamingHelp),
             Self::NoLanding { .. } => {
-                advice!("`{}` lists the folders, `{}` makes one", Step::Landing, Step::AddLanding)
+                notice!("`{}` lists the folders, `{}` makes one", Step::Landing, Step::AddLanding)
             }
-            Self::TooManyLandings { .. } => advice!("remove one first: {}", Step::RemoveLanding),
+            Self::TooManyLandings { .. } => notice!("remove one first: {}", Step::RemoveLanding),
         })
     }
 

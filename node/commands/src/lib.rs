@@ -2,7 +2,7 @@
 //!
 //! A request to a running node implements [`Action`] and is listed in [`Command`], from which the HTTP API follows. Actions
 //! get the [`App`]. [`overview`] describes the library for `status` and others, [`alerts`] sends messages to people, and
-//! [`accounts`] holds the dashboard's users.
+//! [`accounts`] holds the dashboard's users. [`serving`] has what the web server needs beside commands.
 
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
@@ -48,6 +48,7 @@ pub mod rekey;
 pub mod remove;
 pub mod retire;
 pub mod rule;
+pub mod serving;
 pub mod shoot;
 pub mod shoots;
 mod startup;

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Advice, Failure, Outcome, Reporter, Signal, Step, advice};
+use safelight_common::{Failure, Notice, Outcome, Reporter, Signal, Step, notice};
 use safelight_engine::rights::studio_only;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::store::with_store;
@@ -38,7 +39,7 @@ pub struct LockoutDoc {
     /// Browsers that were signed out.
     pub sessions: u64,
     /// What only people can do.
-    pub to_do: Vec<Advice>,
+    pub to_do: Vec<Notice>,
 }
 
 impl Action for Lockout {
@@ -81,14 +82,14 @@ impl Action for Lockout {
             (
                 !app.people.now().await.people.is_empty()
                     || others.iter().any(|other| !other.parts.roster().people.is_empty()),
-                advice!(
+                notice!(
                     "a short password can be worked out from the copy. Give new ones to everybody in `{}`",
                     Step::People
                 ),
             ),
             (
                 app.notifier.has_ways() || others.iter().any(|other| other.parts.0.contains_key(WAYS)),
-                advice!(
+                notice!(
                     "change the mail passwords, topics and addresses of the alerts in `{}`",
                     Step::Alerts
                 ),
@@ -99,7 +100,7 @@ impl Action for Lockout {
     }
 }
 
-async fn on_other_studios(app: &App) -> Result<Option<Advice>, Failure> {
+async fn on_other_studios(app: &App) -> Result<Option<Notice>, Failure> {
     let stolen = Withdrawn::here(&app.store).stolen;
     let names = app.core.ask(move |node| {
         let members = node.manifest().members().iter();
@@ -110,10 +111,11 @@ async fn on_other_studios(app: &App) -> Result<Option<Advice>, Failure> {
     });
     let names = names.await?;
     Ok((!names.is_empty()).then(|| {
-        advice!(
-            "links and sign-ins on {} work until this news arrives there. Keep both sides on and connected, update \
-             Safelight there if it is older than 0.5.0, and check there that no link is left",
-            plain(&names.join(", "))
+        notice!(
+            "links and sign-ins on {} work until this news arrives there. Keep both sides on and \
+             connected, update Safelight there if it is older than 0.5.0, and check there that no link is \
+             left",
+            public(&plain(&names.join(", ")))
         )
     }))
 }

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, Verdict};
+use safelight_common::notice::public;
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_core::event::Event;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
 use safelight_engine::rights::studio_only;
@@ -43,9 +44,10 @@ impl Action for DeclareLost {
         for bucket in
             buckets.into_iter().filter(|bucket| found.iter().any(|id| id.to_string() == bucket.node))
         {
-            reporter.notice(format!(
-                "If the bucket {} still exists, do not delete it: it may hold work that your library does not have. Add it again: {}",
-                bucket.name,
+            reporter.notice(notice!(
+                "If the bucket {} still exists, do not delete it: it may hold work that your library does \
+                 not have. Add it again: {}",
+                public(&bucket.name),
                 Step::TakeBucket { address: bucket.address }
             ));
         }
@@ -76,7 +78,14 @@ pub enum LostError {
 }
 
 impl Explain for LostError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::IsOnline { name } => Some(public(&name)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         matches!(self, Self::IsOnline { .. }).then(|| "switch it off first if you want to give it up".into())
     }
 }

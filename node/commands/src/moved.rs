@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step};
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step};
 use safelight_core::event::Event;
 use safelight_engine::resolve::node_named;
 use safelight_proto::record::{Body, Seeding};
@@ -45,7 +45,7 @@ pub enum MovedError {
 }
 
 impl Explain for MovedError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(Step::Nodes.into())
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use safelight_common::units::rfc3339;
 use safelight_common::{
-    Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking, wall_millis,
+    Exit, Explain, Failure, Notice, Outcome, Reporter, Step, blocking, notice, wall_millis,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ impl Action for NotifyAdd {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NotifyDoc>, Failure> {
-        self.how.check().map_err(|reason| NotifyError::NotAWay { reason })?;
+        self.how.check().map_err(|why| Failure::caused(why, |reason| NotifyError::NotAWay { reason }))?;
         let adder = Arc::clone(app);
         let added = blocking(move || {
             let target = self.how.target(&adder.library_id, &adder.me);
@@ -113,7 +113,7 @@ async fn test(app: &App, way: &Way, from: &str, safe: bool) -> TestDoc {
     let message = Message::test(getrandom::u64().unwrap_or_default(), wall_millis(), from);
     let result = match way.how {
         // Whoever gets it would take it for a sign that all is safe.
-        How::Ping { .. } if !safe => Err("not all photos are safe now, and a ping would say so".to_owned()),
+        How::Ping { .. } if !safe => Err("not all photos are safe now, and a ping would say so".into()),
         _ => send(&way.how, &message).await,
     };
     if result.is_ok() {
@@ -162,7 +162,7 @@ pub struct WayDoc {
     /// Since when nothing arrives; null while all is well.
     pub failing_since: Option<String>,
     /// Why.
-    pub reason: Option<String>,
+    pub reason: Option<Notice>,
     /// Events that are still to be told by it.
     pub waiting: u64,
 }
@@ -184,7 +184,7 @@ pub struct TestDoc {
     /// The other side took the message.
     pub arrived: bool,
     /// Why it did not; null when it did.
-    pub reason: Option<String>,
+    pub reason: Option<Notice>,
 }
 
 /// What can go wrong with ways to reach people.
@@ -204,12 +204,12 @@ pub enum NotifyError {
 }
 
 impl Explain for NotifyError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotAWay { .. } => Step::AddAlert.into(),
-            Self::TooManyWays { .. } => advice!("remove one first: {}", Step::RemoveAlert),
+            Self::TooManyWays { .. } => notice!("remove one first: {}", Step::RemoveAlert),
             Self::NoSuchWay { .. } => Step::Alerts.into(),
-            Self::NoWays => advice!("choose how: {}", Step::AddAlert),
+            Self::NoWays => notice!("choose how: {}", Step::AddAlert),
             Self::NotKept { .. } => "check the drive that Safelight's data folder is on".into(),
         })
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Exit, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice};
+use safelight_common::{Exit, Explain, Failure, Notice, Outcome, PhraseText, Reporter, Step, notice};
 use safelight_proto::limit::NAME_BYTES;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -127,12 +127,12 @@ pub enum PeopleError {
 }
 
 impl Explain for PeopleError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotAPerson { .. } => "choose another name".into(),
             Self::ShortPassword { .. } => "three or four words make a good one".into(),
             Self::TooManyPeople { .. } | Self::NoSuchPerson { .. } => {
-                advice!("see who is there: {}", Step::People)
+                notice!("see who is there: {}", Step::People)
             }
         })
     }

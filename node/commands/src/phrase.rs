@@ -2,7 +2,7 @@
 
 use std::io;
 
-use safelight_common::{Advice, Explain, Failure, NodeError, PhraseText};
+use safelight_common::{Explain, Failure, NodeError, Notice, PhraseText};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
 use safelight_engine::phrase_quiz::WORDS_ASKED;
@@ -60,7 +60,7 @@ pub enum PhraseError {
 }
 
 impl Explain for PhraseError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::WrongPhrase { .. } => "compare it with the words as you wrote them down".into(),
             Self::OtherLibrary => "use the phrase that was written down when this library was created".into(),

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use safelight_common::{
-    Advice, Explain, Failure, NodeError, Outcome, PhraseText, Reporter, Step, advice, blocking, wall_millis,
+    Explain, Failure, NodeError, Notice, Outcome, PhraseText, Reporter, Step, blocking, notice, wall_millis,
 };
 use safelight_engine::Engine;
 use safelight_engine::phrase_quiz::{CHECKED_KEY, PhraseDoc, QUIZ_KEY, WORDS_ASKED, sets, state, store_quiz};
@@ -87,8 +87,8 @@ pub enum CheckError {
 }
 
 impl Explain for CheckError {
-    fn next(&self) -> Option<Advice> {
-        Some(advice!(
+    fn next(&self) -> Option<Notice> {
+        Some(notice!(
             "look at the numbers beside the words and try again: {}. If the sheet is of another \
              library or gone, get new words while this studio still runs",
             Step::CheckPhrase

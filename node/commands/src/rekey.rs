@@ -7,7 +7,7 @@ use safelight_library::journal::succeed;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ed25519_dalek::SigningKey;
-use safelight_common::{Advice, Explain, Failure, Step, advice, random, wall_millis};
+use safelight_common::{Explain, Failure, Notice, Step, notice, random, wall_millis};
 use safelight_core::event::{self, Event};
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::RecoveryPhrase;
@@ -100,14 +100,14 @@ enum RekeyError {
 }
 
 impl Explain for RekeyError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::IsRunning { .. } => "stop it, run this command again, and start it again".into(),
-            Self::IsAVault => advice!(
+            Self::IsAVault => notice!(
                 "shut it out with `{}` on a studio, and invite it again, with a new data folder and its old drives",
                 Step::Remove.there()
             ),
-            Self::WasRemoved => advice!(
+            Self::WasRemoved => notice!(
                 "set this computer up anew, with a new data folder: `{}`, or `{}` with a studio's code",
                 Step::Recover,
                 Step::Join

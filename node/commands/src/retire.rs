@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Failure, Outcome, Reporter, Step, advice};
+use safelight_common::{Failure, Outcome, Reporter, Step, notice};
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::RightsError;
@@ -43,7 +44,7 @@ impl Action for Retire {
         if app.reading_key.is_some()
             && let Err(failure) = tell_links(&app.engine, id, reporter).await
         {
-            reporter.notice(format!(
+            reporter.notice(notice!(
                 "Client links may need that computer. That could not be checked: {}",
                 failure.message
             ));
@@ -65,17 +66,17 @@ async fn tell_links(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -
         let count = links.iter().filter(|link| !links::has_expired(link)).count() as u64;
         let next = match count {
             1.. if studio == leaver => {
-                advice!("Before it goes, use `{}` on a studio that stays", Step::Takeover)
+                notice!("Before it goes, use `{}` on a studio that stays", Step::Takeover)
             }
             1.. if gateway == Some(leaver) => {
                 "Choose another gateway, and send your clients the new addresses".into()
             }
             _ => continue,
         };
-        reporter.notice(format!(
+        reporter.notice(notice!(
             "{} that computer. {}.",
-            counted(count, "client link needs", "client links need"),
-            next.text
+            public(&counted(count, "client link needs", "client links need")),
+            next
         ));
     }
     Ok(())

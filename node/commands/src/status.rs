@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Advice, Failure, Outcome, Reporter, Step, Verdict, advice};
+use safelight_common::{Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_engine::workers::drives::origin;
 use safelight_library::backlog::BacklogDoc;
@@ -82,7 +83,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.workers = app.workers.documents();
     tell_of_buckets(app, &mut document).await?;
     document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
-    document.warnings.extend(app.notice.clone().map(Advice::from));
+    document.warnings.extend(app.notice.clone());
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
     document.warnings.extend(landing);
     document.warnings.extend(recover::remainder::warning(&app.store));
@@ -104,14 +105,16 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
 }
 
 /// The way out where files cannot be read, and no computer is expected back.
-fn gone_for_good(document: &StatusDoc) -> Option<Advice> {
+fn gone_for_good(document: &StatusDoc) -> Option<Notice> {
     let is_any_lost = document.nodes.iter().any(|node| node.state == NodeState::Lost);
     let is_stuck =
         is_any_lost && document.silent.is_empty() && document.shoots.iter().any(|shoot| !shoot.readable_now);
     is_stuck.then(|| {
-        advice!(
-            "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names them, and brings back the \
-             others. If none of its drives survived, take those files in again from their cards, or delete them from the shoot",
+        notice!(
+            "files-lost",
+            "Some files cannot be read without a lost computer. A restore of their shoot with `{}` names \
+             them, and brings back the others. If none of its drives survived, take those files in again \
+             from their cards, or delete them from the shoot",
             Step::Restore
         )
     })
@@ -128,17 +131,24 @@ async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Fail
         let is_retired =
             document.buckets.iter().any(|bucket| bucket.retired && bucket.node == node.me.to_string());
         if is_retired && tended.bucket.marker().ignored.is_some() {
-            document.warnings.push(advice!(
-                "A recovery to an earlier time left out a part of the bucket {}. If you miss any work, download the bucket with \
-                 rclone before you delete it, and run: {}",
-                plain(&node.name),
+            document.warnings.push(notice!(
+                "bucket-part-ignored",
+                "A recovery to an earlier time left out a part of the bucket {}. If you miss any work, \
+                 download the bucket with rclone before you delete it, and run: {}",
+                public(&plain(&node.name)),
                 Step::SalvageDrives
             ));
         }
     }
     for (address, why) in app.tending.failures() {
         let again = Step::TakeBucket { address: address.clone() };
-        document.warnings.push(advice!("This computer cannot look after the bucket {address}: {why}. What is there stays there. Add it again: {}", again));
+        document.warnings.push(notice!(
+            "bucket-untended",
+            "This computer cannot look after the bucket {}: {}. What is there stays there. Add it again: {}",
+            public(&address),
+            why.disclosed(),
+            again
+        ));
     }
     Ok(())
 }

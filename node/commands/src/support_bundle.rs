@@ -1,12 +1,13 @@
 //! `support-bundle`: how things stand, for whoever helps. No name of a shoot or file is in it, and nothing secret.
 //!
-//! What may be in it is chosen field by field. Sentences and log lines could hold the name of a shoot all the same, so whatever names
-//! this node knows are taken out of every text at the end.
+//! What may be in it is chosen field by field. Notices leave out their private arguments by type. Log lines and the folders of
+//! drives are plain text, so the names of shoots are taken out of every text at the end.
 
 use std::sync::Arc;
 
+use safelight_common::notice::REDACTED;
 use safelight_common::units::rfc3339;
-use safelight_common::{Failure, NodeError, Outcome, Reporter, telemetry, wall_millis};
+use safelight_common::{Failure, NodeError, Notice, Outcome, Reporter, telemetry, wall_millis};
 use safelight_library::shoots::ShootDoc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -48,12 +49,8 @@ impl Action for SupportBundle {
         let ways = ways.ways.iter().map(|way| {
             json!({"kind": way.kind, "arrived": way.arrived, "failing_since": way.failing_since, "waiting": way.waiting})
         });
-        let may_name_files = || [app.watches.warnings(), app.landing.warnings()].concat();
-        let mut naming_files = may_name_files();
-        let mut status = status::snapshot(app, status::Shoots::All).await?;
-        naming_files.extend(may_name_files());
-        status.warnings.retain(|warning| !naming_files.contains(warning));
-        status.not_backed_up.named.clear();
+        let status = status::snapshot(app, status::Shoots::All).await?;
+
         let names: Vec<String> = status.shoots.iter().filter_map(|shoot| shoot.name.clone()).collect();
         let broke = |error| Failure::from(NodeError::broke_off("making the bundle", error));
         let mut bundle = BundleDoc {
@@ -125,8 +122,17 @@ fn without_names(mut status: StatusDoc) -> Result<Value, serde_json::Error> {
     };
     let shoots: Vec<Value> = status.shoots.iter().map(shoot).collect();
     status.shoots.clear();
+    status.not_backed_up.named.clear();
+    status.damaged_folders.iter_mut().for_each(|alarm| alarm.folder = REDACTED.into());
+    let codes: Value = status.warnings.iter().map(Notice::code).collect();
+    for notice in
+        status.warnings.iter_mut().chain(&mut status.unreadable).chain(&mut status.certificate_trouble)
+    {
+        *notice = notice.redacted().into();
+    }
     let mut value = serde_json::to_value(status)?;
     value["shoots"] = shoots.into();
+    value["warning_codes"] = codes;
     Ok(value)
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::notice::{public, terminal};
 use safelight_common::units::{counted, plain};
-use safelight_common::{Failure, NodeError, blocking};
+use safelight_common::{Failure, NodeError, Notice, blocking, notice};
 use safelight_engine::settings::{self, web};
 use safelight_engine::tending;
 use safelight_library::deletions::pending::PendingMove;
@@ -22,13 +23,14 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 8] = [
+const DISPOSABLE: [&str; 9] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
     "thinning-rescue",
     "last-shrinking",
     "recovery-notes",
+    "recovery-notices",
     "takeover",
     web::WELCOME,
 ];
@@ -36,7 +38,7 @@ const DISPOSABLE: [&str; 8] = [
 /// Stands for the file of the alerts, here and in the library's copy of the set-up.
 pub const WAYS: &str = "alerts";
 
-pub(crate) fn describe(key: &str) -> String {
+pub(crate) fn describe(key: &str) -> Notice {
     let known = match key {
         watches::KEY => "the list of watched folders",
         alarm::KEY => "the ransomware alarms (so changes in folders are held back)",
@@ -49,9 +51,9 @@ pub(crate) fn describe(key: &str) -> String {
         recall::KEY => "the list of deliveries to take back from the gateway",
         accounts::KEY => "the list of people who can sign in",
         WAYS => "the list of alerts",
-        _ => return format!("the setting '{}'", plain(key)),
+        _ => return notice!("the setting {}", terminal(&format!("'{}'", plain(key)), "under Details")),
     };
-    known.to_owned()
+    Notice::filled(known, &[])
 }
 
 /// Reads the documents that may not be needed for days: damage shows only then.
@@ -79,12 +81,15 @@ pub(crate) fn keys(app: &App) -> BTreeSet<String> {
 }
 
 /// All that cannot be read, in words.
-pub(crate) fn all(app: &App) -> Vec<String> {
+pub(crate) fn all(app: &App) -> Vec<Notice> {
     let pages = journal::unreadable::count(&app.store) as u64;
-    let mut all: Vec<String> = keys(app).iter().map(|key| describe(key)).collect();
+    let mut all: Vec<Notice> = keys(app).iter().map(|key| describe(key)).collect();
     if pages > 0 {
         let parts = counted(pages, "part", "parts");
-        all.push(format!("{parts} of the history of folders and set-ups (a newer Safelight may read more)"));
+        all.push(notice!(
+            "{} of the history of folders and set-ups (a newer Safelight may read more)",
+            public(&parts)
+        ));
     }
     all
 }

@@ -4,7 +4,7 @@ use safelight_library::folders::alarm::Alarm;
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, RawPath, Reporter, Step, advice, blocking};
+use safelight_common::{Explain, Failure, Notice, Outcome, RawPath, Reporter, Step, blocking, notice};
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;
@@ -96,7 +96,7 @@ pub struct AcceptedDoc {
     pub folders: Vec<String>,
     /// What could not be read, and counts no more.
     #[serde(default)]
-    pub unreadable: Vec<String>,
+    pub unreadable: Vec<Notice>,
 }
 
 impl Action for WatchAccept {
@@ -230,7 +230,7 @@ pub struct WatchedDoc {
     /// Files taken in since this node started.
     pub files: u64,
     /// What keeps files from being taken in; null when nothing does.
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// Its files, as of the last look.
     #[serde(default)]
     pub tally: FileTally,
@@ -251,11 +251,11 @@ pub enum WatchError {
 }
 
 impl Explain for WatchError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoFolder { .. } => "make it first, or mount its drive".into(),
-            Self::NotWatched { .. } => advice!("`{}` lists the folders", Step::Watches),
-            Self::NothingToLeaveOut { .. } => advice!("`{}` names what is not backed up", Step::Status),
+            Self::NotWatched { .. } => notice!("`{}` lists the folders", Step::Watches),
+            Self::NothingToLeaveOut { .. } => notice!("`{}` names what is not backed up", Step::Status),
             Self::TooMany { .. } => "watch a folder that the others lie in".into(),
         })
     }

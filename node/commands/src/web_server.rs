@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use safelight_common::Advice;
+use safelight_common::notice::public;
 use safelight_common::units::bytes;
+use safelight_common::{Notice, notice};
 use safelight_proto::id::NodeId;
 use safelight_store::db::links::Link;
 use schemars::JsonSchema;
@@ -26,7 +27,7 @@ pub struct WebDoc {
     /// Every browser trusts it as it is.
     pub public_certificate: bool,
     /// What keeps other devices out.
-    pub trouble: Option<Advice>,
+    pub trouble: Option<Notice>,
 }
 
 /// From where a link can be opened.
@@ -61,7 +62,7 @@ pub struct WayDoc {
     pub opened: bool,
     /// Why it could not.
     #[serde(default)]
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// A gateway decrypts the connection, and so sees the photos that it passes on or serves.
     #[serde(default)]
     pub gateway_sees: bool,
@@ -77,11 +78,9 @@ impl WayDoc {
     }
 
     /// All that the owner has to know before passing the link on, in sentences.
-    pub fn told(&self) -> Vec<String> {
+    pub fn told(&self) -> Vec<Notice> {
         let mut told = vec![match (self.reach, &self.left) {
-            (Reach::ThisComputer, _) => {
-                "It opens only on this computer: your client cannot open it.".to_owned()
-            }
+            (Reach::ThisComputer, _) => "It opens only on this computer: your client cannot open it.".into(),
             (Reach::ThisNetwork, _) => {
                 "It opens only in this home or office: a client elsewhere cannot open it.".into()
             }
@@ -91,17 +90,20 @@ impl WayDoc {
             (_, Some(LeftDoc::Done)) => "It opens anywhere, also while this computer is off.".into(),
             _ => "It opens anywhere, while this computer is on.".into(),
         }];
-        told.extend(self.problem.iter().chain(&self.caveat).cloned());
+        told.extend(self.problem.clone().into_iter().chain(self.caveat.as_ref().map(Notice::from)));
         told.extend(match &self.left {
-            Some(LeftDoc::Copying { bytes_done, bytes_total }) => Some(format!(
-                "It is being copied to the gateway, {} of {} so far. Keep this computer on until that is done.",
-                bytes(*bytes_done),
-                bytes(*bytes_total)
+            Some(LeftDoc::Copying { bytes_done, bytes_total }) => Some(notice!(
+                "It is being copied to the gateway, {} of {} so far. Keep this computer on until that is \
+                 done.",
+                public(&bytes(*bytes_done)),
+                public(&bytes(*bytes_total))
             )),
-            Some(LeftDoc::Waiting { reason }) => Some(format!("It is not left at the gateway yet: {reason}.")),
+            Some(LeftDoc::Waiting { reason }) => {
+                Some(notice!("It is not left at the gateway yet: {}.", reason))
+            }
             Some(LeftDoc::Done) | None => None,
         });
-        told.extend(self.gateway_sees.then(|| GATEWAY_SEES.to_owned()));
+        told.extend(self.gateway_sees.then(|| GATEWAY_SEES.into()));
         told
     }
 }
@@ -115,7 +117,7 @@ pub const GATEWAY_SEES: &str =
 #[serde(tag = "state", rename_all = "kebab-case")]
 pub enum LeftDoc {
     /// It is tried again by itself.
-    Waiting { reason: String },
+    Waiting { reason: Notice },
     /// The bytes are those of its files; their pictures follow.
     Copying { bytes_done: u64, bytes_total: u64 },
     /// The gateway serves it.
@@ -144,7 +146,7 @@ pub trait WebServer: Send + Sync {
     fn addresses(&self) -> WebDoc;
 
     /// What is wrong, or soon will be, with the certificate that clients are shown.
-    fn certificate_trouble(&self) -> Option<Advice>;
+    fn certificate_trouble(&self) -> Option<Notice>;
 
     /// The way to a link that reaches the furthest.
     fn way_to(&self, link: &Link) -> WayDoc;

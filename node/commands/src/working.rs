@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Outcome, Reporter, blocking};
+use safelight_common::{Failure, Notice, Outcome, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
@@ -89,7 +89,7 @@ pub struct WorkingDoc {
     /// Files that went many at once.
     pub missing: u64,
     /// What keeps edits from being taken in.
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// All files in it, as of the last look.
     #[serde(default)]
     pub tally: FileTally,

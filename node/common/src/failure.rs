@@ -13,18 +13,19 @@ use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use crate::advice;
-use crate::advice::{Advice, Step};
+use crate::notice;
+use crate::notice::Notice;
 use crate::outcome::Exit;
+use crate::step::Step;
 use crate::units::plain;
 
 /// A command that was not done: what happened, whether the photos are safe, and the next step.
 #[derive(Debug, Clone)]
 pub struct Failure {
     /// One or two sentences for a person.
-    pub message: String,
+    pub message: Notice,
     /// The command or step to try next.
-    pub next: Option<Box<Advice>>,
+    pub next: Option<Notice>,
     /// [`Exit::Failed`], [`Exit::Usage`] when the request itself was wrong, or [`Exit::Elsewhere`].
     pub exit: Exit,
     /// What it is called in every version: `no-such-shoot`.
@@ -41,7 +42,12 @@ pub type Cause = Box<dyn Error + Send + Sync>;
 /// An error with a stable code, an exit code and a next step.
 pub trait Explain: Error + Serialize + Send + Sync + 'static {
     /// The command or step to try next.
-    fn next(&self) -> Option<Advice>;
+    fn next(&self) -> Option<Notice>;
+
+    /// The typed part of its sentence: by default its source.
+    fn quote(&self) -> Option<Notice> {
+        self.source().map(Notice::of_error)
+    }
 
     /// The exit code of a command that ends so.
     fn exit(&self) -> Exit {
@@ -51,17 +57,22 @@ pub trait Explain: Error + Serialize + Send + Sync + 'static {
 
 impl<E: Explain> From<E> for Failure {
     fn from(error: E) -> Self {
-        let mut details = serde_json::to_value(&error).unwrap_or_default();
-        let code = details.as_object_mut().and_then(|fields| fields.remove("code"));
-        let code = code.and_then(|code| code.as_str().map(str::to_owned)).unwrap_or_default();
-        let (message, next, exit) = (error.to_string(), error.next().map(Box::new), error.exit());
-        Self { message, next, exit, code, details, source: Some(Arc::new(error)) }
+        let details = serde_json::to_value(&error).unwrap_or_default();
+        let failure = Self::described(&error.to_string(), error.quote(), details);
+        Self { next: error.next(), exit: error.exit(), source: Some(Arc::new(error)), ..failure }
     }
 }
 
 impl Failure {
+    /// The part of the conversion that is compiled once for all errors.
+    fn described(text: &str, quote: Option<Notice>, mut details: Value) -> Self {
+        let code = details.as_object_mut().and_then(|fields| fields.remove("code"));
+        let code = code.and_then(|code| code.as_str().map(str::to_owned)).unwrap_or_default();
+        Self { code, details, ..Self::new(Notice::quoting(text, &quote.unwrap_or_default())) }
+    }
+
     /// The command failed, for a reason that no program has to tell from others.
-    pub fn new(message: impl Into<String>) -> Self {
+    pub fn new(message: impl Into<Notice>) -> Self {
         Self {
             message: message.into(),
             next: None,
@@ -75,18 +86,23 @@ impl Failure {
     /// Wraps the text of `cause` in an error of some area, and keeps `cause` as the source.
     pub fn caused<E: Explain>(cause: impl Into<Cause>, wrap: impl FnOnce(String) -> E) -> Self {
         let cause = cause.into();
-        let failure = wrap(cause.to_string()).into();
-        Self { source: Some(cause.into()), ..failure }
+        let error = wrap(cause.to_string());
+        let quote = error.quote().unwrap_or_else(|| Notice::of_error(&*cause));
+        Self {
+            message: Notice::quoting(&error.to_string(), &quote),
+            source: Some(cause.into()),
+            ..error.into()
+        }
     }
 
     /// The command was wrong in itself.
-    pub fn usage(message: impl Into<String>) -> Self {
+    pub fn usage(message: impl Into<Notice>) -> Self {
         Self { exit: Exit::Usage, code: "usage".into(), ..Self::new(message) }
     }
 
     /// The same failure with a next step.
-    pub fn next(self, next: impl Into<Advice>) -> Self {
-        Self { next: Some(Box::new(next.into())), ..self }
+    pub fn next(self, next: impl Into<Notice>) -> Self {
+        Self { next: Some(next.into()), ..self }
     }
 
     /// The failure as people are told of it.
@@ -176,19 +192,19 @@ impl NodeError {
 }
 
 impl Explain for NodeError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::Stopping => advice!("start it again: {}", Step::Run),
+            Self::Stopping => notice!("start it again: {}", Step::Run),
             Self::HomeFull => {
-                advice!("free some room on that disk and try again; `{}` says how much", Step::Status)
+                notice!("free some room on that disk and try again; `{}` says how much", Step::Status)
             }
-            Self::WaitsForRoom => advice!("free some room on that disk; `{}` says how much", Step::Status),
+            Self::WaitsForRoom => notice!("free some room on that disk; `{}` says how much", Step::Status),
             Self::Database { .. } => "check the drive that Safelight's data folder is on".into(),
             // It says itself what to do.
             Self::Keys { .. } => return None,
             Self::System { .. } => "restart this computer if it happens again".into(),
             Self::BrokeOff { .. } => {
-                advice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
+                notice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
             }
         })
     }

@@ -1,8 +1,14 @@
 //! How a command ended.
 
+use std::any::Any;
+use std::sync::Arc;
+
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
+use serde_json::value::RawValue;
+
+use crate::screen::json_line;
 
 /// Exit codes of the command line: they judge the command, and `status` alone judges the library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -73,10 +79,39 @@ impl<T> Outcome<T> {
 }
 
 impl<T: Serialize> Outcome<T> {
-    /// The same for whoever knows the document by its JSON alone.
+    /// The same as the command line reads it from a node of any version.
     pub fn encode(self) -> Outcome {
         // Documents are plain structs with text keys, so this fails only on one that we wrote wrongly.
         let document = serde_json::to_value(self.document).expect("a document is plain JSON");
         Outcome { exit: self.exit, document }
+    }
+}
+
+/// The document of any command: its value for pages, and its JSON, written once, for programs.
+#[derive(Debug, Clone)]
+pub struct Document {
+    value: Arc<dyn Any + Send + Sync>,
+    json: Arc<RawValue>,
+}
+
+impl Document {
+    pub fn new<T: Serialize + Send + Sync + 'static>(value: T) -> Self {
+        let json = RawValue::from_string(json_line(&value)).expect("a document is plain JSON");
+        Self { value: Arc::new(value), json: json.into() }
+    }
+
+    /// The value, if it is a `T`.
+    pub fn get<T: 'static>(&self) -> Option<&T> {
+        self.value.downcast_ref()
+    }
+
+    pub fn json(&self) -> &str {
+        self.json.get()
+    }
+}
+
+impl Serialize for Document {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.json.serialize(serializer)
     }
 }

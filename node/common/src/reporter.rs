@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
+use crate::notice::Notice;
 use crate::places::Places;
 
 /// How far a command is. Unknown totals are left out.
@@ -37,7 +38,7 @@ pub enum Report {
     /// How far it is; a newer one replaces it.
     Progress(Progress),
     /// A sentence that stays.
-    Notice(String),
+    Notice(Notice),
 }
 
 /// Notices kept until somebody takes them; further ones are counted only.
@@ -63,7 +64,7 @@ pub struct Reports {
 #[derive(Debug, Default)]
 struct Pending {
     progress: Option<Progress>,
-    notices: VecDeque<String>,
+    notices: VecDeque<Notice>,
     dropped: u64,
 }
 
@@ -87,10 +88,10 @@ impl Reporter {
     }
 
     /// Says one sentence that stays.
-    pub fn notice(&self, text: impl Into<String>) {
+    pub fn notice(&self, notice: impl Into<Notice>) {
         let mut pending = self.pending.lock();
         match pending.notices.len() < MAX_NOTICES {
-            true => pending.notices.push_back(text.into()),
+            true => pending.notices.push_back(notice.into()),
             false => pending.dropped += 1,
         }
     }

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use safelight_common::Notice;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 
 use crate::groups::Groups;
@@ -131,7 +132,8 @@ pub enum Unavailable {
         /// The marker file.
         path: PathBuf,
         /// The parse error.
-        why: String,
+        #[source]
+        why: Notice,
     },
     /// The marker is of a later version of this program.
     #[error("{path} was written by a newer Safelight (format {format}); update Safelight on this computer")]
@@ -159,18 +161,28 @@ pub enum Unavailable {
     Ejected,
     /// The drive is plugged in and unreadable.
     #[error("the drive has failed: nothing on it can be read ({0})")]
-    Dead(String),
+    Dead(#[source] Notice),
     /// The drive went away or does not answer.
     #[error("{path} does not answer: {why}")]
     Gone {
         /// The directory.
         path: PathBuf,
         /// The operating system's error.
-        why: String,
+        #[source]
+        why: Notice,
     },
 }
 
 impl DriveError {
+    /// The code of the notice about a drive that is a copy of another.
+    pub const COPY: &str = "drive-is-a-copy";
+
+    /// Why a drive cannot be used, for its owner.
+    pub fn notice(&self) -> Notice {
+        let is_copy = matches!(self, Self::Unavailable(Unavailable::Copy { .. }));
+        Notice::of_error(self).coded(if is_copy { Self::COPY } else { "drive-unavailable" })
+    }
+
     /// Whether there was no room.
     pub fn is_full(&self) -> bool {
         matches!(self, Self::Full { .. } | Self::DiskFull(_))
@@ -183,7 +195,7 @@ impl DriveError {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Self::DiskFull(path),
             io::ErrorKind::ReadOnlyFilesystem => Unavailable::ReadOnly(path).into(),
             io::ErrorKind::StaleNetworkFileHandle => {
-                Unavailable::Gone { path, why: source.to_string() }.into()
+                Unavailable::Gone { path, why: Notice::of_error(&source) }.into()
             }
             _ => Self::Io { path, source },
         }

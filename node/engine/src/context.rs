@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use safelight_bucket::{Bucket, BucketError};
-use safelight_common::{Gate, Period, Signal};
+use safelight_common::{Gate, Notice, Period, Signal};
 use safelight_core::seal::ReadingKey;
 use safelight_drive::FsVolume;
 use safelight_drive::volumes::Volumes;
@@ -42,7 +42,7 @@ pub struct Engine {
     /// Free space on the disk of the data folder.
     pub home: HomeDisk,
     /// A warning about the data folder, found at the start.
-    pub notice: Option<String>,
+    pub notice: Option<Notice>,
     pub net: NetHandle,
     /// Addresses of peers, beside those that they announce.
     pub hints: Hints,

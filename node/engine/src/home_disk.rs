@@ -4,8 +4,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::bytes;
-use safelight_common::{Advice, Explain, Failure, Step, advice};
+use safelight_common::{Explain, Failure, Notice, Step, notice};
 use safelight_drive::DriveError;
 use safelight_platform::device::Space;
 use safelight_platform::fs::reserve::Reserve;
@@ -125,7 +126,7 @@ pub enum HomeState {
 }
 
 /// Returns the warning for the owner; `None` while there is room.
-pub fn warning(home: &HomeDoc) -> Option<Advice> {
+pub fn warning(home: &HomeDoc) -> Option<Notice> {
     let (path, free, total) = (&home.path, bytes(home.free_bytes), bytes(home.total_bytes));
     let needed = match home.needed_bytes {
         0 => "some room".to_owned(),
@@ -133,14 +134,36 @@ pub fn warning(home: &HomeDoc) -> Option<Advice> {
     };
     match home.state {
         HomeState::Ok => None,
-        HomeState::Low => Some(format!(
-            "The disk with Safelight's data folder ({path}) is nearly full: {free} of {total} are free. Free \
-             {needed} there, or no more photos can be taken in on this computer").into()),
-        HomeState::Full => Some(advice!("THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
-             there. Until then this computer takes nothing in. What is stored stays stored, and `{}` works", Step::Restore)),
-        HomeState::HeldUp => Some(advice!("THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({path}): {free} of {total} are free. Free {needed} \
+        HomeState::Low => Some(notice!(
+            "home-low",
+            "The disk with Safelight's data folder ({}) is nearly full: {} of {} are free. Free \
+             {} there, or no more photos can be taken in on this computer",
+            public(&path),
+            public(&free),
+            public(&total),
+            public(&needed)
+        )),
+        HomeState::Full => Some(notice!(
+            "home-full",
+            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({}): {} of {} are free. Free {} \
+             there. Until then this computer takes nothing in. What is stored stays stored, and `{}` works",
+            public(&path),
+            public(&free),
+            public(&total),
+            public(&needed),
+            Step::Restore
+        )),
+        HomeState::HeldUp => Some(notice!(
+            "home-full",
+            "THE DISK WITH SAFELIGHT'S DATA FOLDER IS FULL ({}): {} of {} are free. Free {} \
              there. Until then this computer changes nothing and calls no shoot safe: keep your cards. What is \
-             stored stays stored, and `{}` works", Step::Restore)),
+             stored stays stored, and `{}` works",
+            public(&path),
+            public(&free),
+            public(&total),
+            public(&needed),
+            Step::Restore
+        )),
     }
 }
 
@@ -155,7 +178,7 @@ pub enum HomeDiskError {
 }
 
 impl Explain for HomeDiskError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         let Self::HomeFull { needed, .. } = self;
         let advice =
             format!("free {needed} on that disk and try again, or take the card in on another computer");

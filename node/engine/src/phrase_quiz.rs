@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use ring::pbkdf2;
+use safelight_common::notice::terminal;
 use safelight_common::units::rfc3339;
-use safelight_common::{Advice, Failure, NodeError, Step, advice, blocking, wall_millis};
+use safelight_common::{Failure, NodeError, Notice, Step, blocking, notice, wall_millis};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_proto::vocabulary::Role;
 use safelight_store::Store;
@@ -140,11 +141,16 @@ pub struct PhraseDoc {
 
 impl PhraseDoc {
     /// What `status` says when it is time.
-    pub fn warning(&self) -> Option<Advice> {
+    pub fn warning(&self) -> Option<Notice> {
         self.due.then(|| {
-            advice!("Do you still have the sheet with your 24 words? After a fire only they bring your photos back. Take it and \
-             type: {}. Keep it in another building than the studio. If it is gone, the page on keys \
-             and trust says how to get new words while this studio still runs", Step::CheckPhrase)
+            notice!(
+                "phrase-due",
+                "Do you still have the sheet with your 24 words? After a fire only they bring your photos \
+                 back. Take it and {} {}. Keep it in another building than the studio. If it is gone, the \
+                 page on keys and trust says how to get new words while this studio still runs",
+                terminal("type:", "choose"),
+                Step::CheckPhrase
+            )
         })
     }
 }

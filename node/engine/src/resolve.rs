@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Advice, Exit, Explain, Failure, Step, advice};
+use safelight_common::notice::terminal;
+use safelight_common::{Exit, Explain, Failure, Notice, Step, notice};
 use safelight_core::shown::option;
 use safelight_proto::id::{NodeId, Prefix};
 use safelight_proto::vocabulary::Site;
@@ -112,20 +113,21 @@ pub enum NameError {
 }
 
 impl Explain for NameError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoShoot { .. } | Self::WhichShoot { .. } | Self::SeveralShoots { .. } => {
                 Step::Shoots.into()
             }
             Self::NoNode { .. } | Self::NoPlace { .. } | Self::SeveralNodes { .. } => Step::Nodes.into(),
-            Self::PlaceNotNode { option, .. } => advice!(
-                "`{}` lists what stands there; `lost` and `plan lose` also take {option}",
-                Step::Nodes
+            Self::PlaceNotNode { option, .. } => notice!(
+                "`{}` lists what stands there{}",
+                Step::Nodes,
+                terminal(&format!("; `lost` and `plan lose` also take {option}"), "")
             ),
 
             Self::NoDrive { .. } | Self::SeveralDrives { .. } => Step::Volumes.into(),
             Self::NoNodeOrDrive { .. } | Self::SeveralNodesOrDrives { .. } => {
-                advice!("{}; {}", Step::Nodes, Step::Volumes)
+                notice!("{}; {}", Step::Nodes, Step::Volumes)
             }
             _ => return None,
         })

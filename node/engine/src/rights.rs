@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Step, advice};
+use safelight_common::{Explain, Failure, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -40,13 +40,13 @@ pub enum RightsError {
 }
 
 impl Explain for RightsError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::StudioOnly { .. } => "do it on a studio".into(),
             Self::Removed | Self::Stranger => {
-                advice!("to belong again, set it up anew with a new invite; `{}` says more", Step::Status)
+                notice!("to belong again, set it up anew with a new invite; `{}` says more", Step::Status)
             }
-            Self::VaultCannotRead => advice!("do it on a studio; `{}` lists them", Step::Nodes),
+            Self::VaultCannotRead => notice!("do it on a studio; `{}` lists them", Step::Nodes),
         })
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use safelight_common::{Gate, blocking};
+use safelight_common::{Gate, Notice, blocking};
 use safelight_core::event::Event;
 use safelight_core::node::{Identity, Node};
 use safelight_core::seal::ReadingKey;
@@ -191,7 +191,7 @@ pub struct Loaded {
     dir: PathBuf,
     pub(crate) store: Arc<Store>,
     pub(crate) tended: Option<Arc<Tended>>,
-    notice: Option<String>,
+    notice: Option<Notice>,
     catalogs: Catalogs,
     names: Names,
     volumes: BTreeMap<VolumeId, PathBuf>,

@@ -14,7 +14,7 @@ use safelight_bucket::access::Access;
 use safelight_bucket::marker::Marker;
 use safelight_bucket::s3::Client;
 use safelight_bucket::{Bucket, BucketError};
-use safelight_common::{Failure, Signal, blocking, timing};
+use safelight_common::{Failure, Notice, Signal, blocking, timing};
 use safelight_core::event::Event;
 use safelight_proto::id::NodeId;
 use safelight_proto::record::Record;
@@ -51,7 +51,7 @@ pub struct Tending {
     homes: PathBuf,
     running: tokio::sync::Mutex<BTreeMap<NodeId, Running>>,
     /// Why the node of a bucket does not run, by the bucket's address.
-    failures: Mutex<BTreeMap<String, String>>,
+    failures: Mutex<BTreeMap<String, Notice>>,
 }
 
 impl Tending {
@@ -79,7 +79,7 @@ impl Tending {
         Arc::new(tending)
     }
 
-    pub fn failures(&self) -> BTreeMap<String, String> {
+    pub fn failures(&self) -> BTreeMap<String, Notice> {
         self.failures.lock().clone()
     }
 
@@ -206,7 +206,7 @@ impl Tending {
             } else if let Some(End::Failed(why) | End::GivesWay(why)) =
                 running.get_mut(&id).and_then(|running| running.ends().now_or_never())
             {
-                self.failures.lock().insert(tended.bucket.client.access().address.to_string(), why);
+                self.failures.lock().insert(tended.bucket.client.access().address.to_string(), why.into());
                 self.stop_node(running.remove(&id)).await;
             } else {
                 self.connect(&node).await;

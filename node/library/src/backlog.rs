@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Verdict, blocking};
+use safelight_common::{Notice, Verdict, blocking};
 use safelight_engine::names::normal_name;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
@@ -60,7 +60,7 @@ pub struct GapDoc {
     /// The files that this stands for.
     pub files: u64,
     /// Why, and what to do about it.
-    pub reason: String,
+    pub reason: Notice,
 }
 
 impl BacklogDoc {
@@ -74,7 +74,7 @@ impl BacklogDoc {
 }
 
 /// A gap of one file that needs the owner.
-pub fn file_gap(reason: impl Into<String>, shoot: Option<&str>) -> Gap {
+pub fn file_gap(reason: impl Into<Notice>, shoot: Option<&str>) -> Gap {
     let (reason, shoot) = (reason.into(), shoot.map(normal_name));
     Gap { files: 1, reason, shoot, is_under_way: false, is_left_out: false, mark: None }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Advice, Explain, Failure, Reporter, Step, advice, blocking};
+use safelight_common::{Explain, Failure, Notice, Reporter, Step, blocking, notice};
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -112,8 +112,8 @@ pub enum ListsError {
 }
 
 impl Explain for ListsError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         let Self::Incomplete { .. } = self;
-        Some(advice!("`{}` says who does not answer; `restore` works without the list", Step::Status))
+        Some(notice!("`{}` says who does not answer; `restore` works without the list", Step::Status))
     }
 }

@@ -7,7 +7,7 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::{Places, blocking};
+use safelight_common::{Notice, Places, blocking};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
@@ -36,7 +36,7 @@ pub struct Library {
     /// Files with two edits that knew nothing of each other, by the name of their shoot.
     pub conflicts: parking_lot::Mutex<BTreeMap<String, Vec<String>>>,
     /// Why the last change of the set-up is not in the journal.
-    pub setup_problem: parking_lot::Mutex<Option<String>>,
+    pub setup_problem: parking_lot::Mutex<Option<Notice>>,
     /// For files that are needed for a moment.
     pub(crate) scratch: PathBuf,
     /// For edits that wait to go into one roll.

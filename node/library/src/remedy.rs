@@ -2,41 +2,50 @@
 
 use std::collections::BTreeSet;
 
-use safelight_common::{Advice, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Notice, Step, notice};
 use safelight_core::place::{Addition, Journey, Remedy, list};
 
 /// Words a remedy, with the steps that carry it out.
-pub fn advise(remedy: &Remedy) -> Advice {
+pub fn advise(remedy: &Remedy) -> Notice {
     match remedy {
         Remedy::Free { name, bytes, .. } => {
-            Step::Volumes.after(format!("free {} on {name}", gigabytes(*bytes)))
+            notice!("free {} on {}", public(&gigabytes(*bytes)), public(&name)).offering(Step::Volumes)
         }
         Remedy::Add(additions) => {
             let needs_site = additions.iter().any(|addition| addition.site.is_none());
             let step = if needs_site { Step::Invite } else { Step::Nodes };
-            step.after(format!("add {}", additions.iter().map(drive).collect::<Vec<_>>().join(", and ")))
+            notice!("add {}", public(&additions.iter().map(drive).collect::<Vec<_>>().join(", and ")))
+                .offering(step)
         }
-        Remedy::BringBack => Step::Nodes
-            .after("turn on your computers and plug in all drives: what is missing may be on them".into()),
+        Remedy::BringBack => {
+            notice!("turn on your computers and plug in all drives: what is missing may be on them")
+                .offering(Step::Nodes)
+        }
         Remedy::TurnOn(names) => {
             let whom = named(names, "any drive of this library that you can find");
-            Step::Nodes.after(format!("Turn on or plug in: {whom}."))
+            notice!("Turn on or plug in: {}.", public(&whom)).offering(Step::Nodes)
         }
         Remedy::Await(names) => {
             let whom = named(names, "the drives that are missing");
-            advice!("Turn on or plug in: {whom}. If it will not come back, say so with `{}`.", Step::Lost)
+            notice!(
+                "Turn on or plug in: {}. If it will not come back, say so with `{}`.",
+                public(&whom),
+                Step::Lost
+            )
         }
-        Remedy::Accept { vault } => advice!(
-            "{vault} took in more than others keep before a studio accepts it. Look at it on a studio: {}",
+        Remedy::Accept { vault } => notice!(
+            "{} took in more than others keep before a studio accepts it. Look at it on a studio: {}",
+            public(&vault),
             Step::Inbox
         ),
-        Remedy::StartStudio => advice!(
+        Remedy::StartStudio => notice!(
             "Your drives are enough, but only a studio can make the missing pieces, and no studio with a working \
              drive answers. Turn one on, or give it a drive with `{}` there.",
             Step::AddVolume.there()
         ),
         Remedy::Carry(journeys) => {
-            journeys.iter().map(journey).reduce(|all, next| advice!("{}; {}", all, next)).unwrap_or_default()
+            journeys.iter().map(journey).reduce(|all, next| notice!("{}; {}", all, next)).unwrap_or_default()
         }
     }
 }
@@ -50,12 +59,19 @@ fn drive(addition: &Addition) -> String {
     format!("a drive with {} of room at {site}{kind}", gigabytes(addition.bytes))
 }
 
-fn journey(journey: &Journey) -> Advice {
+fn journey(journey: &Journey) -> Notice {
     match journey {
         Journey::Computer { name, to } => {
-            advice!("take {name} to {to}, then say: {}", Step::Moved { node: name.clone() })
+            notice!(
+                "take {} to {}, then say: {}",
+                public(&name),
+                public(&to),
+                Step::Moved { node: name.clone() }
+            )
         }
-        Journey::Drive { name, to } => Step::Volumes.after(format!("unplug {name} and take it to {to}")),
+        Journey::Drive { name, to } => {
+            notice!("unplug {} and take it to {}", public(&name), public(&to)).offering(Step::Volumes)
+        }
     }
 }
 
@@ -84,11 +100,13 @@ mod tests {
         let at =
             |site: Option<&str>, not| Addition { site: site.and_then(Site::new), not, bytes: 4_210_000_000 };
         let known = advise(&Remedy::Add(vec![at(Some("another place"), vec![])]));
-        assert_eq!(known, Step::Nodes.after("add a drive with 4.3 GB of room at another place".into()));
+        assert!(known.steps().eq([&Step::Nodes]));
+        assert_eq!(known.as_str(), "add a drive with 4.3 GB of room at another place");
         let two = advise(&Remedy::Add(vec![at(Some("studio"), vec![]), at(None, vec![Media::Ssd])]));
         let text = "add a drive with 4.3 GB of room at studio, and a drive with 4.3 GB of room at another place, \
                     of another kind than ssd";
-        assert_eq!(two, Step::Invite.after(text.into()));
+        assert_eq!(two.as_str(), text);
+        assert!(two.steps().eq([&Step::Invite]));
     }
 
     #[test]
@@ -100,9 +118,12 @@ mod tests {
         ];
         let advice = advise(&Remedy::Carry(journeys.into()));
         assert_eq!(
-            advice.text,
+            advice.as_str(),
             "take my nas to bank, then say: safelight moved 'my nas'; unplug usb and take it to bank"
         );
-        assert_eq!(advice.steps, [Step::Moved { node: "my nas".into() }, Step::Volumes]);
+        assert_eq!(
+            Vec::from_iter(advice.steps().cloned()),
+            [Step::Moved { node: "my nas".into() }, Step::Volumes]
+        );
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Advice, Failure, Reporter, Verdict, blocking};
+use safelight_common::{Failure, Notice, Reporter, Verdict, blocking};
 use safelight_core::event::Event;
 use safelight_core::manifest::Manifest;
 use safelight_core::node::{Finding, Node, VisibleDrives};
@@ -50,7 +50,7 @@ pub struct ShootDoc {
     /// Why it is not safe, with a counterexample; null when it is.
     pub reason: Option<String>,
     /// The cheapest remedy; null when none is needed.
-    pub remedy: Option<Advice>,
+    pub remedy: Option<Notice>,
     /// All of it can be rebuilt from what answers now.
     #[serde(default)]
     pub readable_now: bool,

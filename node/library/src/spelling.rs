@@ -1,5 +1,6 @@
 //! Names in any spelling: "Müller" is found by "muller", "MUELLER", and by what a Mac makes of the dots.
 
+use safelight_core::files::{split, with_mark};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
@@ -44,6 +45,12 @@ pub fn contains_loosely(text: &str, part: &str) -> bool {
 pub fn is_same(one: &str, other: &str) -> bool {
     let others = spellings(other);
     spellings(one).iter().any(|one| others.contains(one))
+}
+
+/// `path` with a mark before its ending: `a (2).jpg`.
+pub fn marked_name(path: &[u8], mark: &str) -> String {
+    let (stem, ending) = split(path);
+    String::from_utf8_lossy(&[&with_mark(stem, mark), ending].concat()).into_owned()
 }
 
 #[cfg(test)]

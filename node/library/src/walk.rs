@@ -6,6 +6,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use safelight_common::clutter::{bin, litter};
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::why_not_to_read;
 use safelight_store::home::Home;
@@ -43,7 +45,7 @@ pub enum Kind {
     /// Left out on purpose.
     Skipped(Skip),
     /// Could not be looked at; it counts as a failed file.
-    Failed(String),
+    Failed(Notice),
 }
 
 /// Why something was left out.
@@ -185,7 +187,7 @@ impl Iterator for Walk<'_> {
                 _ if is_volume => return Some(self.found(path, Kind::Skipped(Skip::Volume))),
                 false => return Some(self.found(path, classify(&entry))),
                 true if entry.depth() == MAX_DEPTH => {
-                    let deep = Kind::Failed(format!("folders are nested deeper than {MAX_DEPTH}"));
+                    let deep = Kind::Failed(notice!("folders are nested deeper than {}", public(&MAX_DEPTH)));
                     return Some(self.found(path, deep));
                 }
                 true => {
@@ -202,15 +204,15 @@ impl Iterator for Walk<'_> {
 
 fn classify(entry: &DirEntry) -> Kind {
     // A root that is a link was typed by a person: look at what it points to.
-    let metadata: Result<Metadata, String> = if entry.depth() == 0 {
-        std::fs::metadata(entry.path()).map_err(|error| explain_unreadable(&error))
+    let metadata: Result<Metadata, Notice> = if entry.depth() == 0 {
+        std::fs::metadata(entry.path()).map_err(|error| why_unreadable(&error))
     } else {
         entry.metadata().map_err(|error| why(&error))
     };
     match metadata {
         Err(error) => Kind::Failed(error),
         Ok(meta) if meta.is_file() => match why_not_to_read(entry.path(), &meta) {
-            Some(why) => Kind::Failed(why.to_owned()),
+            Some(why) => Kind::Failed(why.into()),
             None => Kind::File { len: meta.len() },
         },
         Ok(meta) if meta.is_symlink() => Kind::Skipped(Skip::Link),
@@ -226,13 +228,13 @@ fn failed(error: &walkdir::Error, root: &Path) -> Kind {
         return Kind::Skipped(Skip::Litter(name, 0));
     }
     match error.path().is_some_and(Path::is_dir) {
-        true => Kind::Failed(format!("this whole folder cannot be read. {}", why(error))),
+        true => Kind::Failed(notice!("this whole folder cannot be read. {}", why(error))),
         false => Kind::Failed(why(error)),
     }
 }
 
-fn why(error: &walkdir::Error) -> String {
-    error.io_error().map_or_else(|| error.to_string(), explain_unreadable)
+fn why(error: &walkdir::Error) -> Notice {
+    error.io_error().map_or_else(|| Notice::of_error(error), why_unreadable)
 }
 
 /// What of Safelight's own `path` is, if it is.
@@ -265,6 +267,14 @@ fn is_of_home(home: &Home, path: &Path) -> bool {
         || path == home.gathered()
         || path == home.dir().join(place::FOLDER)
         || path.as_os_str().as_encoded_bytes().starts_with(database.as_os_str().as_encoded_bytes())
+}
+
+/// The code of the notice about a file that is no longer there.
+pub(crate) const VANISHED: &str = "vanished";
+
+pub(crate) fn why_unreadable(error: &std::io::Error) -> Notice {
+    let code = if error.kind() == ErrorKind::NotFound { VANISHED } else { "unreadable" };
+    Notice::quoting(&explain_unreadable(error), &Notice::of_error(error)).disclosed().coded(code)
 }
 
 #[cfg(test)]

@@ -7,8 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, RawPath, Signal, Step, advice, blocking};
+use safelight_common::{Failure, Notice, RawPath, Signal, Step, blocking, notice};
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
@@ -88,13 +89,13 @@ pub struct WatchState {
     /// Files taken in, since this node started.
     pub taken: u64,
     /// What is wrong with it as a whole; single files are in the backlog.
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// Files that went from the working folder many at once.
     pub missing: u64,
     /// Its files at the last look, but for those in the backlog.
     pub tally: FileTally,
     /// What people are told of: a catalog that is open, files that were set aside, a moment that was not written down.
-    pub notes: Vec<String>,
+    pub notes: Vec<Notice>,
 }
 
 impl WatchState {
@@ -107,7 +108,7 @@ impl WatchState {
             } else if gap.is_under_way {
                 Fate::Waiting
             } else {
-                course.problem.get_or_insert_with(|| format!("{path}: {}", gap.reason));
+                course.problem.get_or_insert_with(|| notice!("{}: {}", path, gap.reason));
                 Fate::Failed
             };
             course.tally.count(fate, gap.files);
@@ -163,22 +164,29 @@ impl Watches {
     }
 
     /// One sentence for each thing that is wrong. They may name files.
-    pub fn warnings(&self) -> Vec<Advice> {
+    pub fn warnings(&self) -> Vec<Notice> {
         let mut warnings = Vec::new();
         for (subject, course) in self.courses.lock().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
                 WatchTarget::Folder(folder) => {
-                    format!("the watched folder {}: {why}", folder.display()).into()
+                    notice!("watched-folder", "the watched folder {}: {}", folder, why)
                 }
-                WatchTarget::Working => format!("edits in the working folder are not taken in: {why}").into(),
+                WatchTarget::Working => {
+                    notice!("working-folder", "edits in the working folder are not taken in: {}", why)
+                }
                 WatchTarget::Recent => {
-                    format!("a recent shoot is not whole in the working folder: {why}").into()
+                    notice!("recent-shoot", "a recent shoot is not whole in the working folder: {}", why)
                 }
                 WatchTarget::Cards => {
-                    advice!("keep your memory card, and take it in with `{}`: {why}", Step::Ingest)
+                    notice!(
+                        "card-not-taken",
+                        "keep your memory card, and take it in with `{}`: {}",
+                        Step::Ingest,
+                        why
+                    )
                 }
             }));
-            warnings.extend(course.notes.iter().cloned().map(Advice::from));
+            warnings.extend(course.notes.iter().cloned());
             warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
         }
         warnings.extend(self.unreadable_saves.lock().iter().map(|path| unreadable_save(path)));
@@ -192,19 +200,20 @@ impl Watches {
     }
 }
 
-fn unreadable_save(path: &Path) -> Advice {
-    format!(
+fn unreadable_save(path: &Path) -> Notice {
+    notice!(
+        "edit-unreadable",
         "an edit that waited on this computer cannot be read. Your files are backed up as they are now, but an earlier version of one may be missing. Check this computer's disk, then delete {} and restart Safelight",
-        path.display()
+        public(&path.display())
     )
-    .into()
 }
 
 /// The question for the owner after many files have gone from the working folder.
-pub fn missing_question(files: u64) -> Advice {
-    advice!(
+pub fn missing_question(files: u64) -> Notice {
+    notice!(
+        "working-files-missing",
         "{} missing in the working folder; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
-        counted(files, "file is", "files are"),
+        public(&counted(files, "file is", "files are")),
         Step::RestoreWorking,
         Step::ForgetWorking
     )

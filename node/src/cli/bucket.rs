@@ -186,7 +186,7 @@ fn in_full(bucket: &BucketDoc) -> String {
         bucket.about_lock() + &offer(bucket.lock_seconds == 0, "To lock it", "--lock"),
     ];
     lines.extend(bucket.figures().map(|(label, figure)| format!("{label:22} {figure}")));
-    lines.extend(bucket.trouble().map(|trouble| trouble.text));
+    lines.extend(bucket.trouble().map(String::from));
     let lines: String = lines.iter().map(|line| format!("  {}\n", plain(line))).collect();
     format!(
         "{} at {}, looked after by {}\n{lines}",

@@ -54,7 +54,7 @@ impl Client {
         loop {
             // The lock first: a node that is killed leaves its address behind, but never its lock.
             let locked = home.is_locked()?;
-            let api = ApiFile::read(&home)
+            let api = ApiFile::read(&home.api_paths())
                 .map_err(|e| Failure::new(format!("the address in {} cannot be read: {e}", dir.display())))?;
             match api {
                 _ if !locked && Instant::now() >= launched => return Err(not_running(dir)),
@@ -74,7 +74,9 @@ impl Client {
     ///
     /// Leaving early, by Ctrl-C too, tells the node to stop at its next safe point.
     pub fn perform(&self, command: Command, mut hear: impl FnMut(Report)) -> Result<Outcome, Failure> {
-        let mut lines = BufReader::new(self.send(command)?);
+        let answer = self.send(command)?;
+        let is_rejected = answer.status() == reqwest::StatusCode::BAD_REQUEST;
+        let mut lines = BufReader::new(answer);
         let mut text = String::new();
         loop {
             text.clear();
@@ -98,7 +100,7 @@ impl Client {
                 Line::Notice { notice } => hear(Report::Notice(notice)),
                 Line::Done { done } => return Ok(done),
                 Line::Error { error, .. }
-                    if error.message.starts_with("this is no command: unknown variant") =>
+                    if is_rejected && matches!(error.code.as_str(), "" | "not-a-command") =>
                 {
                     let older =
                         "the Safelight that runs here is older than this command; nothing was changed";

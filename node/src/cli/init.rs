@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 use safelight_commands::phrase::{new_phrase, parse_phrase};
-use safelight_common::{Failure, PhraseText};
+use safelight_common::notice::public;
+use safelight_common::{Failure, PhraseText, notice};
 use safelight_engine::provision::MemberDoc;
 use safelight_engine::provision::init::{check_founding, found_library};
 
@@ -102,5 +103,5 @@ fn orphaned(failure: Failure, file: Option<&Path>) -> Failure {
         Some(file) => format!("the phrase in {}", file.display()),
         None => "the phrase shown above".to_owned(),
     };
-    Failure { message: format!("{}; {which} belongs to no library", failure.message), ..failure }
+    Failure { message: notice!("{}; {} belongs to no library", failure.message, public(&which)), ..failure }
 }

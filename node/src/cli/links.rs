@@ -160,7 +160,13 @@ fn list(document: &ClientLinksDoc) -> String {
             plain(&link.id)
         )
     };
-    let told = |link: &ClientLinkDoc| format!("{}: {}\n", plain(&link.id), plain(&link.way.told().join(" ")));
+    let told = |link: &ClientLinkDoc| {
+        format!(
+            "{}: {}\n",
+            plain(&link.id),
+            plain(&Vec::from_iter(link.way.told().into_iter().map(String::from)).join(" "))
+        )
+    };
     table(&head, document.links.iter().map(row))
         + &document.links.iter().map(told).collect::<String>()
         + &document.links.iter().filter(|link| link.outdated > 0).map(outdated).collect::<String>()

@@ -39,7 +39,7 @@ pub fn bundle(args: BundleArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         Ok(bundle) => bundle,
         Err(failure) => {
             let contents = vec!["the version of Safelight, and why there is no more".to_owned()];
-            BundleDoc { contents, problem: Some(failure.message), ..BundleDoc::empty() }
+            BundleDoc { contents, problem: Some(failure.to_string()), ..BundleDoc::empty() }
         }
     };
     write(&args.file, &json_line(&bundle)).map_err(|error| match error.kind() {

@@ -4,7 +4,7 @@ use clap::Args;
 use safelight_commands::lockout::{Lockout, LockoutDoc};
 use safelight_commands::takeover::{Takeover, TakeoverDoc};
 use safelight_common::units::{counted, plain};
-use safelight_common::{Advice, Failure};
+use safelight_common::{Failure, Notice};
 
 use super::args::GlobalArgs;
 use super::history::{TimeArgs, paths};
@@ -55,6 +55,6 @@ pub fn lockout(global: &GlobalArgs) -> Result<Shown, Failure> {
     })
 }
 
-fn to_do(heading: &str, advice: &[Advice]) -> String {
-    paths(heading, &advice.iter().map(|advice| advice.text.clone()).collect::<Vec<_>>())
+fn to_do(heading: &str, advice: &[Notice]) -> String {
+    paths(heading, &advice.iter().map(Notice::to_string).collect::<Vec<_>>())
 }

@@ -108,7 +108,7 @@ const HEAD: [(&str, Align); 6] = [
 
 fn row(line: &DeletedDoc) -> Vec<String> {
     let erased = match (&line.stays, line.running_seconds_left) {
-        (Some(why), _) => why.clone(),
+        (Some(why), _) => why.to_string(),
         (None, Some(0)) => "now".into(),
         (None, Some(seconds)) => format!("in {}", about(Duration::from_secs(seconds))),
         (None, None) => String::new(),

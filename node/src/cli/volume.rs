@@ -1,11 +1,11 @@
 //! `volume`: drives that come and go.
 
 use clap::{Subcommand, ValueHint};
-use safelight_commands::overview::volumes::VolumeDoc;
+
 use safelight_commands::verify::Verify;
 use safelight_commands::volume::add::VolumeAdd;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc, VolumeLost, VolumeRetire};
-use safelight_common::units::{plain, short};
+use safelight_common::units::plain;
 use safelight_common::{Failure, Verdict};
 
 use super::args::GlobalArgs;
@@ -70,7 +70,7 @@ fn ejected(document: &VolumeGoneDoc) -> String {
         Verdict::AtRisk => "Some shoots are AT RISK while it is away.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other drive: keep it well, and bring it back.",
     };
-    let name = name(&document.volume);
+    let name = plain(&document.volume.title());
     format!("You can unmount and unplug {name} now.\n{verdict}\nPlug it in again whenever you like.\n")
 }
 
@@ -83,18 +83,8 @@ fn lost(document: &VolumeGoneDoc) -> String {
         Verdict::AtRisk => "The drives that are left cannot protect everything.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
     };
-    let name = capitalized(&name(&document.volume));
+    let name = plain(&document.volume.title());
     format!(
         "{name} counts no longer.\n{verdict}\nIf it turns up after all, plug it in: what is on it counts again.\n"
     )
-}
-
-fn name(volume: &VolumeDoc) -> String {
-    let place = volume.path.as_deref().map(|path| format!(" ({})", plain(path))).unwrap_or_default();
-    format!("the {} drive {}{place}", plain(&volume.media), short(&volume.id))
-}
-
-fn capitalized(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }

@@ -30,10 +30,10 @@ pub(super) fn page(document: &VolumesDoc) -> String {
     for volume in document.volumes.iter().filter(|volume| volume.replace) {
         let (id, days) = (short(&volume.id), volume.age_days.unwrap_or(0));
         text += &format!(
-            "\nThe {} drive {id} ({}) is {} old: plan its replacement.\n\
+            "\n{} at {} is {} old: plan its replacement.\n\
              Next: add the new one with `safelight volume add`, then `safelight plan retire {id}` and `safelight volume \
              retire {id}`\n",
-            plain(&volume.media),
+            plain(&volume.title()),
             plain(&volume.site),
             age(days)
         );

@@ -1,8 +1,9 @@
 //! `watch`: folders whose new files are taken in by themselves.
 
-use super::history::paths;
 use safelight_platform::device::label;
 use safelight_platform::path::canonical;
+
+use super::history::paths;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -11,8 +12,8 @@ use safelight_commands::watch::{
     AcceptedDoc, LeftOutDoc, WatchAccept, WatchAdd, WatchCards, WatchDoc, WatchLeaveOut, WatchList,
     WatchRemove, WatchedDoc,
 };
-use safelight_common::Failure;
 use safelight_common::units::{counted, number, plain};
+use safelight_common::{Failure, Notice};
 use safelight_library::naming::template::Template;
 use safelight_library::watches::{CardWatch, WatchedFolder};
 
@@ -82,7 +83,7 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
             global.ask(WatchAccept { folder, unreadable: false }, |done: &AcceptedDoc| match done.folders.is_empty() {
                 true if !done.unreadable.is_empty() => format!(
                     "What could not be read is set aside, and Safelight goes on: {}.\nNo alarm about photos was answered by this.\n",
-                    plain(&done.unreadable.join("; "))
+                    plain(&Vec::from_iter(done.unreadable.iter().map(Notice::as_str)).join("; "))
                 ),
                 true => "There is no alarm to answer.\n".into(),
                 false => {

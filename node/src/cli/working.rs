@@ -123,7 +123,7 @@ fn page(working: &WorkingDoc) -> String {
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
     text += &format!("The working folder {folder} has {files} of the library ({size}).\n");
     text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
-    text.extend((working.missing > 0).then(|| missing_question(working.missing).text + ".\n"));
+    text.extend((working.missing > 0).then(|| missing_question(working.missing).to_string() + ".\n"));
     text.extend(working.problem.as_ref().map(|why| format!("NOT backed up: {}\n", plain(why))));
     text
 }

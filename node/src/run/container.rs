@@ -9,8 +9,9 @@ use std::{env, io};
 
 use safelight_commands::join::Joining;
 use safelight_common::container::{CODE, DRIVE, NAME, PLACE, SETUP, is_drive, non_empty_variables};
+use safelight_common::notice::public;
 use safelight_common::screen::tell;
-use safelight_common::{Advice, Explain, Failure, NodeError, Reporter, Step, advice};
+use safelight_common::{Explain, Failure, NodeError, Notice, Reporter, Step, notice};
 use safelight_engine::provision::make::NodePlan;
 use safelight_platform::process::StopSignals;
 use safelight_proto::vocabulary::Site;
@@ -135,12 +136,16 @@ enum ContainerError {
 }
 
 impl Explain for ContainerError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::Missing { .. } => advice!(
-                "a code for {CODE} is made on a studio computer by `{}`; the other three are of your choice, such as \
-                 {NAME}=nas, {PLACE}=friend, {DRIVE}=/volumes/drive",
-                Step::Invite.there()
+            Self::Missing { .. } => notice!(
+                "a code for {} is made on a studio computer by `{}`; the other three are of your choice, such as \
+                 {}=nas, {}=friend, {}=/volumes/drive",
+                public(&CODE),
+                Step::Invite.there(),
+                public(&NAME),
+                public(&PLACE),
+                public(&DRIVE)
             ),
             Self::NotAPlace { .. } => "write one such as friend, or home".into(),
         })

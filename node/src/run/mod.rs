@@ -9,8 +9,9 @@ use std::sync::Arc;
 
 use axum::Extension;
 use safelight_commands::RunningApp;
+use safelight_common::notice::public;
 use safelight_common::screen::tell;
-use safelight_common::{Advice, Exit, Explain, Failure, NodeError, Outcome, Step, Verdict, advice};
+use safelight_common::{Exit, Explain, Failure, NodeError, Notice, Outcome, Step, Verdict, notice};
 use safelight_engine::startup::{End, StartError};
 use safelight_net::{Endpoint, NetError, behind_name, everywhere};
 use safelight_platform::process::StopSignals;
@@ -55,7 +56,8 @@ pub async fn serve(
     let pages = safelight_web::routes(&running.app, &network, server.token.clone(), &stop, &jobs);
     network::apply(&network).await;
     let others = tokio::spawn(network::serve(network, pages.clone().merge(open_routes()), stop.clone()));
-    let serving = server.serve(home, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
+    let paths = home.api_paths();
+    let serving = server.serve(&paths, operator, pages.layer(Extension(Caller::LOOPBACK)), stop.clone());
     tokio::pin!(serving);
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.app), home.api()));
     let ended = tokio::select! {
@@ -108,18 +110,18 @@ fn reason(end: End, is_studio: bool) -> Failure {
         End::GivesWay(why) => why,
     };
     let strange = match is_studio {
-        true => advice!("`{}` gives this one a new key and shuts the other out", Step::RekeyWithPhrase),
+        true => notice!("`{}` gives this one a new key and shuts the other out", Step::RekeyWithPhrase),
         false => {
-            advice!(
+            notice!(
                 "have a studio shut both out with `{}`, and join again from here with a new data folder",
                 Step::Remove.there()
             )
         }
     };
-    let remedy = advice!(
+    let remedy = notice!(
         "keep only one of the two. If it is to be this one, stop the other and start this one again. If you do not know the other, \
          {}. If this is to be one more computer, give it a data folder of its own: `{}` there, `{}` here",
-        strange,
+        public(&strange),
         Step::Invite.there(),
         Step::Join
     );
@@ -152,15 +154,15 @@ enum RunError {
     #[error("Safelight stopped: {reason}. What was stored stays stored")]
     Stopped { reason: String },
     #[error("{why}. No photos are lost by that")]
-    Elsewhere { why: String, remedy: Advice },
+    Elsewhere { why: String, remedy: Notice },
 }
 
 impl Explain for RunError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::Api { .. } => "choose another with --dashboard 127.0.0.1:PORT".into(),
             Self::Listen { .. } => "choose another with --listen HOST:PORT".into(),
-            Self::KeyMissing { .. } => advice!(
+            Self::KeyMissing { .. } => notice!(
                 "bring that file back from a backup, or from the computer that this data folder comes from. If it is gone for good, a studio gets a new key: {}. A vault is set up anew, with its old drives: {}",
                 Step::RekeyWithPhrase,
                 Step::Join

@@ -6,7 +6,7 @@ use std::{env, fs, io};
 
 use safelight_common::clutter::is_clutter;
 use safelight_common::container::{self, is_container};
-use safelight_common::{Advice, Exit, Explain, Failure};
+use safelight_common::{Exit, Explain, Failure, Notice};
 use safelight_platform::fs::access::{Account, give};
 use safelight_platform::process::{is_root, restart_as};
 use safelight_store::home::Home;
@@ -76,7 +76,7 @@ enum OwnerError {
 }
 
 impl Explain for OwnerError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotANumber { .. } => "write the number that `id` prints on the NAS, such as PUID=1026 and PGID=100".into(),
             Self::Refused { .. } => {

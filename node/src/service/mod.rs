@@ -8,7 +8,7 @@ mod unit;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use safelight_common::{Advice, Exit, Explain, Failure, Step, advice};
+use safelight_common::{Exit, Explain, Failure, Notice, Step, notice};
 use safelight_platform::fs::access::{Account, account_named, give};
 use safelight_platform::fs::durable;
 use safelight_platform::fs::rights::set_mode;
@@ -293,10 +293,10 @@ pub enum ServiceError {
 }
 
 impl Explain for ServiceError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoSystemd { .. } => {
-                advice!(
+                notice!(
                     "start it with `{}`, and have this system's own means do so at every start. If it \
                                        has systemd, log in as yourself, not by su, and try again",
                     Step::Run
@@ -320,7 +320,7 @@ impl Explain for ServiceError {
             }
             Self::Refused { scope: Scope::Machine, .. } => "see why: sudo journalctl --unit safelight".into(),
             Self::OnlyAtLogin => "as the person who uses it: safelight service install --session".into(),
-            Self::LoginItem { .. } => advice!("meanwhile start it with `{}`", Step::Run),
+            Self::LoginItem { .. } => notice!("meanwhile start it with `{}`", Step::Run),
             Self::StillRuns => "wait a minute, then try again".into(),
         })
     }

@@ -11,8 +11,9 @@ use std::{fs, io};
 
 use safelight_common::clutter::is_clutter;
 use safelight_common::failure::as_text;
+use safelight_common::notice::terminal;
 use safelight_common::units::quoted;
-use safelight_common::{Advice, Explain, Step, advice, as_display_path};
+use safelight_common::{ApiPaths, Explain, Notice, Step, as_display_path, notice};
 use safelight_platform::fs::reserve::Reserve;
 use safelight_platform::fs::{access, dir, file};
 use schemars::JsonSchema;
@@ -104,24 +105,26 @@ pub enum HomeError {
 }
 
 impl Explain for HomeError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::HomeMissing { dir } => advice!(
+            Self::HomeMissing { dir } => notice!(
                 "create one with `{}`, join one with `{}`, or name the right folder with --home",
                 in_home(dir, "init"),
                 in_home(dir, "join")
             ),
-            Self::HomeNotOurs { .. } => "name another folder with --home".into(),
+            Self::HomeNotOurs { .. } => {
+                notice!("name another folder with {}", terminal("--home", "the option under Details"))
+            }
             Self::HomeTaken { dir } => start_it(dir),
-            Self::HomeInUse { dir, .. } => advice!("ask it with: {}", in_home(dir, "status")),
+            Self::HomeInUse { dir, .. } => notice!("ask it with: {}", in_home(dir, "status")),
             Self::HomeUnusable { .. } => "check that the folder's drive is there and that it is yours".into(),
         })
     }
 }
 
 /// Advises to start the node of a home.
-pub fn start_it(dir: &Path) -> Advice {
-    advice!("start it with: {}", in_home(dir, "run"))
+pub fn start_it(dir: &Path) -> Notice {
+    notice!("start it with: {}", in_home(dir, "run"))
 }
 
 fn in_home(dir: &Path, verb: &str) -> Step {
@@ -207,6 +210,10 @@ impl Home {
     /// The node's database.
     pub fn database(&self) -> PathBuf {
         self.dir.join(DATABASE)
+    }
+
+    pub fn api_paths(&self) -> ApiPaths {
+        ApiPaths { api: self.api(), token: self.token(), database: self.database() }
     }
 
     /// Where a running node says how to reach it.

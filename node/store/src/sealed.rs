@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use data_encoding::BASE64;
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use safelight_common::SecretKey;
 use safelight_proto::id::NodeId;
 use zeroize::Zeroizing;
 
@@ -13,55 +13,6 @@ use crate::{Store, StoreError};
 pub const AUTHORITY: &str = "sealed.web.authority";
 /// The setting with the id of the node that founded it, if that was another: its name never changes.
 pub const AUTHORITY_FOUNDER: &str = "known.web.founder";
-
-/// Seals equal bytes alike, so that sealed values can be compared. The nonce is a keyed hash of purpose and bytes.
-pub struct SecretKey {
-    key: LessSafeKey,
-    nonces: Zeroizing<[u8; 32]>,
-}
-
-impl std::fmt::Debug for SecretKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("SecretKey(…)")
-    }
-}
-
-impl SecretKey {
-    pub fn derive(context: &str, secret: &[u8]) -> Self {
-        let key = Zeroizing::new(blake3::derive_key(context, secret));
-        let nonces = Zeroizing::new(blake3::derive_key("safelight nonces v1", &*key));
-        Self {
-            key: LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, &*key).expect("a key of 32 bytes")),
-            nonces,
-        }
-    }
-
-    /// Nonce, ciphertext, tag.
-    pub fn seal(&self, purpose: &[u8], plain: &[u8]) -> Vec<u8> {
-        let hash = blake3::Hasher::new_keyed(&self.nonces)
-            .update(blake3::hash(purpose).as_bytes())
-            .update(plain)
-            .finalize();
-        let (nonce, mut bytes): ([u8; NONCE_LEN], _) =
-            (std::array::from_fn(|at| hash.as_bytes()[at]), plain.to_vec());
-        self.key
-            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(purpose), &mut bytes)
-            .expect("far less than can be sealed at once");
-        [&nonce, bytes.as_slice()].concat()
-    }
-
-    pub fn open(&self, purpose: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-        let (nonce, sealed) = sealed.split_first_chunk()?;
-        let mut bytes = Zeroizing::new(sealed.to_vec());
-        let len = self
-            .key
-            .open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(purpose), &mut bytes)
-            .ok()?
-            .len();
-        bytes.truncate(len);
-        Some(bytes)
-    }
-}
 
 /// The keys of certificates, among the settings. They are sealed with the node's own key, so `rekey` ends them.
 #[derive(Clone)]
@@ -107,20 +58,5 @@ impl Store {
             &identity.reading_key.unwrap_or(identity.secret),
         );
         Ok(self.studio_key.get_or_init(|| key))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_same_key_and_purpose_open_a_secret() {
-        let (key, other) = (SecretKey::derive("test", b"one"), SecretKey::derive("test", b"two"));
-        let sealed = key.seal(b"link", b"secret");
-        assert_eq!(key.open(b"link", &sealed).as_deref(), Some(&b"secret".to_vec()));
-        assert!(key.open(b"other", &sealed).is_none() && other.open(b"link", &sealed).is_none());
-        assert_eq!(key.seal(b"link", b"secret"), sealed);
-        assert_ne!(key.seal(b"link", b"secreT")[..NONCE_LEN], sealed[..NONCE_LEN]);
     }
 }

@@ -1,7 +1,7 @@
 //! Why the dashboard refuses a request.
 
 use axum::http::StatusCode;
-use safelight_common::{Advice, Explain, Step, advice};
+use safelight_common::{Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -32,12 +32,12 @@ pub enum WebError {
 }
 
 impl Explain for WebError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotSignedIn => "sign in with your name and password".into(),
             Self::WrongSignIn => "try again, or ask the owner for a new password".into(),
             Self::WrongEntryCode => {
-                advice!("`{}` makes a new one; a container has it in its log", Step::Open)
+                notice!("`{}` makes a new one; a container has it in its log", Step::Open)
             }
             Self::TooManyTries => "wait a minute, then try again".into(),
             Self::StaleForm => "load the page again".into(),

@@ -18,7 +18,7 @@ use headers::{HeaderMapExt, LastModified};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use safelight_commands::App;
 use safelight_common::Failure;
-use safelight_core::shown::is_unseen;
+use safelight_common::units::is_unseen;
 use safelight_library::browse::preview::{self, PREVIEW_PIXELS};
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, AlbumFile};

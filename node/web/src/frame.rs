@@ -6,8 +6,7 @@ use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 use safelight_common::{Exit, Failure};
 
-use crate::advice::advised;
-use crate::text::{details_after_text, sentence};
+use crate::notice::{advised, paragraph};
 
 /// A whole page.
 pub fn document(title: &str, head: Markup, bar: Markup, main: Markup, foot: Markup) -> Markup {
@@ -29,7 +28,7 @@ pub fn document(title: &str, head: Markup, bar: Markup, main: Markup, foot: Mark
                     h1 { "Safelight " em { "does not answer" } "." }
                     p { "Check that its computer is on, and that this device is connected. This page keeps trying." }
                 }
-                main #main { (details_after_text(main)) }
+                main #main { (main) }
                 (foot)
             }
         }
@@ -49,7 +48,7 @@ pub fn plain_with(title: &str, head: Markup, body: Markup) -> Markup {
 /// What happened, and the next step.
 pub fn explained(failure: &Failure, may_decide: bool) -> Markup {
     html! {
-        p { (sentence(&failure.message)) }
+        (paragraph(&failure.message))
         @if let Some(next) = &failure.next { (advised(next, may_decide, false)) }
     }
 }

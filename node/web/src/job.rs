@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::response::sse::{Event, KeepAlive};
 use axum::response::{IntoResponse, Response, Sse};
 use safelight_common::progress::Estimate;
-use safelight_common::{Exit, Failure, Outcome, Progress, Report, Reporter, Reports};
+use safelight_common::{Document, Exit, Failure, Notice, Outcome, Progress, Report, Reporter, Reports};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::watch;
@@ -26,11 +26,10 @@ pub struct JobDoc {
     pub progress: Option<Progress>,
     /// Of the present phase, at its pace so far.
     pub seconds_left: Option<u64>,
-    pub notices: Vec<String>,
-    pub done: Option<Outcome>,
+    pub notices: Vec<Notice>,
+    #[schemars(with = "Option<Outcome>")]
+    pub done: Option<Outcome<Document>>,
     pub error: Option<ErrorBody>,
-    #[serde(skip)]
-    document_bytes: usize,
 }
 
 impl JobDoc {
@@ -70,7 +69,7 @@ impl Job {
     /// Begins `work`. `patience` is how long it waits for computers that do not answer.
     pub fn start<F>(stop: &CancellationToken, patience: Duration, work: impl FnOnce(Reporter) -> F) -> Self
     where
-        F: Future<Output = Result<Outcome, Failure>> + Send + 'static,
+        F: Future<Output = Result<Outcome<Document>, Failure>> + Send + 'static,
     {
         let (stop, (told, state)) = (stop.child_token(), watch::channel(JobDoc::default()));
         let (reporter, reports) = Reporter::under(&stop, patience);
@@ -85,9 +84,7 @@ impl Job {
                 }
             };
             told.send_modify(|state| match end {
-                Ok(outcome) => {
-                    (state.document_bytes, state.done) = (outcome.document.to_string().len(), Some(outcome))
-                }
+                Ok(outcome) => state.done = Some(outcome),
                 Err(failure) => state.error = Some(failure.into()),
             });
         });
@@ -99,7 +96,7 @@ impl Job {
     }
 
     pub fn document_bytes(&self) -> usize {
-        self.state.borrow().document_bytes
+        self.state.borrow().done.as_ref().map_or(0, |done| done.document.json().len())
     }
 
     /// How it ended; nothing while it runs.

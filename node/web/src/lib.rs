@@ -9,7 +9,6 @@
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 mod access;
-mod advice;
 pub mod api;
 mod assets;
 pub mod caller;
@@ -23,16 +22,15 @@ mod files;
 mod forms;
 mod frame;
 pub mod http;
-mod jargon;
 mod job;
 mod labels;
+mod mistake;
 pub mod network;
+mod notice;
 mod pass;
 mod picker;
-mod refill;
 pub mod setup;
 mod steps;
-mod tags;
 mod text;
 mod upload;
 mod widgets;

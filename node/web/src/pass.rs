@@ -4,7 +4,7 @@
 
 use axum::http::HeaderMap;
 use headers::{Cookie, HeaderMapExt};
-use safelight_store::db::links::Link;
+use safelight_commands::serving::deliveries::Link;
 
 const NUMBER: &str = "gallery";
 /// A gateway opens a deposit with it.

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use maud::{Markup, Render, html};
 use safelight_common::units::{bytes, counted, number};
-use safelight_common::{PhraseText, Verdict, progress};
+use safelight_common::{Notice, PhraseText, Verdict, progress};
 
 use crate::job::JobDoc;
-use crate::text::sentence;
+use crate::notice::{paragraph, sentence};
 
 /// Lines of a list that are shown; the rest is counted.
 const MAX_LINES: usize = 50;
@@ -55,6 +55,11 @@ pub fn answer(tone: Tone, lead: &str, answer: &str, about: impl Render) -> Marku
     html! { section.verdict.(tone) { h1 { (lead) " " em { (answer) } "." } p { (about) } } }
 }
 
+/// The same for what went wrong.
+pub fn setback(lead: &str, answer: &str, why: &Notice) -> Markup {
+    html! { section.verdict.risk { h1 { (lead) " " em { (answer) } "." } (paragraph(why)) } }
+}
+
 pub fn files_and_bytes(files: u64, size: u64) -> String {
     format!("{}, {}", counted(files, "file", "files"), bytes(size))
 }
@@ -81,7 +86,11 @@ pub fn item(name: impl Render, about: impl Render) -> Markup {
 
 /// Something that is folded away until it is needed.
 pub fn fold(id: &str, title: &str, body: Markup) -> Markup {
-    html! { details id=(id) { summary { (title) } div.stack { (body) } } }
+    fold_with(id, title, false, body)
+}
+
+pub fn fold_with(id: &str, title: &str, is_open: bool, body: Markup) -> Markup {
+    html! { details id=[Some(id).filter(|id| !id.is_empty())] open[is_open] { summary { (title) } div.stack { (body) } } }
 }
 
 /// A code or link to pass on.
@@ -103,7 +112,7 @@ pub fn how_far(job: &JobDoc) -> Markup {
     html! {
         @if let Some(now) = &job.progress {
             @if let Some(total) = now.bytes_total { (bar(&now.phase, now.bytes_done, total)) }
-            small { (sentence(&progress::line(now, job.seconds_left.map(Duration::from_secs)))) }
+            small { (sentence(progress::line(now, job.seconds_left.map(Duration::from_secs)))) }
         } @else {
             small { "It has begun." }
         }

@@ -144,3 +144,27 @@ fn no_view_and_no_error_of_a_troubled_library_shows_jargon() {
     }
     assert!(found.is_empty(), "{found:#?}");
 }
+
+#[test]
+fn a_name_that_looks_like_jargon_is_shown_as_it_is_and_stays_out_of_the_bundle() {
+    let cluster = Cluster::easily_safe();
+    let names = ["Exports --final", "my safelight status", "a `b` limit.up (os error 2)"];
+    for name in names {
+        fs::create_dir(cluster.place(name)).unwrap();
+        cluster.ask("studio", &words!["watch", "add", cluster.place(name), "--shoot", "Smith"]).done();
+        fs::remove_dir_all(cluster.place(name)).unwrap();
+    }
+    cluster.until("studio", "the folders are missed", |status| {
+        names.iter().all(|name| status["warnings"].to_string().contains(name))
+    });
+    let owner = signed_in(&cluster, "owner");
+    let overview = shown(&owner.get("/").text());
+    let bundle = owner.get("/settings/support").text();
+    for name in names {
+        assert!(
+            overview.contains(&format!("The watched folder {}: ", cluster.place(name).display())),
+            "{overview}"
+        );
+        assert!(bundle.contains("watched-folder") && !bundle.contains(name), "{bundle}");
+    }
+}

@@ -10,6 +10,8 @@ use bytes::Bytes;
 use http_body::{Body, Frame};
 use parking_lot::Mutex;
 use reqwest::Response;
+use safelight_common::Notice;
+use safelight_common::notice::Kind;
 use safelight_net::pace::Pace;
 use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 
@@ -54,8 +56,10 @@ pub(super) async fn next_chunk(response: &mut Response) -> Result<Option<Bytes>>
 pub(super) fn unreachable(error: reqwest::Error) -> BucketError {
     let error = error.without_url();
     let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
-    let reason = causes.last().map(ToString::to_string).unwrap_or_default();
-    BucketError::Unreachable { reason: reason.split(" (os error").next().unwrap_or_default().to_owned() }
+    let cause = causes.last().map(Notice::of_error).unwrap_or_default();
+    // The reason travels to other nodes as text, where no page could fold the number away.
+    let words = cause.parts().iter().filter(|(kind, _)| *kind != Kind::ErrorNumber);
+    BucketError::Unreachable { reason: words.map(|(_, text)| text.as_str()).collect() }
 }
 
 struct Paced {

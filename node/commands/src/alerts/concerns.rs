@@ -214,25 +214,25 @@ impl Picture<'_> {
         if let Some(bucket) = self.bucket(drive) {
             return (id, format!("{} {}", of_bucket(bucket, due), self.photos()));
         }
-        let name = format!("{} drive {id} at {}", plain(&drive.media), plain(&drive.site));
+        let name = format!("{} at {}", plain(&drive.name), plain(&drive.site));
         let (photos, years) = (self.photos(), age(drive.age_days.unwrap_or_default()));
         let text = match (due.id.kind, due.phase == Phase::Over) {
             (Kind::DriveFailing, false) => format!(
-                "The {name} cannot be read or found. {photos} Check its cable and power; if it will not come back: {}",
+                "{name} cannot be read or found. {photos} Check its cable and power; if it will not come back: {}",
                 Step::LostVolume { id: id.clone() }
             ),
-            (Kind::DriveFailing, true) => format!("The {name} works again. {photos}"),
+            (Kind::DriveFailing, true) => format!("{name} works again. {photos}"),
             (Kind::DriveFull, false) => format!(
-                "The {name} is full. {photos} Free some room on it, or add another drive: {}",
+                "{name} is full. {photos} Free some room on it, or add another drive: {}",
                 Step::AddVolume
             ),
-            (Kind::DriveFull, true) => format!("The {name} has room again. {photos}"),
+            (Kind::DriveFull, true) => format!("{name} has room again. {photos}"),
             (_, false) => format!(
-                "The {name} is {years} old, and old drives fail more often. {photos} Add a new one, then let this one \
+                "{name} is {years} old, and old drives fail more often. {photos} Add a new one, then let this one \
                  go: {}",
                 Step::ReplaceVolume { id: id.clone() }
             ),
-            (_, true) => format!("The {name} need not be replaced any more. {photos}"),
+            (_, true) => format!("{name} need not be replaced any more. {photos}"),
         };
         (id, text)
     }

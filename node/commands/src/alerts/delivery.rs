@@ -1,5 +1,6 @@
 //! How sending goes in each way: what arrived last, what went wrong, and when the next attempt is due.
 
+use safelight_common::Notice;
 use serde::{Deserialize, Serialize};
 
 use super::pace::Pace;
@@ -18,20 +19,21 @@ pub struct Delivery {
     /// Since when.
     pub failing_since: Option<u64>,
     /// Why the last one did.
-    pub reason: Option<String>,
+    pub reason: Option<Notice>,
     /// No attempt before this.
     pub next_attempt: u64,
 }
 
 impl Delivery {
     /// Takes note of how an attempt ended.
-    pub fn note(&mut self, result: Result<(), String>, now: u64, pace: &Pace) {
+    pub fn note(&mut self, result: Result<(), Notice>, now: u64, pace: &Pace) {
         match result {
             Ok(()) => *self = Self { arrived: Some(now), ..Self::default() },
             Err(reason) => {
                 self.failures = self.failures.saturating_add(1);
                 self.failing_since = self.failing_since.or(Some(now));
-                self.reason = Some(reason.chars().take(MAX_REASON).collect());
+                let cut = reason.char_indices().nth(MAX_REASON).map(|(end, _)| reason[..end].into());
+                self.reason = cut.or(Some(reason));
                 self.next_attempt = now.saturating_add(pace.retry(self.failures));
             }
         }
@@ -54,13 +56,13 @@ mod tests {
         let (mut delivery, mut now, mut waits) = (Delivery::default(), 1_000 * MINUTE, Vec::new());
         for _ in 0..8 {
             assert!(delivery.may_try(now, &pace));
-            delivery.note(Err("x".repeat(1_000)), now, &pace);
+            delivery.note(Err("x".repeat(1_000).into()), now, &pace);
             assert!(!delivery.may_try(now, &pace));
             waits.push((delivery.next_attempt - now) / MINUTE);
             now = delivery.next_attempt;
         }
         assert_eq!(waits, [1, 2, 4, 8, 16, 32, 60, 60]);
-        assert_eq!(delivery.reason.as_ref().map(String::len), Some(MAX_REASON));
+        assert_eq!(delivery.reason.as_deref().map(str::len), Some(MAX_REASON));
         assert_eq!(delivery.failing_since, Some(1_000 * MINUTE));
         assert!(delivery.may_try(0, &pace), "the clock was set back");
         delivery.note(Ok(()), now, &pace);

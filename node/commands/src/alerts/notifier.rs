@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use parking_lot::Mutex;
+use safelight_common::notice::public;
 use safelight_common::units::{moment, rfc3339};
-use safelight_common::{Advice, Signal, Step, Verdict, advice, wall_millis};
+use safelight_common::{Notice, Signal, Step, Verdict, notice, wall_millis};
 use safelight_engine::home_disk::HomeState;
 use safelight_platform::fs::durable::replace_secret;
 use safelight_platform::fs::file;
@@ -114,17 +115,19 @@ impl Notifier {
     }
 
     /// Ways in which nothing arrives, for `status`.
-    pub fn warnings(&self) -> Vec<Advice> {
+    pub fn warnings(&self) -> Vec<Notice> {
         let papers = self.papers.lock();
         let sentence = |way: &Way| {
             let delivery = papers.notes.deliveries.get(&way.name)?;
-            let (since, reason) = (delivery.failing_since?, delivery.reason.as_deref()?);
-            Some(advice!(
-                "Messages by {} ({}) have not arrived since {}: {reason}. Photos are not touched by that. To try now: \
+            let (since, reason) = (delivery.failing_since?, delivery.reason.as_ref()?);
+            Some(notice!(
+                "alerts-failing",
+                "Messages by {} ({}) have not arrived since {}: {}. Photos are not touched by that. To try now: \
                  {}",
-                way.name.as_str(),
+                public(&way.name),
                 way.how.shown(),
-                moment(&rfc3339(since)),
+                public(&moment(&rfc3339(since))),
+                reason,
                 Step::TestAlerts
             ))
         };
@@ -272,7 +275,7 @@ impl Notifier {
     }
 
     /// Takes note of how an attempt ended.
-    pub fn note(&self, parcel: &Parcel, result: Result<(), String>, now: u64, pace: &Pace) {
+    pub fn note(&self, parcel: &Parcel, result: Result<(), Notice>, now: u64, pace: &Pace) {
         let mut papers = self.papers.lock();
         papers.busy.remove(&parcel.way.name);
         // It may have been removed meanwhile.

@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 use lettre::Address;
 use reqwest::Url;
 use ring::pbkdf2;
+use safelight_common::{Notice, notice};
 use safelight_proto::id::{LibraryId, NodeId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -162,7 +163,7 @@ impl How {
     }
 
     /// What is wrong with it, in a sentence.
-    pub fn check(&self) -> Result<(), String> {
+    pub fn check(&self) -> Result<(), Notice> {
         if let Some(certificate) = self.certificate() {
             let fits = certificate.len() <= MAX_CERTIFICATE;
             let read = safelight_net::tls::certificates(certificate).is_ok_and(|found| !found.is_empty());
@@ -172,7 +173,7 @@ impl How {
             Self::Desktop => Ok(()),
             Self::Mail { to, from, server, user, password, .. } => {
                 for address in [to, from] {
-                    address.parse::<Address>().map_err(|_| format!("'{address}' is no e-mail address"))?;
+                    address.parse::<Address>().map_err(|_| notice!("'{}' is no e-mail address", address))?;
                 }
                 text("the mail server", server)?;
                 text("the user", user)?;
@@ -192,7 +193,7 @@ impl How {
                 // What is wrong with it must not show the address itself.
                 url(to.as_str()).map_err(|_| "the address to ping is no web address".to_owned())?;
                 if *every_seconds == 0 {
-                    return Err("a ping needs some time between two".to_owned());
+                    return Err(notice!("a ping needs some time between two"));
                 }
                 Ok(())
             }
@@ -248,24 +249,24 @@ pub fn name(wished: Option<&str>, how: &How, taken: &[Way]) -> Result<String, St
     }
 }
 
-fn text(what: &str, text: &str) -> Result<(), String> {
+fn text(what: &str, text: &str) -> Result<(), Notice> {
     match text {
-        _ if text.is_empty() => Err(format!("{what} is missing")),
+        _ if text.is_empty() => Err(format!("{what} is missing").into()),
         _ if text.len() > MAX_TEXT || text.chars().any(char::is_control) => {
-            Err(format!("{what} is too long, or has more than one line"))
+            Err(format!("{what} is too long, or has more than one line").into())
         }
         _ => Ok(()),
     }
 }
 
-fn url(text: &str) -> Result<(), String> {
+fn url(text: &str) -> Result<(), Notice> {
     let is_web = |url: &Url| matches!(url.scheme(), "http" | "https") && url.host_str().is_some();
     match Url::parse(text).ok().filter(is_web) {
-        None => Err(format!("'{text}' is no web address, such as https://ntfy.example")),
+        None => Err(notice!("'{}' is no web address, such as https://ntfy.example", text)),
         Some(url) if !url.username().is_empty() || url.password().is_some() => {
-            Err("put no password into a web address; it would be seen".to_owned())
+            Err(notice!("put no password into a web address; it would be seen"))
         }
-        Some(_) if text.len() > MAX_TEXT => Err("the web address is too long".to_owned()),
+        Some(_) if text.len() > MAX_TEXT => Err(notice!("the web address is too long")),
         Some(_) => Ok(()),
     }
 }

@@ -4,8 +4,9 @@ use safelight_library::folders::import::record_import;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, Step, blocking};
+use safelight_common::{Exit, Failure, Outcome, RawPath, Reporter, Step, blocking, notice};
 use safelight_library::Library;
 use safelight_library::backlog::{Gaps, file_gap, gaps_of};
 use safelight_library::ingest::document::IngestDoc;
@@ -95,9 +96,9 @@ impl Action for ArchiveImport {
             folders.iter().map(|one| (one.folder.path.clone(), one.folder.shoot.clone())).collect();
         for top in &self.paths {
             if let Err(failure) = record_import(&app.engine, top.as_path().to_owned(), &shoots).await {
-                reporter.notice(format!(
+                reporter.notice(notice!(
                     "The photos are stored, but not how the folders of {} lie: {}",
-                    top.as_path().display(),
+                    public(&top.as_path().display()),
                     failure.message
                 ));
             }
@@ -188,6 +189,6 @@ fn broke_off(failure: Failure, stored: u64) -> Failure {
         return failure;
     }
     let shoots = counted(stored, "shoot is", "shoots are");
-    Failure { message: format!("{}. {shoots} stored", failure.message), ..failure }
+    Failure { message: notice!("{}. {} stored", failure.message, public(&shoots)), ..failure }
         .next("say the same again: it goes on where it stopped")
 }

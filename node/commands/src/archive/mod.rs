@@ -8,7 +8,7 @@ mod survey;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Hours, Outcome, RawPath, Reporter};
+use safelight_common::{Failure, Hours, Notice, Outcome, RawPath, Reporter};
 use safelight_core::node::Node;
 use safelight_core::place::{LossRates, room_for};
 use safelight_engine::Engine;
@@ -77,7 +77,7 @@ pub struct ArchiveDoc {
     /// Where the pieces of what is new would go; empty where there is no room for all of it.
     pub needs: Vec<NeedDoc>,
     /// What would make room for all of it; null where there is enough, or nothing helps.
-    pub remedy: Option<String>,
+    pub remedy: Option<Notice>,
 }
 
 /// One folder of an archive.
@@ -107,11 +107,11 @@ pub struct NeedDoc {
 }
 
 /// What so many new bytes take on each computer, or what would make room for them.
-fn needs(node: &Node, speeds: &Speeds, bytes: u64) -> (Vec<NeedDoc>, Option<String>) {
+fn needs(node: &Node, speeds: &Speeds, bytes: u64) -> (Vec<NeedDoc>, Option<Notice>) {
     let topology = node.staying();
     let used = match room_for(&topology, &node.manifest().rule(None), &LossRates::default(), bytes) {
         Ok(used) => used,
-        Err(remedy) => return (Vec::new(), remedy.map(|remedy| advise(&remedy).text)),
+        Err(remedy) => return (Vec::new(), remedy.as_ref().map(advise)),
     };
     let mut by_node: BTreeMap<NodeId, u64> = BTreeMap::new();
     for (volume, bytes) in used {

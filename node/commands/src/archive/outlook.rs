@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use safelight_common::Step;
+use safelight_common::notice::public;
 use safelight_common::units::{about, bytes, counted};
+use safelight_common::{Notice, Step, notice};
 
 use super::{ArchiveDoc, FolderDoc, NeedDoc};
 
@@ -15,18 +16,21 @@ pub fn told(folder: &FolderDoc) -> String {
 }
 
 /// Estimates an import before it begins.
-pub fn outlook(found: &ArchiveDoc) -> Vec<String> {
+pub fn outlook(found: &ArchiveDoc) -> Vec<Notice> {
     let (before, new): (Vec<_>, Vec<_>) = found.shoots().partition(|folder| folder.taken_in);
     let (files, size) = (new.iter().map(|f| f.files).sum(), new.iter().map(|f| f.bytes).sum());
-    let mut lines = vec![format!(
+    let mut lines = vec![notice!(
         "{} to take in, the newest first: {}, {}.",
-        counted(new.len() as u64, "shoot", "shoots"),
-        counted(files, "file", "files"),
-        bytes(size)
+        public(&counted(new.len() as u64, "shoot", "shoots")),
+        public(&counted(files, "file", "files")),
+        public(&bytes(size))
     )];
     if !before.is_empty() {
         let shoots = counted(before.len() as u64, "shoot was", "shoots were");
-        lines.push(format!("{shoots} taken in before, by the names, sizes and dates of the files."));
+        lines.push(notice!(
+            "{} taken in before, by the names, sizes and dates of the files.",
+            public(&shoots)
+        ));
     }
     if !new.is_empty() {
         lines.extend(room(found));
@@ -34,9 +38,9 @@ pub fn outlook(found: &ArchiveDoc) -> Vec<String> {
     lines
 }
 
-fn room(found: &ArchiveDoc) -> Option<String> {
+fn room(found: &ArchiveDoc) -> Option<Notice> {
     if let Some(remedy) = &found.remedy {
-        return Some(format!("Your drives cannot protect all of it. What would help: {remedy}."));
+        return Some(notice!("Your drives cannot protect all of it. What would help: {}.", remedy));
     }
     let place = |need: &NeedDoc| {
         let time = need.days.map(|days| format!(" ({} on this line)", about(span(days)))).unwrap_or_default();
@@ -46,14 +50,14 @@ fn room(found: &ArchiveDoc) -> Option<String> {
     let slow = found.needs.iter().any(|need| need.days.is_some_and(|days| days > QUICKER_BY_HAND_DAYS));
     let by_hand = match slow {
         true => {
-            format!(
+            notice!(
                 " It is quicker to fill a computer here and then take it to its place: {}",
                 Step::JoinSeeding
             )
         }
-        false => String::new(),
+        false => Notice::default(),
     };
-    (!places.is_empty()).then(|| format!("It takes {}.{by_hand}", places.join(", ")))
+    (!places.is_empty()).then(|| notice!("It takes {}.{}", public(&places.join(", ")), by_hand))
 }
 
 fn span(days: f64) -> Duration {
@@ -82,7 +86,8 @@ mod tests {
             needs: vec![need("studio", None), need("nas", Some(46.3))],
             remedy: None,
         };
-        let told = |found: &ArchiveDoc| outlook(found).join("\n");
+        let told =
+            |found: &ArchiveDoc| Vec::from_iter(outlook(found).into_iter().map(String::from)).join("\n");
         assert_eq!(
             told(&found),
             "1 shoot to take in, the newest first: 1,000 files, 2.0 TB.\n\

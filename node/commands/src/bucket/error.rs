@@ -1,6 +1,7 @@
 //! Why a bucket is not added or changed, where the bucket itself is not to blame.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::notice::{public, terminal};
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -26,18 +27,27 @@ pub enum TendingError {
 }
 
 impl Explain for TendingError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::SamePlace { site: name } => Some(public(&name)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::PlaceOrCapacityMissing => "give both, such as --site cloud --capacity 2TB".into(),
+            Self::PlaceOrCapacityMissing => {
+                notice!("give both{}", terminal(", such as --site cloud --capacity 2TB", ""))
+            }
             Self::BadTerms { .. } => return None,
             Self::SamePlace { .. } => "give the bucket a place of its own, such as cloud".into(),
             Self::NameTaken { .. } => "give this bucket another name".into(),
-            Self::NeedsInvite => advice!(
+            Self::NeedsInvite => notice!(
                 "get a code from `{}` on a studio, and give it here as the invite",
                 Step::Invite.there()
             ),
             Self::TooManyBuckets { .. } => "add it on another computer".into(),
-            Self::NotTendedHere => advice!("`{}` says which computer does", Step::Buckets),
+            Self::NotTendedHere => notice!("`{}` says which computer does", Step::Buckets),
         })
     }
 

@@ -1,8 +1,9 @@
 //! Buckets that left the library with the computer that tended them. Their records count no longer, so the studio that removed it
 //! remembers them.
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Advice, Failure, Step, advice, wall_millis};
+use safelight_common::{Failure, Notice, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_library::store::with_store;
@@ -57,7 +58,7 @@ fn orphans_of(node: &Node, tender: &NodeId) -> Vec<Orphan> {
 }
 
 /// One warning for each that is not among the library's `buckets` again.
-pub(crate) fn warnings(store: &Store, buckets: &[BucketDoc]) -> Vec<Advice> {
+pub(crate) fn warnings(store: &Store, buckets: &[BucketDoc]) -> Vec<Notice> {
     let is_back = |orphan: &Orphan| {
         buckets
             .iter()
@@ -66,10 +67,11 @@ pub(crate) fn warnings(store: &Store, buckets: &[BucketDoc]) -> Vec<Advice> {
     let mut orphans: Vec<Orphan> = store.document(KEY);
     orphans.retain(|orphan| wall_millis().saturating_sub(orphan.since_ms) < SHOWN_MS && !is_back(orphan));
     let warning = |Orphan { name, address, .. }| {
-        advice!(
+        notice!(
+            "bucket-orphaned",
             "The computer that looked after the bucket {} was removed. The bucket may hold work that is nowhere else, so do not \
              delete it. Add it again: {}",
-            plain(&name),
+            public(&plain(&name)),
             Step::TakeBucket { address }
         )
     };

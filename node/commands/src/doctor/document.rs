@@ -1,6 +1,6 @@
 //! What `doctor` answers with.
 
-use safelight_common::advice::{Step, known_steps};
+use safelight_common::{Notice, Step, known_steps};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -36,10 +36,10 @@ pub struct Finding {
     pub code: String,
     pub severity: Severity,
     /// What was found, as a sentence.
-    pub text: String,
+    pub text: Notice,
     /// What to do about it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub next: Option<String>,
+    pub next: Option<Notice>,
     /// The steps that `next` names.
     #[serde(default, deserialize_with = "known_steps", skip_serializing_if = "Vec::is_empty")]
     pub steps: Vec<Step>,

@@ -1,7 +1,8 @@
 //! What is wrong with this computer's connections, the worst first, each with what to do about it. Pure: it judges facts.
 
+use safelight_common::notice::{Kind, public};
 use safelight_common::units::plain;
-use safelight_common::{Advice, Step, advice};
+use safelight_common::{Notice, Step, notice};
 use safelight_platform::host::HOW_TO_SET_CLOCK;
 
 use super::document::{Finding, OwnAddress, Reached, Severity, Source};
@@ -17,9 +18,9 @@ pub struct Facts {
     /// Why the nodes that are away were not reached last.
     pub missed: Vec<(String, String)>,
     /// Clocks that differ, as sentences.
-    pub clocks: Vec<String>,
+    pub clocks: Vec<Notice>,
     /// Drives that cannot be used, by folder, and why.
-    pub drives: Vec<(String, String)>,
+    pub drives: Vec<(String, Notice)>,
 }
 
 /// Ports and addresses as people forward them.
@@ -30,7 +31,7 @@ pub fn findings(facts: &Facts) -> Vec<Finding> {
     for name in &facts.names_without_address {
         let text =
             format!("The name {} stands for no address. Others cannot find this computer by it", plain(name));
-        let next = advice!("put it right where the name is managed, or announce another: {}", Step::Announce);
+        let next = notice!("put it right where the name is managed, or announce another: {}", Step::Announce);
         found.push(finding("name-without-address", Severity::Problem, text, Some(next)));
     }
     found.extend(facts.missed.iter().map(|(node, reason)| away(node, reason)));
@@ -42,7 +43,7 @@ pub fn findings(facts: &Facts) -> Vec<Finding> {
             .map(|text| finding("clock", Severity::Problem, text.clone(), Some(HOW_TO_SET_CLOCK.into()))),
     );
     for (folder, reason) in &facts.drives {
-        let text = format!("The drive at {} cannot be used: {}", plain(folder), plain(reason));
+        let text = notice!("The drive at {} cannot be used: {}", public(&plain(folder)), reason);
         let next = "plug it in, or give Safelight's user the right to write there";
         found.push(finding("drive", Severity::Problem, text, Some(next.into())));
     }
@@ -55,14 +56,17 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     let relayed = || facts.own.iter().any(|own| own.source == Source::Relay);
     let reached = |wanted| facts.own.iter().find(|own| own.reached == wanted && own.source != Source::Relay);
     if let Some(own) = reached(Reached::Yes) {
-        let text = format!("Others reach this computer directly, at {}", own.address);
+        let text =
+            notice!("Others reach this computer directly, at {}", Notice::part(Kind::Address, &own.address));
         return Some(finding("reachable", Severity::Fine, text, None));
     }
     let lan = facts.own.iter().find(|own| own.source == Source::Machine && !own.public);
     let lan = lan.and_then(|own| own.address.split('/').nth(2)).unwrap_or("this computer");
-    let advice = advice!(
-        "forward port {PORT} (TCP and UDP) on your router to {lan}, then say where others find it: {}, \
+    let advice = notice!(
+        "forward port {} (TCP and UDP) on your router to {}, then say where others find it: {}, \
          with your router's name or address. Or add a cloud server by `{}` there, and call it from here with `{}`",
+        public(&PORT),
+        public(&lan),
         Step::Announce,
         Step::Join,
         Step::CallNode
@@ -78,10 +82,10 @@ fn reachability(facts: &Facts) -> Option<Finding> {
         Some(own) => Some(finding(
             "blocked",
             Severity::Problem,
-            format!(
+            notice!(
                 "Others tried {} and did not get through ({}): a firewall or the router keeps them out",
-                own.address,
-                own.reason.as_deref().map(plain).unwrap_or_default()
+                Notice::part(Kind::Address, &own.address),
+                Notice::part(Kind::Trace, &own.reason.as_deref().map(plain).unwrap_or_default())
             ),
             Some(advice),
         )),
@@ -89,7 +93,7 @@ fn reachability(facts: &Facts) -> Option<Finding> {
             "untried",
             Severity::Note,
             "Nobody at another place has tried yet whether this computer can be reached",
-            Some(advice!("if another one does not get through, {}", advice)),
+            Some(notice!("if another one does not get through, {}", advice)),
         )),
         None => Some(finding(
             "only-here",
@@ -100,15 +104,16 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     }
 }
 
-fn finding(code: &str, severity: Severity, text: impl Into<String>, next: Option<Advice>) -> Finding {
-    let (next, steps) = next.map_or_else(Default::default, |next| (Some(next.text), next.steps));
+fn finding(code: &str, severity: Severity, text: impl Into<Notice>, next: Option<Notice>) -> Finding {
+    let steps = next.iter().flat_map(Notice::steps).cloned().collect();
     Finding { code: code.into(), severity, text: text.into(), next, steps }
 }
 
 fn away(node: &str, reason: &str) -> Finding {
-    let text = format!("{} is not connected: {}", plain(node), plain(reason));
+    let text =
+        notice!("{} is not connected: {}", public(&plain(node)), Notice::part(Kind::Trace, &plain(reason)));
     let step = Step::AddressOf { node: node.into() };
-    let next = advice!("check that Safelight runs there. If its address has changed: {}", step);
+    let next = notice!("check that Safelight runs there. If its address has changed: {}", step);
     finding("not-connected", Severity::Problem, text, Some(next))
 }
 

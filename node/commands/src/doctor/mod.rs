@@ -5,7 +5,7 @@ mod findings;
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Failure, Outcome, Reporter, wall_millis};
+use safelight_common::{Failure, Notice, Outcome, Reporter, wall_millis};
 use safelight_drive::volumes::State;
 use safelight_engine::Engine;
 use safelight_engine::settings::announced;
@@ -42,10 +42,10 @@ impl Action for Doctor {
         let own: Vec<OwnAddress> = app.net.own_places().iter().map(own_address).collect();
         let names_without_address = unresolved(announced(&app.store)).await;
         let facts = Facts { nodes, own, names_without_address, missed, clocks, drives };
-        let problem = |code: &str, trouble: Advice| Finding {
+        let problem = |code: &str, trouble: Notice| Finding {
             code: code.into(),
             severity: Severity::Problem,
-            text: trouble.text,
+            text: trouble,
             next: None,
             steps: Vec::new(),
         };

@@ -1,6 +1,7 @@
 //! Why nobody is invited or let in.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -45,11 +46,18 @@ pub enum InvitingError {
 }
 
 impl Explain for InvitingError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::WasLetInBefore { who: name } | Self::Refused { who: name } => Some(public(&name)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::VaultHasNoKey | Self::MayNotInvite => "invite from a studio".into(),
             Self::WasLetInBefore { .. } => Step::Nodes.into(),
-            Self::NobodyWaits => advice!("answer there, or invite again: {}", Step::InviteStudio),
+            Self::NobodyWaits => notice!("answer there, or invite again: {}", Step::InviteStudio),
             Self::NeedsPhrase
             | Self::NobodyCame
             | Self::WrongCode { .. }

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use safelight_common::{Failure, Progress, Reporter, Step};
+use safelight_common::{Failure, Notice, Progress, Reporter, Step, notice};
 use safelight_core::manifest::{Change, Manifest};
 use safelight_net::{Address, Channel, Endpoint, Net, NetConfig, NetError, NetEvent, NetHandle, everywhere};
 use safelight_proto::id::{LibraryId, NodeId};
@@ -17,8 +17,8 @@ use super::error::{JoinError, refused, unexpected};
 pub(super) const PAUSE: Duration = Duration::from_millis(500);
 
 /// What helps where the inviting computer lets nobody in.
-pub(super) fn call_me() -> String {
-    format!(
+pub(super) fn call_me() -> Notice {
+    notice!(
         "No answer from the other computer yet. If this one can be reached from outside, type there: \
                        {}, where HOST is the name or address of this one",
         Step::CallNode

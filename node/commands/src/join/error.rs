@@ -1,7 +1,8 @@
 //! Why a computer does not come into the library.
 
 use chrono::Local;
-use safelight_common::{Advice, Explain, Failure, Step, advice, wall_millis};
+use safelight_common::notice::{Kind, terminal};
+use safelight_common::{Explain, Failure, Notice, Step, notice, wall_millis};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -30,17 +31,26 @@ pub enum JoinError {
 }
 
 impl Explain for JoinError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::NotReached { reason } | Self::NoAnswer { reason } => {
+                Some(Notice::part(Kind::Trace, reason))
+            }
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::BadCode { .. } => {
-                advice!("ask for the whole code again; `{}` made it", Step::Invite.there())
+                notice!("ask for the whole code again; `{}` made it", Step::Invite.there())
             }
-            Self::CodeExpired { .. } => advice!(
+            Self::CodeExpired { .. } => notice!(
                 "set the clock if it is wrong; else ask for a new code, which `{}` makes",
                 Step::Invite.there()
             ),
             Self::NotLetIn { .. } => {
-                advice!("ask for a new code; `{}` on a studio makes it", Step::Invite.there())
+                notice!("ask for a new code; `{}` on a studio makes it", Step::Invite.there())
             }
             Self::Unexpected { .. } => {
                 "check that both computers have the same version of Safelight, then ask for a new code".into()
@@ -48,9 +58,11 @@ impl Explain for JoinError {
             Self::AnotherAnswers => "ask for a new code".into(),
             Self::NoAddress => "ask for a new code, made while Safelight runs there".into(),
             Self::NoAnswer { .. } => "run the same command again".into(),
-            Self::NotReached { .. } => advice!(
-                "check that Safelight runs there. If its router lets nobody in, run the same command again with --timeout 10m, and \
-                 type there: {}, where HOST is the name or address of this computer",
+            Self::NotReached { .. } => notice!(
+                "check that Safelight runs there. If its router lets nobody in, {}, and \
+                 {} {}, where HOST is the name or address of this computer",
+                terminal("run the same command again with --timeout 10m", "try again"),
+                terminal("type there:", "choose there"),
                 Step::CallNode.there()
             ),
             Self::NotComparedYet { .. } => {

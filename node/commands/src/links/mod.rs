@@ -10,8 +10,9 @@ pub mod sent;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::{self, rfc3339};
-use safelight_common::{Advice, Explain, Failure, Outcome, PhraseText, Reporter, Step, advice, wall_millis};
+use safelight_common::{Explain, Failure, Notice, Outcome, PhraseText, Reporter, Step, notice, wall_millis};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::web::{GATEWAY, GATEWAY_ROOM, WebSettings};
@@ -86,7 +87,7 @@ pub struct ClientLinksDoc {
     pub links: Vec<ClientLinkDoc>,
     /// What is still open at a gateway, or known to a thief.
     #[serde(default)]
-    pub warnings: Vec<Advice>,
+    pub warnings: Vec<Notice>,
 }
 
 impl Action for LinkList {
@@ -172,7 +173,7 @@ pub(crate) fn end(store: &Store, links: &[Link]) -> Result<(), StoreError> {
 }
 
 /// Where somebody can get photos against the owner's will.
-pub(crate) async fn warnings(engine: &Engine) -> Vec<Advice> {
+pub(crate) async fn warnings(engine: &Engine) -> Vec<Notice> {
     let found = async {
         let mut warnings = recall::still_open(engine).await?;
         let Some(theft_ms) = Withdrawn::here(&engine.store).stolen.into_values().max() else {
@@ -180,16 +181,21 @@ pub(crate) async fn warnings(engine: &Engine) -> Vec<Advice> {
         };
         let known = working(engine).await?.iter().filter(|link| link.made_ms < theft_ms).count();
         warnings.extend((known > 0).then(|| {
-            advice!(
+            notice!(
+                "links-known-to-thief",
                 "A studio that was removed or stolen may know {}. If somebody else has that computer: `{}`",
-                units::counted(known as u64, "client link that still works", "client links that still work"),
+                public(&units::counted(
+                    known as u64,
+                    "client link that still works",
+                    "client links that still work"
+                )),
                 Step::Lockout
             )
         }));
         Ok::<_, Failure>(warnings)
     };
     found.await.unwrap_or_else(|failure| {
-        vec![format!("Your client links cannot be checked: {}", failure.message).into()]
+        vec![notice!("links-unchecked", "Your client links cannot be checked: {}", failure.message)]
     })
 }
 
@@ -292,40 +298,40 @@ pub enum LinkError {
 }
 
 impl Explain for LinkError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         let limit = || Step::Setting { key: GATEWAY_ROOM.into() }.there();
         Some(match self {
             Self::NothingToSend { .. } | Self::CoverNotSent { .. } => {
-                advice!("`{}` lists the names", Step::FilesOfShoot)
+                notice!("`{}` lists the names", Step::FilesOfShoot)
             }
             Self::NowhereToLeave { cause } => match cause {
                 CannotLeave::NoGateway => {
-                    advice!("choose one with `{}`", Step::Setting { key: GATEWAY.into() })
+                    notice!("choose one with `{}`", Step::Setting { key: GATEWAY.into() })
                 }
-                CannotLeave::Silent => advice!("see with `{}` whether it is on", Step::Nodes),
-                CannotLeave::Refused => advice!("`{}` says why", Step::Open),
+                CannotLeave::Silent => notice!("see with `{}` whether it is on", Step::Nodes),
+                CannotLeave::Refused => notice!("`{}` says why", Step::Open),
                 CannotLeave::Untrusted => {
                     "send it without leaving it there. The gateway's own pages say what its certificate needs"
                         .into()
                 }
                 CannotLeave::KeepsNone => {
-                    advice!(
+                    notice!(
                         "send it without leaving it there, or ask the gateway's owner for room: `{}`",
                         limit()
                     )
                 }
             },
             // The gateway does not say whether its disk or its limit is the smaller.
-            Self::GatewayFull { .. } => advice!(
+            Self::GatewayFull { .. } => notice!(
                 "send it without leaving it there, or end a link that is left there. More room takes both free space \
                  on the gateway's disk and a limit that allows it: `{}`",
                 limit()
             ),
             Self::StillAtGateway { .. } => {
-                advice!("keep this computer on, and see why with `{}`", Step::Doctor)
+                notice!("keep this computer on, and see why with `{}`", Step::Doctor)
             }
-            Self::TooManyLinks => advice!("end one that is not needed any more: {}", Step::EndLink),
-            Self::NoLink { .. } => advice!("run `{}` on the computer that made it", Step::Links.there()),
+            Self::TooManyLinks => notice!("end one that is not needed any more: {}", Step::EndLink),
+            Self::NoLink { .. } => notice!("run `{}` on the computer that made it", Step::Links.there()),
         })
     }
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use safelight_common::notice::public;
 use safelight_common::units::{counted, moment, rfc3339};
-use safelight_common::{Advice, Failure, Reporter, Step, advice, wall_millis};
+use safelight_common::{Failure, Notice, Reporter, Step, notice, wall_millis};
 use safelight_engine::Engine;
 use safelight_engine::settings::web::WebSettings;
 use safelight_library::store::with_store;
@@ -103,31 +104,37 @@ pub async fn mark_stale(app: &App) -> Result<(), Failure> {
 pub(crate) async fn follow_change(app: &App, reporter: &Reporter) -> Result<(), Failure> {
     mark_stale(app).await?;
     tell_gateways(app).await?;
-    still_open(app).await?.into_iter().for_each(|advice| reporter.notice(advice.text));
+    still_open(app).await?.into_iter().for_each(|advice| reporter.notice(advice));
     Ok(())
 }
 
 /// What the owner reads until the gateways have confirmed.
-pub(crate) async fn still_open(engine: &Engine) -> Result<Vec<Advice>, Failure> {
+pub(crate) async fn still_open(engine: &Engine) -> Result<Vec<Notice>, Failure> {
     let mut told = Vec::new();
     let mut recalls = Recall::all(&engine.store);
     recalls.retain(|recall| wall_millis() < recall.expires_ms);
     if let Some(until_ms) = recalls.iter().map(|recall| recall.expires_ms).max() {
-        told.push(advice!(
-            "{} still open at the gateway, at most until {}. Keep this computer on and connected: it tells the gateway \
-             until that confirms. If this lasts, see why with `{}`",
-            counted(recalls.len() as u64, "delivery that you withdrew is", "deliveries that you withdrew are"),
-            moment(&rfc3339(until_ms)),
+        told.push(notice!(
+            "delivery-still-open",
+            "{} still open at the gateway, at most until {}. Keep this computer on and connected: it tells \
+             the gateway until that confirms. If this lasts, see why with `{}`",
+            public(&counted(
+                recalls.len() as u64,
+                "delivery that you withdrew is",
+                "deliveries that you withdrew are"
+            )),
+            public(&moment(&rfc3339(until_ms))),
             Step::Doctor
         ));
     }
     let Some(gateway) = WebSettings::of(&engine.store).gateway else { return Ok(told) };
     let stale = working(engine).await?.iter().filter(|link| link.is_stale).count();
     if stale > 0 && !is_removed(engine, gateway).await? {
-        told.push(advice!(
-            "{} still open at the gateway as before, with any photos that you deleted or replaced since. Keep this \
-             computer on and connected until `{}` no longer says so",
-            counted(stale as u64, "client link is", "client links are"),
+        told.push(notice!(
+            "delivery-outdated",
+            "{} still open at the gateway as before, with any photos that you deleted or replaced since. \
+             Keep this computer on and connected until `{}` no longer says so",
+            public(&counted(stale as u64, "client link is", "client links are")),
             Step::Links
         ));
     }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Exit, Explain, Failure, Outcome, Reporter, Step, advice, blocking};
+use safelight_common::{Exit, Explain, Failure, Notice, Outcome, Reporter, Step, blocking, notice};
 use safelight_engine::Engine;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
 use safelight_net::{Address, Endpoint};
@@ -70,11 +70,11 @@ pub enum AddressingError {
 }
 
 impl Explain for AddressingError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotAnAddress { .. } => Step::NodeAddress.into(),
             Self::ThisOne => {
-                advice!("to tell others where this computer is found: {}", Step::AnnouncePort)
+                notice!("to tell others where this computer is found: {}", Step::AnnouncePort)
             }
         })
     }

@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice};
+use safelight_common::notice::Kind;
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_net::Endpoint;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -51,8 +52,13 @@ enum CallError {
 }
 
 impl Explain for CallError {
-    fn next(&self) -> Option<Advice> {
-        Some(advice!(
+    fn quote(&self) -> Option<Notice> {
+        let Self::NobodyAnswers { reason, .. } = self;
+        Some(Notice::part(Kind::Trace, reason))
+    }
+
+    fn next(&self) -> Option<Notice> {
+        Some(notice!(
             "check that `{}` waits there now, and that port 3210 is open there for TCP or UDP",
             Step::Join
         ))

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted, moment, rfc3339};
-use safelight_common::{Advice, Failure, Step, advice, wall_millis};
+use safelight_common::{Failure, Notice, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_engine::workers::bucket::describe;
@@ -105,49 +106,66 @@ impl BucketDoc {
     }
 
     /// What its owner has to act on.
-    pub fn trouble(&self) -> Option<Advice> {
+    pub fn trouble(&self) -> Option<Notice> {
         let all = self.unknown_work().into_iter().chain(self.tending_trouble());
-        all.reduce(|first, second| advice!("{} {}", first, second))
+        all.reduce(|first, second| first.then(&notice!(" {}", second)))
     }
 
-    fn unknown_work(&self) -> Option<Advice> {
+    fn unknown_work(&self) -> Option<Notice> {
         let name = &self.name;
         let size = bytes(self.unknown_bytes);
         (self.unknown_bytes > 0).then(|| {
-            advice!(
-                "The bucket {name} holds {size} of work that your library does not have. Do not delete the bucket. If a computer \
-                 that cannot see photos looks after it, add it on a studio. Otherwise a removed computer put that there, or its \
-                 records are damaged: download the bucket with rclone, get the photos out with `{}`, take them in, and use `{}`.",
+            notice!(
+                "bucket-unknown-work",
+                "The bucket {} holds {} of work that your library does not have. Do not delete the bucket. \
+                 If a computer that cannot see photos looks after it, add it on a studio. Otherwise a \
+                 removed computer put that there, or its records are damaged: download the bucket with \
+                 rclone, get the photos out with `{}`, take them in, and use `{}`.",
+                public(&name),
+                public(&size),
                 Step::SalvageDrives,
                 Step::CheckBucket
             )
         })
     }
 
-    fn tending_trouble(&self) -> Option<Advice> {
+    fn tending_trouble(&self) -> Option<Notice> {
         let (Self { name, tender, .. }, take) = (self, Step::TakeBucket { address: self.address.clone() });
         let check = if self.tended_here { Step::CheckBucket } else { Step::CheckBucket.there() };
         match &self.problem {
             _ if self.retired => None,
             _ if !self.tender_answers && !self.tended_here => {
                 let locks = if self.lock_overdue { ", and ITS LOCKS ARE RUNNING OUT" } else { "" };
-                Some(advice!(
-                    "The bucket {name} is out of reach while {tender} does not answer{locks}. It may hold work that this computer has \
+                Some(notice!(
+                    "bucket-out-of-reach",
+                    "The bucket {} is out of reach while {} does not answer{}. It may hold work that this computer has \
                      not heard of, so do not delete it. To look after it from this computer: {}",
+                    public(&name),
+                    public(&tender),
+                    public(&locks),
                     take
                 ))
             }
-            Some(problem) => Some(advice!(
-                "The bucket {name} has a problem: {problem}. It is tried again by itself, or at once by `{}`",
+            Some(problem) => Some(notice!(
+                "bucket-problem",
+                "The bucket {} has a problem: {}. It is tried again by itself, or at once by `{}`",
+                public(&name),
+                public(&problem),
                 check
             )),
-            None if self.lock_overdue => Some(advice!(
-                "The locks of the bucket {name} were not renewed in time. Keep {tender} on; to try at once: {}",
+            None if self.lock_overdue => Some(notice!(
+                "bucket-locks-overdue",
+                "The locks of the bucket {} were not renewed in time. Keep {} on; to try at once: {}",
+                public(&name),
+                public(&tender),
                 check
             )),
-            None if self.tender_leaving => Some(advice!(
-                "{tender} cannot leave while it looks after the bucket {name}. On a computer that stays: {}",
-                if self.tended_here { take.there() } else { take }
+            None if self.tender_leaving => Some(notice!(
+                "tender-leaving",
+                "{} cannot leave while it looks after the bucket {}. On a computer that stays: {}",
+                public(&tender),
+                public(&name),
+                public(&if self.tended_here { take.there() } else { take })
             )),
             None => None,
         }

@@ -1,21 +1,30 @@
 //! What looks like several drives or sites and counts as one, in sentences.
 
-use safelight_common::{Advice, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Notice, Step, notice};
 use safelight_core::node::Node;
 use safelight_core::place::{Collision, Topology};
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::Site;
 
+use super::local::Local;
+use super::volumes::drive_name;
+
 /// What `status` says of it.
-pub fn sentence(node: &Node, topology: &Topology, collision: &Collision) -> Advice {
+pub fn sentence(node: &Node, topology: &Topology, local: &Local, collision: &Collision) -> Notice {
+    let names = |volumes: &[VolumeId]| {
+        Vec::from_iter(volumes.iter().map(|id| drive_name(node, local, id))).join(" and ")
+    };
     match collision {
         Collision::Drive(volumes) => {
-            Step::Volumes.after(format!("{} are on one drive, and count as one", names(topology, volumes)))
+            notice!("same-drive", "{} are on one drive, and count as one", public(&names(volumes)))
+                .offering(Step::Volumes)
         }
-        Collision::Unclear(volumes) => advice!(
+        Collision::Unclear(volumes) => notice!(
+            "maybe-same-drive",
             "{} may be on one drive, so they count as one. If they are not, give each drive a name on its \
              computer: {}",
-            names(topology, volumes),
+            public(&names(volumes)),
             Step::NameVolume
         ),
         Collision::Host(sites) => {
@@ -27,18 +36,13 @@ pub fn sentence(node: &Node, topology: &Topology, collision: &Collision) -> Advi
                     .any(|volume| volume.site == *site && node.bucket(&volume.id).is_some())
             };
             let shared = if sites.iter().all(is_bucket) { "at one provider" } else { "on one computer" };
-            Step::Nodes.after(format!("{} are {shared}, and count as one place", names.join(" and ")))
+            notice!(
+                "same-place",
+                "{} are {}, and count as one place",
+                public(&names.join(" and ")),
+                public(&shared)
+            )
+            .offering(Step::Nodes)
         }
     }
-}
-
-/// The names of several volumes, with their ids where two have the same.
-fn names(topology: &Topology, volumes: &[VolumeId]) -> String {
-    let name = |id: &VolumeId| topology.volume(*id).map_or_else(|| id.short(), |volume| volume.name.clone());
-    let names: Vec<String> = volumes.iter().map(name).collect();
-    let clear = |(id, name): (&VolumeId, &String)| match names.iter().filter(|other| *other == name).count() {
-        1 => name.clone(),
-        _ => format!("{name} {}", id.short()),
-    };
-    volumes.iter().zip(&names).map(clear).collect::<Vec<_>>().join(" and ")
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Advice, Verdict};
+use safelight_common::{Notice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
 use safelight_engine::tasks::WorkerDoc;
@@ -53,7 +53,7 @@ pub struct StatusDoc {
     pub drills: Vec<CertificateDoc>,
     /// Sentences on anything that makes the verdict weaker than it looks (shared drives, a clock that is wrong).
     #[serde(default)]
-    pub warnings: Vec<Advice>,
+    pub warnings: Vec<Notice>,
     /// The chance that any of these shoots is lost within a year, if all stays as it is; null without photos, and where
     /// some of them cannot be read now.
     #[serde(default)]
@@ -84,10 +84,10 @@ pub struct StatusDoc {
     pub damaged_folders: Vec<Alarm>,
     /// Settings and parts of the history that this computer could not read, in words. With any, the verdict is `at-risk` at best.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unreadable: Vec<String>,
+    pub unreadable: Vec<Notice>,
     /// What is wrong, or soon will be, with the certificate that clients are shown. It is among the warnings, too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub certificate_trouble: Option<Advice>,
+    pub certificate_trouble: Option<Notice>,
 }
 
 impl StatusDoc {

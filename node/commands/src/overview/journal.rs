@@ -1,7 +1,8 @@
 //! What `status` says of histories and versions: alarms, two edits of one file, and pages that are not safe.
 
+use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
-use safelight_common::{Advice, Failure, Step, Verdict, advice, timing, wall_millis};
+use safelight_common::{Failure, Notice, Step, Verdict, notice, timing, wall_millis};
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::{Library, journal};
 
@@ -15,8 +16,9 @@ pub async fn tell(library: &Library, document: &mut StatusDoc) -> Result<(), Fai
         Alarm::all(&library.store).into_iter().filter(|alarm| !alarm.is_accepted).collect();
     document.warnings.splice(..0, document.damaged_folders.iter().map(Alarm::advice));
     document.warnings.extend(library.conflicts.lock().iter().take(MAX_CONFLICTS).filter_map(conflict));
-    let unwritten =
-        |why| Advice::from(format!("the last change of this computer's set-up is not backed up yet: {why}"));
+    let unwritten = |why: Notice| {
+        notice!("setup-unwritten", "the last change of this computer's set-up is not backed up yet: {}", why)
+    };
     document.warnings.extend(library.setup_problem.lock().clone().map(unwritten));
     // While shoots are not safe, their remedy is that of the journal, too.
     if document.verdict != Verdict::Safe || document.shoots.is_empty() || library.reading_key.is_none() {
@@ -25,23 +27,33 @@ pub async fn tell(library: &Library, document: &mut StatusDoc) -> Result<(), Fai
     let before_ms = wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64);
     match library.core.ask(move |node| journal::verdict(node, before_ms)).await? {
         Verdict::Safe => {}
-        Verdict::CatchingUp => document.warnings.push("the photos are safe. The latest changes of folders, shoot names or the set-up are still on their way to your other places".into()),
-        _ => document.warnings.push(advice!("the photos are safe, but the history of folders, shoot names and the set-up does not meet the library's rule. `{}` shows which drives are full or away", Step::Volumes)),
+        Verdict::CatchingUp => document.warnings.push(notice!(
+            "journal-catching-up",
+            "the photos are safe. The latest changes of folders, shoot names or the set-up are still on \
+             their way to your other places"
+        )),
+        _ => document.warnings.push(notice!(
+            "journal-at-risk",
+            "the photos are safe, but the history of folders, shoot names and the set-up does not meet the \
+             library's rule. `{}` shows which drives are full or away",
+            Step::Volumes
+        )),
     }
     Ok(())
 }
 
-fn conflict((shoot, files): (&String, &Vec<String>)) -> Option<Advice> {
+fn conflict((shoot, files): (&String, &Vec<String>)) -> Option<Notice> {
     let file = files.first()?;
     let others = if files.len() > 1 {
         format!(" and {}", counted(files.len() as u64 - 1, "other file", "other files"))
     } else {
         String::new()
     };
-    Some(advice!(
+    Some(notice!(
+        "edit-conflict",
         "{}{} of {} had two edits that knew nothing of each other. Both are kept. Open both, then delete the one that you do not need; `{}` lists them",
         plain(file),
-        others,
+        public(&others),
         plain(shoot),
         Step::Versions { shoot: shoot.clone(), file: file.clone() }
     ))

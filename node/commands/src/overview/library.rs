@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use safelight_common::Reporter;
-use safelight_common::{Advice, Failure, Step, Verdict, advice, units, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Step, Verdict, notice, units, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_library::backlog::BacklogDoc;
@@ -61,7 +62,7 @@ pub fn status(
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
     let rolls = chosen.iter().flat_map(|row| row.moving_rolls(node));
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
-    let behind = versions::behind(&nodes).map(Advice::from);
+    let behind = versions::behind(&nodes);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
@@ -76,11 +77,15 @@ pub fn status(
             within: local.opens_at.is_none(),
             begins: local.opens_at.clone(),
         }),
-        warnings: warnings(node, &sight.judged).into_iter().chain(aged(&volumes)).chain(behind).collect(),
+        warnings: warnings(node, &sight.judged, local)
+            .into_iter()
+            .chain(aged(&volumes))
+            .chain(behind)
+            .collect(),
         nodes,
         volumes,
         risk,
-        silent: silence::silent(node, &local.volumes),
+        silent: silence::silent(node, local),
         last_answer: silence::last_answer(node, chosen.iter().filter(|row| row.was_safe).count() as u64),
         // The shell knows these.
         not_backed_up: BacklogDoc::default(),
@@ -102,9 +107,10 @@ fn tell_of_trash(node: &Node, shoots: &mut [Arc<ShootDoc>]) {
     let advised = shoots.iter_mut().filter(|shoot| bytes > 0 && shoot.remedy.is_some());
     for remedy in advised.filter_map(|shoot| Arc::make_mut(shoot).remedy.as_mut()) {
         let bytes = units::bytes(bytes);
-        *remedy = advice!(
-            "{} The trash takes {bytes}, which are freed in time (`{}`).",
-            remedy.clone(),
+        *remedy = notice!(
+            "{} The trash takes {}, which are freed in time (`{}`).",
+            *remedy,
+            public(&bytes),
             Step::Trash
         );
     }

@@ -1,6 +1,7 @@
 //! Studios that come by invite, as their owner sees them.
 
-use safelight_common::{Advice, Step, advice, wall_millis};
+use safelight_common::notice::{public, terminal};
+use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::event::{InviteState, Newcomer};
 use safelight_core::node::Node;
 use safelight_proto::id::Hash;
@@ -28,20 +29,22 @@ pub fn document(invite: &Hash, state: &InviteState, newcomer: &Newcomer) -> Newc
 
 /// Who waits to be let in, and what to type. The short code is left out: it has to come from the newcomer's screen, or
 /// nobody has compared anything.
-pub fn waiting(node: &Node) -> Vec<Advice> {
+pub fn waiting(node: &Node) -> Vec<Notice> {
     let sentence = |(invite, newcomer): (&Hash, &Newcomer)| {
         let rival = node.invited(invite).and_then(|state| state.rival.as_ref());
         let careful = rival.map(|(name, site)| {
             format!(". Careful: {name} at {site} came with the same code and was refused, so somebody else has the code")
         });
-        advice!(
+        notice!(
+            "newcomer-waiting",
             "{} at {} asks to become a studio, which can read every photo, and waits for your answer. Ask the people there \
-             for the short code on its screen, and type: {}. To refuse it: {}{}",
-            newcomer.name.as_str(),
-            newcomer.site.to_string(),
+             for the short code on its screen, and {} {}. To refuse it: {}{}",
+            public(&newcomer.name),
+            public(&newcomer.site),
+            terminal("type:", "choose"),
             Step::AnswerInvite,
             Step::RefuseInvite,
-            careful.unwrap_or_default()
+            public(&careful.unwrap_or_default())
         )
     };
     node.newcomers(wall_millis()).map(sentence).collect()

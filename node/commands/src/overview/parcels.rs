@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use safelight_common::notice::public;
 use safelight_common::units::{self, format_time};
-use safelight_common::{Advice, Step, advice};
+use safelight_common::{Notice, Step, notice};
 use safelight_core::node::{Backlog, Node};
 use safelight_engine::names::Names;
 use safelight_library::shoots::{ShootView, shoots_of};
@@ -78,20 +79,24 @@ fn lines_of(node: &Node, shoot: &ShootView) -> Vec<ParcelDoc> {
 }
 
 /// What there is to decide about what vaults took in, one sentence for each of them where it is pressing.
-pub(crate) fn pressing(node: &Node) -> Vec<Advice> {
+pub(crate) fn pressing(node: &Node) -> Vec<Notice> {
     let sentence = |(by, Backlog { waiting, .. }): (NodeId, Backlog)| {
         let site = node.manifest().members().ever(&by).map(|member| format!(" at {}", member.site));
         let who = node.name_of(&by) + &site.unwrap_or_default();
         match waiting {
-            0 => advice!(
-                "{who} has taken in half as much as others keep before a studio accepts it. On a studio, look at it before \
+            0 => notice!(
+                "inbox-filling",
+                "{} has taken in half as much as others keep before a studio accepts it. On a studio, look at it before \
                  more has to wait: {}",
+                public(&who),
                 Step::Inbox
             ),
-            _ => advice!(
-                "{} that {who} took in are not protected before a studio accepts them. Keep those cards, and look at it on a \
+            _ => notice!(
+                "inbox-full",
+                "{} that {} took in are not protected before a studio accepts them. Keep those cards, and look at it on a \
                  studio: {}",
-                units::bytes(waiting),
+                public(&units::bytes(waiting)),
+                public(&who),
                 Step::Inbox
             ),
         }

@@ -1,19 +1,18 @@
 //! Who and what does not answer, for the first lines of `status`.
 
-use std::collections::BTreeMap;
-
 use safelight_common::units::rfc3339;
 use safelight_core::node::{Condition, Node};
 use safelight_drive::volumes::State;
-use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 use safelight_proto::vocabulary::Site;
 
 use super::document::{LastAnswerDoc, SilentDoc, SilentKind};
+use super::local::Local;
+use super::volumes::drive_name;
 
 /// Computers that are expected to answer and do not, and drives that computers within reach do not find. A drive that was
 /// taken to a place of its own is where it belongs.
-pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)>) -> Vec<SilentDoc> {
+pub fn silent(node: &Node, local: &Local) -> Vec<SilentDoc> {
     let manifest = node.manifest();
     let site = |site: Option<Site>| site.map(|site| site.name().to_owned()).unwrap_or_default();
     let left_early =
@@ -30,7 +29,7 @@ pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)
     });
     let drives = manifest.volumes().into_iter().filter(|(id, (host, info))| {
         let missing = match *host == node.id() {
-            true => matches!(here.get(id), Some((_, State::Unavailable(_)))),
+            true => matches!(local.volumes.get(id), Some((_, State::Unavailable(_)))),
             false => info.absent > 0,
         };
         missing && node.is_near(host) && !node.is_leaving(id) && info.site.is_none()
@@ -38,7 +37,7 @@ pub fn silent(node: &Node, here: &BTreeMap<VolumeId, (std::path::PathBuf, State)
     let drives = drives.map(|(id, (host, info))| SilentDoc {
         kind: SilentKind::Volume,
         id: id.to_string(),
-        name: node.drive_name(&id),
+        name: drive_name(node, local, &id),
         site: site(manifest.site_of(info, &host)),
         since: node.missed_since(&id).map(rfc3339),
         answered_ever: true,

@@ -1,20 +1,25 @@
 //! Which computers run an older Safelight than others.
 
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
+
 use super::nodes::NodeDoc;
 
 /// A sentence about the computers that are behind; nothing when all run the same, as far as it is known.
-pub fn behind(nodes: &[NodeDoc]) -> Option<String> {
+pub fn behind(nodes: &[NodeDoc]) -> Option<Notice> {
     let known = || nodes.iter().filter_map(|node| Some((node, numbers(node.version.as_deref()?)?)));
     let (newest, of) = known().map(|(node, version)| (version, node)).max_by(|(a, _), (b, _)| a.cmp(b))?;
     let old: Vec<&str> =
         known().filter(|(_, version)| *version < newest).map(|(node, _)| node.name.as_str()).collect();
     let (last, rest) = old.split_last()?;
     let who = if rest.is_empty() { (*last).to_owned() } else { format!("{} and {last}", rest.join(", ")) };
-    Some(format!(
-        "Update Safelight on {who}: {} already runs {}. Install the new version over the old one; photos, drives and \
+    Some(notice!(
+        "version-behind",
+        "Update Safelight on {}: {} already runs {}. Install the new version over the old one; photos, drives and \
          settings stay as they are",
-        of.name,
-        of.version.as_deref().unwrap_or_default()
+        public(&who),
+        public(&of.name),
+        public(&of.version.as_deref().unwrap_or_default())
     ))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use safelight_common::units::rfc3339;
+use safelight_common::units::{rfc3339, short};
 use safelight_common::wall_millis;
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
@@ -38,6 +38,9 @@ pub enum VolumeState {
 pub struct VolumeDoc {
     /// Volume id.
     pub id: String,
+    /// What sentences call it. Empty from older nodes.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
     /// Id of its node.
     pub node: String,
     /// What people call that one.
@@ -79,6 +82,17 @@ pub struct VolumeDoc {
     pub bucket: Option<String>,
 }
 
+impl VolumeDoc {
+    /// Its name, or what an older node tells of it.
+    pub fn title(&self) -> String {
+        if self.name.is_empty() {
+            format!("{} drive {}", self.media, short(&self.id))
+        } else {
+            self.name.clone()
+        }
+    }
+}
+
 const DAY_SECONDS: u64 = 86_400;
 
 /// `volumes`, with the bytes of shards that each has.
@@ -106,6 +120,7 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
         let old = age.is_some_and(|age| age >= local.volume_age);
         VolumeDoc {
             id: id.to_string(),
+            name: drive_name(node, local, &id),
             node: host.to_string(),
             node_name: manifest.node(&host).map(|said| said.name.clone()),
             site: manifest.site_of(info, &host).map(|site| site.name().to_owned()).unwrap_or_default(),
@@ -124,4 +139,14 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
         }
     });
     documents.collect()
+}
+
+/// What its owner knows a drive by: its computer and kind, and on this computer its folder.
+pub(crate) fn drive_name(node: &Node, local: &Local, id: &VolumeId) -> String {
+    match (node.manifest().volume(id), local.volumes.get(id)) {
+        (Some((host, info)), Some((path, _))) if host == node.id() => {
+            format!("{}'s {} drive ({})", node.name_of(&host), info.media, path.display())
+        }
+        _ => node.drive_name(id),
+    }
 }

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Advice, Step, advice, units, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Notice, Step, notice, units, wall_millis};
 use safelight_core::node::{Node, TurnedAway};
 use safelight_core::place::Topology;
 use safelight_drive::FsVolume;
@@ -15,132 +16,150 @@ use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
 
-use super::volumes::VolumeDoc;
+use super::local::Local;
+use super::volumes::{VolumeDoc, drive_name};
 use super::{collisions, consent, members, newcomers, parcels};
 
 /// Clocks that differ by more than this are worth a word.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(3600);
 
-pub fn warnings(node: &Node, topology: &Topology) -> Vec<Advice> {
-    let mut warnings: Vec<Advice> = topology
+pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> {
+    let mut warnings: Vec<Notice> = topology
         .collisions()
         .iter()
-        .map(|collision| collisions::sentence(node, topology, collision))
+        .map(|collision| collisions::sentence(node, topology, local, collision))
         .collect();
     warnings.extend(removed(node));
     warnings.extend(stranger(node));
     warnings.extend(given_up(node));
     warnings.extend(unconfirmed_leavers(node));
-    warnings.extend(kept_for_trash(node));
+    warnings.extend(kept_for_trash(node, local));
     warnings.extend(newcomers::waiting(node));
     warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
-    warnings.extend(failing(node).map(|text| Step::Volumes.after(text)));
+    warnings.extend(failing(node).map(|text| text.offering(Step::Volumes)));
     warnings.extend(consent::warnings(node));
     warnings.extend(parcels::pressing(node));
-    warnings.extend(clocks(node, wall_millis()).into_iter().map(Advice::from));
-    warnings.extend(scrubs(node, wall_millis()));
-    warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| Step::Volumes.after(text)));
-    warnings.extend(full(node));
+    warnings.extend(clocks(node, wall_millis()));
+    warnings.extend(scrubs(node, local, wall_millis()));
+    warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| text.offering(Step::Volumes)));
+    warnings.extend(full(node, local));
     let missing = node.missing_catalogs();
     if missing > 0 {
-        warnings.push(format!("{missing} lists of files are still on their way here").into());
+        warnings.push(notice!(
+            "lists-missing",
+            "{} lists of files are still on their way here",
+            public(&missing)
+        ));
     }
     warnings
 }
 
 /// What the owner of a machine has to know that was removed, perhaps by mistake.
-fn removed(node: &Node) -> Option<Advice> {
+fn removed(node: &Node) -> Option<Notice> {
     let members = node.manifest().members();
     let by = members.removed_by(&node.id())?;
     let by = match members.is_authority(&by) {
         true => "with the recovery phrase".to_owned(),
         false => format!("by {}", node.name_of(&by)),
     };
-    Some(advice!(
-        "THIS COMPUTER WAS REMOVED from the library, {by}. The others do not talk to it any more. What is on its \
+    Some(notice!(
+        "removed",
+        "THIS COMPUTER WAS REMOVED from the library, {}. The others do not talk to it any more. What is on its \
          drives is still there, and the recovery phrase opens it: {}. To belong again, it needs a \
          new data folder and a new invite",
+        public(&by),
         Step::Salvage
     ))
 }
 
 /// What the owner of a machine has to know that nobody who counts has let in.
-fn stranger(node: &Node) -> Option<Advice> {
+fn stranger(node: &Node) -> Option<Notice> {
     (!node.belongs() && !node.is_removed()).then(|| {
-        advice!("THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was removed. What is \
-         on its drives is still there. To belong again, it needs a new data folder and a new invite; then add its \
-         drives: {}", Step::AddVolume)
+        notice!(
+            "stranger",
+            "THIS COMPUTER DOES NOT BELONG TO THE LIBRARY any more: the one that had let it in was \
+             removed. What is on its drives is still there. To belong again, it needs a new data folder and \
+             a new invite; then add its drives: {}",
+            Step::AddVolume
+        )
     })
 }
 
 /// What the owner is told of the settings and history that cannot be read.
-pub fn unreadable(unreadable: &[String]) -> Option<Advice> {
+pub fn unreadable(unreadable: &[Notice]) -> Option<Notice> {
     (!unreadable.is_empty()).then(|| {
-        advice!(
-            "this computer could not read {}. Stored photos are not harmed, and no old version is thinned out for now. Check its \
-             disk, look over its settings and set again what is missing. Then go on with `{}`",
-            unreadable.join("; "),
+        notice!(
+            "unreadable",
+            "this computer could not read {}. Stored photos are not harmed, and no old version is thinned \
+             out for now. Check its disk, look over its settings and set again what is missing. Then go on \
+             with `{}`",
+            unreadable[1..].iter().fold(unreadable[0].clone(), |all, one| notice!("{}; {}", all, one)),
             Step::AcceptChanges
         )
     })
 }
 
 /// What the owner of a computer has to know that was given up, and runs.
-fn given_up(node: &Node) -> Option<Advice> {
+fn given_up(node: &Node) -> Option<Notice> {
     (node.belongs() && node.manifest().is_lost(&node.id())).then(|| {
-        "This computer was reported lost, so its drives do not count. They count again once another studio of yours reaches it. If none \
-         is left, recover the library into a new data folder, and name these drives"
-            .into()
+        notice!(
+            "reported-lost",
+            "This computer was reported lost, so its drives do not count. They count again once another \
+             studio of yours reaches it. If none is left, recover the library into a new data folder, and \
+             name these drives"
+        )
     })
 }
 
 /// Volumes of others that do not prove what they say they hold.
-fn failing(node: &Node) -> impl Iterator<Item = String> {
+fn failing(node: &Node) -> impl Iterator<Item = Notice> {
     node.failing().map(|(volume, rolls)| {
-        let host = node.manifest().host_of(&volume).map_or_else(String::new, |host| node.name_of(&host));
         let what = match node.is_failing(&volume) {
             true => "Its photos are copied to other drives",
             false => "It may find them again by itself",
         };
-        format!(
-            "{host}'s drive {} cannot show {rolls} batches of photos that it says it has, so they do not count. \
-             {what}. Have a look at that drive",
-            volume.short()
+        notice!(
+            "drive-failing",
+            "{} cannot show {} batches of photos that it says it has, so they do not count. \
+             {}. Have a look at that drive",
+            public(&node.drive_name(&volume)),
+            public(&rolls),
+            public(&what)
         )
     })
 }
 
 /// Drives that are to be replaced, all in one sentence.
-pub fn aged(volumes: &[VolumeDoc]) -> Option<Advice> {
+pub fn aged(volumes: &[VolumeDoc]) -> Option<Notice> {
     let old: Vec<&VolumeDoc> = volumes.iter().filter(|volume| volume.replace).collect();
     let days = old.iter().filter_map(|volume| volume.age_days).max()?;
     let age = units::age(days);
     let which = match old.as_slice() {
-        [one] => format!("The {} drive {} ({}) is {age} old", one.media, units::short(&one.id), one.site),
+        [one] => format!("{} at {} is {age} old", one.name, one.site),
         several => format!("{} drives are to be replaced, the oldest is {age} old", several.len()),
     };
-    Some(advice!("{which}: plan its replacement. `{}` says how", Step::Volumes))
+    Some(notice!("drive-old", "{}: plan its replacement. `{}` says how", public(&which), Step::Volumes))
 }
 
 /// Volumes that count and that nobody has read through for long. Buckets are only sampled.
-fn scrubs(node: &Node, now: u64) -> Vec<Advice> {
+fn scrubs(node: &Node, local: &Local, now: u64) -> Vec<Notice> {
     let manifest = node.manifest();
     let most = node.settings().scrub_period.saturating_mul(2);
     let counting = manifest
         .volumes()
         .into_iter()
         .filter(|(volume, (_, info))| node.volume_counts(volume) && info.bucket.is_none());
-    let old = counting.filter_map(|(volume, (host, info))| {
+    let old = counting.filter_map(|(volume, (_, info))| {
         let last = manifest.scrubbed(&volume).map(|(at, _)| at.millis());
         let age = now.saturating_sub(last.unwrap_or(info.since).max(info.since));
-        let name = node.name_of(&host);
         (age > most).then(|| {
             let span = humantime::format_duration(Duration::from_secs(age / 1000 / 3600 * 3600));
-            advice!(
-                "{name}'s {} drive {} was last checked {span} ago. To check it now, on that computer: {}",
-                info.media.to_string(),
-                volume.short(),
+            notice!(
+                "scrub-overdue",
+                "{} was last checked {} ago. To check it now, on that computer: {}",
+                public(&drive_name(node, local, &volume)),
+                public(&span),
                 Step::Verify.there()
             )
         })
@@ -149,20 +168,29 @@ fn scrubs(node: &Node, now: u64) -> Vec<Advice> {
 }
 
 /// Shards that are missing here and cannot be repaired from anything within reach.
-fn stuck(node: &Node) -> Option<String> {
+fn stuck(node: &Node) -> Option<Notice> {
     let (shards, awaited) = node.stuck();
     let names: Vec<String> = awaited.iter().map(|id| node.name_of(id)).collect();
     let what = if shards == 1 { "1 piece".into() } else { format!("{shards} pieces") };
     (shards > 0).then(|| match names.is_empty() {
-        false => format!("{what} can only be copied to this computer once {} is on", names.join(" or ")),
+        false => notice!(
+            "repair-waiting",
+            "{} can only be copied to this computer once {} is on",
+            public(&what),
+            public(&names.join(" or "))
+        ),
         true => {
-            format!("No known drive has {what} of your photos. Look for missing drives, and plug them in")
+            notice!(
+                "pieces-missing",
+                "No known drive has {} of your photos. Look for missing drives, and plug them in",
+                public(&what)
+            )
         }
     })
 }
 
 /// Members whose clock is far ahead of this node's. One of the two is wrong; order is kept by hybrid time either way.
-pub fn clocks(node: &Node, now: u64) -> Vec<String> {
+pub fn clocks(node: &Node, now: u64) -> Vec<Notice> {
     let mut ahead: BTreeMap<NodeId, u64> = BTreeMap::new();
     for (member, said, _) in node.manifest().heads() {
         let by = said.millis().saturating_sub(now);
@@ -175,35 +203,45 @@ pub fn clocks(node: &Node, now: u64) -> Vec<String> {
         let hours = Duration::from_millis(by).as_secs() / 3600;
         let span =
             if hours >= 48 { format!("{} days", hours / 24) } else { units::counted(hours, "hour", "hours") };
-        format!(
-            "The clock of {name} is {span} ahead of this computer's. Set the one that is wrong; no photo is at risk"
+        notice!(
+            "clock",
+            "The clock of {} is {} ahead of this computer's. Set the one that is wrong; no photo is at risk",
+            public(&name),
+            public(&span)
         )
     };
     ahead.into_iter().map(sentence).collect()
 }
 
 /// Volumes with no room for what belongs there, where no other has room for it either: one sentence for each.
-pub fn full(node: &Node) -> Vec<Advice> {
+fn full(node: &Node, local: &Local) -> Vec<Notice> {
     let sentence = |(id, waits): (VolumeId, TurnedAway)| {
         let (host, info) = node.manifest().volume(&id)?;
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
         let shards = units::counted(waits.shards, "piece", "pieces");
         if let Some(bucket) = &info.bucket {
             let grow = Step::GrowBucket { bucket: name.clone() };
-            let full = advice!(
-                "The bucket {name} has reached its capacity, so {shards} ({bytes}) wait elsewhere. Nothing is lost. To allow more: {}",
+            let full = notice!(
+                "bucket-full",
+                "The bucket {} has reached its capacity, so {} ({}) wait elsewhere. Nothing is lost. To allow more: {}",
+                public(&name),
+                public(&shards),
+                public(&bytes),
                 grow
             );
             // It also turns pieces away for a problem, or for its tender's full disk. Those have their own warnings.
             let lacks_room = bucket.usage.stored_bytes.saturating_add(waits.bytes) > info.capacity;
             return (bucket.problem.is_none() && lacks_room).then_some(full);
         }
-        Some(advice!(
-            "{name}'s {} drive {} is full, so {shards} ({bytes}) wait elsewhere, and some shoots are less \
-             protected than you asked for. Nothing is lost. Free {bytes} on that drive, or add another: \
+        Some(notice!(
+            "drive-full",
+            "{} is full, so {} ({}) wait elsewhere, and some shoots are less \
+             protected than you asked for. Nothing is lost. Free {} on that drive, or add another: \
              `{}` says what helps",
-            info.media.to_string(),
-            id.short(),
+            public(&drive_name(node, local, &id)),
+            public(&shards),
+            public(&bytes),
+            public(&bytes),
             Step::PlanAdd
         ))
     };
@@ -211,11 +249,13 @@ pub fn full(node: &Node) -> Vec<Advice> {
 }
 
 /// Drives of this node on which nothing can be read any more: one sentence for each.
-pub fn failed(engine: &Engine) -> Vec<Advice> {
+pub fn failed(engine: &Engine) -> Vec<Notice> {
     let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
-        State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(advice!(
-            "{}: {why}. What was on it is copied to other drives. If it will not come back: {}",
-            path.display().to_string(),
+        State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(notice!(
+            "drive-failed",
+            "{}: {}. What was on it is copied to other drives. If it will not come back: {}",
+            public(&path.display()),
+            why.disclosed(),
             Step::LostVolume { id: id.short() }
         )),
         _ => None,
@@ -224,41 +264,48 @@ pub fn failed(engine: &Engine) -> Vec<Advice> {
 }
 
 /// What drives brought along and is still to be read: one sentence for each.
-pub fn coming(engine: &Engine) -> Vec<Advice> {
+pub fn coming(engine: &Engine) -> Vec<Notice> {
     let sentence = |open: Arc<FsVolume>| {
         let course = engine.volumes.intake(&open.id())?.course()?;
         let left = units::counted(course.shards - course.shards_done, "piece", "pieces");
         let bytes = units::bytes(course.bytes - course.bytes_done);
         let place = open.dir().display();
-        let text =
-            format!("{left} ({bytes}) on the drive at {place} are still to be checked; then they count");
-        Some(text.into())
+        let text = notice!(
+            "drive-being-read",
+            "{} ({}) on the drive at {} are still to be checked; then they count",
+            public(&left),
+            public(&bytes),
+            public(&place)
+        );
+        Some(text)
     };
     engine.volumes.open().into_iter().filter_map(sentence).collect()
 }
 
 /// Only a computer itself knows which of its files are not backed up.
-fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Advice> {
+fn unconfirmed_leavers(node: &Node) -> impl Iterator<Item = Notice> {
     let manifest = node.manifest();
     let others =
         manifest.members().iter().map(|(id, _)| id).filter(|id| **id != node.id() && !manifest.is_lost(id));
     others.filter(|id| manifest.is_retired(&Leaver::Node(**id)) && node.may_have_backlog(id)).map(|id| {
-        advice!(
-            "{} cannot go yet: it may have files that are not backed up, or deliveries to withdraw. Keep it on. If this \
-             stays, look on that computer: {}",
-            node.name_of(id),
+        notice!(
+            "leaver-unconfirmed",
+            "{} cannot go yet: it may have files that are not backed up, or deliveries to withdraw. Keep \
+             it on. If this stays, look on that computer: {}",
+            public(&node.name_of(id)),
             Step::Status.there()
         )
     })
 }
 
-fn kept_for_trash(node: &Node) -> impl Iterator<Item = Advice> {
+fn kept_for_trash(node: &Node, local: &Local) -> impl Iterator<Item = Notice> {
     let volumes = node.manifest().each_volume().map(|(_, info)| info.volume);
     volumes.filter(|volume| node.is_kept_for_trash(volume) && !node.drive_has_left(volume)).map(|volume| {
-        advice!(
-            "{} is waiting only for the trash to be erased. Keep it until it is retired: you, or another of your computers, may \
-             still take photos back from it. To see how long: {}",
-            node.drive_name(&volume),
+        notice!(
+            "kept-for-trash",
+            "{} is waiting only for the trash to be erased. Keep it until it is retired: you, or another \
+             of your computers, may still take photos back from it. To see how long: {}",
+            public(&drive_name(node, local, &volume)),
             Step::Trash
         )
     })

@@ -1,6 +1,6 @@
 //! What would happen: `plan`. And what is being done: the same ways in `status`.
 
-use safelight_common::Verdict;
+use safelight_common::{Notice, Verdict};
 use safelight_library::risk::PlanRiskDoc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -71,7 +71,7 @@ pub struct PlanShootDoc {
     /// Why it would fall short; null when it would not.
     pub reason: Option<String>,
     /// What would help, for all such shoots together; null when none is needed or known.
-    pub remedy: Option<String>,
+    pub remedy: Option<Notice>,
     /// The chance that any of it is lost within a year.
     #[serde(default)]
     pub risk: PlanRiskDoc,

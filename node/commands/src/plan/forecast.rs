@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::{Step, Verdict};
+use safelight_common::{Notice, Step, Verdict, notice};
 use safelight_core::node::{Forecast, Node, WhatIf};
 use safelight_core::place::{
     self, LossRates, Risks, RollView, Topology, VolumeView, can_meet, evaluate, judge_at_rest, remedy,
@@ -95,7 +95,7 @@ fn shoot_documents(
             risk,
         });
     }
-    let remedies: BTreeMap<Rule, String> =
+    let remedies: BTreeMap<Rule, Notice> =
         short.into_iter().map(|(rule, rolls)| (rule, helps(&forecast.topology, &rule, rolls))).collect();
     for (document, shoot) in documents.iter_mut().zip(shoots) {
         if document.after == Verdict::AtRisk {
@@ -130,7 +130,7 @@ impl<'a> Side<'a> {
 }
 
 /// What would help all rolls that fall short of `rule`.
-fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) -> String {
+fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) -> Notice {
     let (rolls, rates): (Vec<RollView>, _) = (rolls.into_values().collect(), LossRates::default());
     let standing = evaluate(topology, rule, &rolls);
     if !standing.readable {
@@ -139,11 +139,11 @@ fn helps(topology: &Topology, rule: &Rule, rolls: BTreeMap<RollId, RollView>) ->
     if can_meet(topology, rule, &rates, &rolls, &standing) {
         return match topology.volumes().iter().any(|view| view.role == Role::Studio) {
             true => "free some room on your drives, or add one".into(),
-            false => format!("turn on a studio, or make one from the recovery phrase: {}", Step::Recover),
+            false => notice!("turn on a studio, or make one from the recovery phrase: {}", Step::Recover),
         };
     }
     remedy(topology, rule, &rates, &rolls, &standing)
-        .map_or_else(|| "add drives at other places".to_owned(), |remedy| advise(&remedy).text)
+        .map_or_else(|| "add drives at other places".into(), |remedy| advise(&remedy))
 }
 
 fn unhealable(topology: &Topology, loss: &Loss) -> UnhealableDoc {

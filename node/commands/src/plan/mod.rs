@@ -7,9 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use safelight_common::notice::terminal;
 use safelight_common::units::quoted;
 use safelight_common::{
-    Advice, Exit, Explain, Failure, Outcome, Reporter, Step, VolumeName, advice, blocking,
+    Exit, Explain, Failure, Notice, Outcome, Reporter, Step, VolumeName, blocking, notice,
 };
 use safelight_core::node::{Node, WhatIf};
 use safelight_core::place::VolumeView;
@@ -224,7 +225,7 @@ fn volumes_of(
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum PlanError {
     #[error("there is no folder {path} here to look at")]
-    NoFolder { path: String, command: Advice },
+    NoFolder { path: String, command: Notice },
     #[error("{path} cannot be looked at: {reason}")]
     Unreadable { path: String, reason: String },
     #[error("{path} belongs to a library already")]
@@ -236,12 +237,12 @@ pub enum PlanError {
 }
 
 impl Explain for PlanError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoFolder { command, .. } => advice!("say what it would be: {}", command.clone()),
+            Self::NoFolder { command, .. } => notice!("say what it would be: {}", command),
             Self::Unreadable { .. } => "check that its drive is plugged in".into(),
             Self::IsADriveAlready { .. } => Step::Volumes.into(),
-            Self::NoPlaceYet => "name one with --site".into(),
+            Self::NoPlaceYet => notice!("name one{}", terminal(" with --site", "")),
             _ => return None,
         })
     }

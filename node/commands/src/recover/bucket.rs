@@ -6,8 +6,9 @@ use safelight_bucket::access::Access;
 use safelight_bucket::marker::Marker;
 use safelight_bucket::s3::Client;
 use safelight_bucket::{BucketError, records};
+use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
-use safelight_common::{Failure, Progress, Reporter, Step};
+use safelight_common::{Failure, Progress, Reporter, Step, notice};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
 use safelight_engine::tending::Tending;
@@ -64,9 +65,10 @@ impl FromBucket {
             let later = listed.extract_if(.., |object| object.written > time);
             let later_bytes = later.fold(0u64, |sum, object| sum.saturating_add(object.bytes));
             if later_bytes > 0 {
-                reporter.notice(format!(
-                    "Left out: {} that came into the bucket after that time. Check that your last shoots are back. If not, download the bucket with rclone now and run: {}",
-                    bytes(later_bytes),
+                reporter.notice(notice!(
+                    "Left out: {} that came into the bucket after that time. Check that your last shoots \
+                     are back. If not, download the bucket with rclone now and run: {}",
+                    public(&bytes(later_bytes)),
                     Step::SalvageDrives
                 ));
             }
@@ -77,9 +79,11 @@ impl FromBucket {
         let named = found.manifest.rolls().map(|(roll, _)| roll.catalog_hash).collect();
         records::read_catalogs(&client, &listed, &named, &catalogs, reporter).await?;
         if found.unknown_shards > 0 {
-            reporter.notice(format!(
-                "No record names {} in the bucket. That may be erased photos, or work of a computer that you removed. Do not delete the bucket before you know: download the bucket with rclone and run: {}",
-                counted(found.unknown_shards as u64, "piece", "pieces"),
+            reporter.notice(notice!(
+                "No record names {} in the bucket. That may be erased photos, or work of a computer that \
+                 you removed. Do not delete the bucket before you know: download the bucket with rclone and \
+                 run: {}",
+                public(&counted(found.unknown_shards as u64, "piece", "pieces")),
                 Step::SalvageDrives
             ));
         }

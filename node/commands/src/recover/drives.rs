@@ -21,7 +21,7 @@ pub(super) async fn take_up(engine: &Arc<Engine>, reporter: &Reporter) -> Result
         tokio::time::sleep(ROUND).await;
         check_drives(engine, trust_declared()).await?;
     }
-    origin::copies(engine).into_iter().for_each(|copy| reporter.notice(copy.text));
+    origin::copies(engine).into_iter().for_each(|copy| reporter.notice(copy));
     Ok(())
 }
 

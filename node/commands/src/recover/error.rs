@@ -1,6 +1,6 @@
 //! Why the library does not come back here.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -27,15 +27,15 @@ pub enum RecoverError {
 }
 
 impl Explain for RecoverError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoWayIn { .. } => advice!(
+            Self::NoWayIn { .. } => notice!(
                 "check the phrase and the address; any computer of the library that still runs will do. Without one, `{}` reads the photos from the drives themselves",
                 Step::SalvageDrives
             ),
             Self::NoPeer => Step::RecoverFromPeer.into(),
-            Self::BadAddress { .. } => advice!("`{}` and the recovery kit list addresses", Step::Nodes),
-            Self::FellSilent => advice!("this computer is ready: {}, then {}", Step::Run, Step::RestoreAll),
+            Self::BadAddress { .. } => notice!("`{}` and the recovery kit list addresses", Step::Nodes),
+            Self::FellSilent => notice!("this computer is ready: {}, then {}", Step::Run, Step::RestoreAll),
             Self::Target { .. } => "name another folder to put the photos into".into(),
             _ => return None,
         })

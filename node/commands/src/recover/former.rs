@@ -6,7 +6,6 @@ use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_library::journal::PREDECESSORS;
 use safelight_proto::id::NodeId;
-use safelight_store::Store;
 
 use crate::overview::nodes::NodeDoc;
 
@@ -24,10 +23,10 @@ pub(super) async fn note_silent_studios(engine: &Engine, silent: &[NodeDoc]) {
 }
 
 /// The ids of the studios whose set-up was taken over. Where there was none to take, of those that were silent.
-pub fn former_studios(store: &Store) -> Vec<String> {
-    let replaced: Vec<[u8; 32]> = store.document(PREDECESSORS);
+pub fn former_studios(engine: &Engine) -> Vec<String> {
+    let replaced: Vec<[u8; 32]> = engine.store.document(PREDECESSORS);
     match replaced.is_empty() {
-        true => store.document(SILENT),
+        true => engine.store.document(SILENT),
         false => replaced.into_iter().map(|id| NodeId(id).to_string()).collect(),
     }
 }

@@ -4,6 +4,7 @@ mod bucket;
 mod drives;
 mod error;
 pub mod former;
+pub mod notes;
 pub(crate) mod remainder;
 mod survivor;
 mod theft;
@@ -19,8 +20,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::notice::public;
 use safelight_common::units::rfc3339;
-use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, random};
+use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, notice, random};
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
@@ -47,7 +49,7 @@ use self::bucket::Opened;
 use self::error::RecoverError;
 use self::survivor::{knock, survivors};
 pub use self::theft::much_deleted;
-use self::theft::{BEFORE_THE_THEFT, after_a_thief, bring_back};
+use self::theft::{after_a_thief, before_the_theft, bring_back};
 use crate::overview::buckets;
 use crate::overview::local::Local;
 use crate::overview::nodes::{NodeDoc, NodeState, nodes};
@@ -167,7 +169,7 @@ pub async fn recover(
     running.stop(move || drop(opened)).await;
     let ((restored, complete, silent, as_of), takeover) = outcome?;
     if reads_all_records && (stolen || !complete) {
-        reporter.notice(BEFORE_THE_THEFT);
+        reporter.notice(before_the_theft());
     }
     let (library, node) = (phrase.library().to_string(), me.to_string());
     Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
@@ -208,7 +210,7 @@ async fn take_over(
         .run(Heir { library, people: &people, notifier: &notifier })
         .await;
     if let Some(failure) = taken.as_ref().err().filter(|failure| failure.code != "no-set-up") {
-        reporter.notice(format!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
+        reporter.notice(notice!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
     }
     if let Err(failure) = with_store(library, |store| remainder::note(store, true)).await {
         tracing::warn!(%failure, "`status` may say that the recovery was interrupted");
@@ -281,15 +283,18 @@ async fn restore_and_tell(
     // A bucket is not lost with the computer that looked after it.
     for bucket in buckets::all(engine).await?.into_iter().filter(|bucket| !bucket.tender_answers) {
         silent.retain(|node| node.id != bucket.node);
-        bucket.trouble().inspect(|trouble| reporter.notice(&trouble.text));
+        bucket.trouble().inspect(|trouble| reporter.notice(trouble));
     }
     for node in &silent {
-        reporter.notice(format!(
-            "{} at {} does not answer. If it is gone for good, run next: {}",
-            node.name,
-            node.site,
-            Step::LostNode { node: node.name.clone() }
-        ));
+        reporter.notice(
+            notice!(
+                "{} at {} does not answer. If it is gone for good, run next: {}",
+                public(&node.name),
+                public(&node.site),
+                Step::LostNode { node: node.name.clone() }
+            )
+            .coded(notes::SILENT),
+        );
     }
     Ok((restored, complete && way.bucket().is_none_or(|opened| opened.is_complete), silent, as_of))
 }

@@ -1,6 +1,6 @@
 //! What an interrupted recovery has left undone.
 
-use safelight_common::{Advice, Step, advice, wall_millis};
+use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
@@ -21,13 +21,14 @@ pub(super) fn note(store: &Store, is_finished: bool) -> Result<(), StoreError> {
 }
 
 /// For `status`, in the month after a recovery.
-pub(crate) fn warning(store: &Store) -> Option<Advice> {
+pub(crate) fn warning(store: &Store) -> Option<Notice> {
     let last = store.document::<Option<LastRecovery>>(KEY)?;
     let is_recent = wall_millis().abs_diff(last.at_ms) < TOLD_FOR_MS;
     (is_recent && !last.is_finished && TakeoverDoc::last(store).is_none()).then(|| {
-        advice!(
-            "The recovery was interrupted, so the folders of your old studio are not backed up here yet. Take over its set-up with \
-             `{}`, and bring your photos back with `{}`",
+        notice!(
+            "recovery-interrupted",
+            "The recovery was interrupted, so the folders of your old studio are not backed up here yet. \
+             Take over its set-up with `{}`, and bring your photos back with `{}`",
             Step::Takeover,
             Step::RestoreAll
         )

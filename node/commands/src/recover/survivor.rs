@@ -1,6 +1,7 @@
 //! A computer of the library that survived: where it is, and that it lets this one in.
 
-use safelight_common::{Failure, Progress, Reporter, Step, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, Progress, Reporter, Step, notice, wall_millis};
 use safelight_core::members::Members;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::provision::make::NodePlan;
@@ -35,8 +36,12 @@ pub(super) async fn survivors(
         match who_answers(secret, phrase.library(), &endpoint, reporter).await {
             Ok(node) => survivors.extend(endpoint.addresses(node)),
             // Another one may answer.
-            Err(failure) if typed.len() > 1 => reporter.notice(format!("{text}: {}", failure.message)),
-            Err(failure) => return Err(RecoverError::NoWayIn { reason: failure.message }.into()),
+            Err(failure) if typed.len() > 1 => {
+                reporter.notice(notice!("{}: {}", public(&text), failure.message))
+            }
+            Err(failure) => {
+                return Err(Failure::caused(failure.message, |reason| RecoverError::NoWayIn { reason }));
+            }
         }
     }
     Ok(survivors)
@@ -83,7 +88,7 @@ pub(super) async fn knock(
         }
         last = Failure::from(RecoverError::OtherLibrary);
     }
-    Err(RecoverError::NoWayIn { reason: last.message }.into())
+    Err(Failure::caused(last.message, |reason| RecoverError::NoWayIn { reason }))
 }
 
 /// The nodes that may be found at these addresses, with all that lead to each. One of those may lead nowhere.
@@ -119,16 +124,16 @@ fn authoritys_admission(
 }
 
 /// What a person has to know whose survivor had been shut out.
-fn let_in_again(members: &Members, node: NodeId) -> String {
+fn let_in_again(members: &Members, node: NodeId) -> Notice {
     match members.removed_by(&node) {
-        Some(by) => format!(
-            "The studio {0} had removed this computer from your library. With your phrase it belongs again. If \
-             that studio was stolen, shut it out next: {1}",
-            by.short(),
+        Some(by) => notice!(
+            "The studio {} had removed this computer from your library. With your phrase it belongs again. If \
+             that studio was stolen, shut it out next: {}",
+            public(&by.short()),
             Step::RemoveStolen { id: by.short() }
         ),
         None => {
-            "The computer that had let this one in was removed. With your phrase it belongs again.".to_owned()
+            notice!("The computer that had let this one in was removed. With your phrase it belongs again.")
         }
     }
 }

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::notice::{public, terminal};
 use safelight_common::units::counted;
-use safelight_common::{Failure, Progress, Reporter, Step};
+use safelight_common::{Failure, Notice, Progress, Reporter, Step, notice};
 use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
@@ -19,7 +20,12 @@ use crate::trash::moved::moved;
 /// Who had been shut out and is let in again is waited for so long.
 const RETURN: Duration = Duration::from_secs(30);
 
-pub(super) const BEFORE_THE_THEFT: &str = "A locked bucket also has the library as it was before a theft: recover again, with a new data folder and --as-of TIME.";
+pub(super) fn before_the_theft() -> Notice {
+    notice!(
+        "A locked bucket also has the library as it was before a theft: recover again, with a new data folder and {}.",
+        terminal("--as-of TIME", "a time just before it")
+    )
+}
 
 /// Counts the deleted files that can still be rebuilt, if they are a large part of the library.
 pub async fn much_deleted(engine: &Arc<Engine>) -> Result<Option<u64>, Failure> {
@@ -41,15 +47,16 @@ fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
 }
 
 /// What brings back the rest, where somebody else has deleted or changed it.
-pub(super) fn after_a_thief(deleted: Option<u64>) -> String {
+pub(super) fn after_a_thief(deleted: Option<u64>) -> Notice {
     let what = match deleted {
         Some(files) => format!("{} had been deleted, and did not come back", counted(files, "file", "files")),
         None => "Not all files came back".to_owned(),
     };
-    format!(
-        "{what}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
+    notice!(
+        "{}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
          `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
          `{}`",
+        public(&what),
         Step::Run,
         Step::RemoveStudio,
         Step::RestoreAll
@@ -77,20 +84,22 @@ pub(super) async fn bring_back(
     }
     if !stolen && members_have_everything(engine).await? {
         for (node, site) in &removed {
-            reporter.notice(format!(
-                "The computer {} at {site} was removed, and stays shut out: no photo needs it. If a thief at your studio removed \
-                 it, this undoes that: {}",
-                node.short(),
+            reporter.notice(notice!(
+                "The computer {} at {} was removed, and stays shut out: no photo needs it. If a thief at \
+                 your studio removed it, this undoes that: {}",
+                public(&node.short()),
+                public(&site),
                 Step::RemoveStudio
             ));
         }
         return Ok(false);
     }
     for (node, site) in &removed {
-        reporter.notice(format!(
-            "A studio had removed the computer {0} at {site}. It belongs to your library again, because some \
-             photos may be there alone. If it was stolen, shut it out next: {1}",
-            node.short(),
+        reporter.notice(notice!(
+            "A studio had removed the computer {} at {}. It belongs to your library again, because some \
+             photos may be there alone. If it was stolen, shut it out next: {}",
+            public(&node.short()),
+            public(&site),
             Step::RemoveStolen { id: node.short() }
         ));
     }

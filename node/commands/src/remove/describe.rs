@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::{Failure, Step, Verdict, units};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, Step, Verdict, notice, units};
 use safelight_core::event::Confirmed;
 use safelight_core::node::Node;
 use safelight_engine::resolve::NameError;
@@ -65,7 +66,13 @@ pub fn describe(
         members.iter().filter(|(other, member)| member.role == Role::Studio && *other != id).count();
     let (mut can, cannot) = plainly(role, shards, bytes);
     let names: BTreeSet<String> = buckets.iter().map(|bucket| node.name_of(bucket)).collect();
-    can.extend(names.iter().map(|name| format!("erase what is not locked in the bucket {name}, until you delete its keys at the provider. Make new ones, and add the bucket again with those")));
+    can.extend(names.iter().map(|name| {
+        notice!(
+            "erase what is not locked in the bucket {}, until you delete its keys at the provider. Make new \
+         ones, and add the bucket again with those",
+            public(&name)
+        )
+    }));
     // A bucket's node may have been replaced by one that nobody has heard from since.
     let own_claims = manifest.claimed_volumes().filter(|(by, info)| by == id && info.bucket.is_some());
     let hosted = manifest.each_volume().filter(|(host, _)| host == id || buckets.contains(host));
@@ -166,21 +173,22 @@ fn on_volumes_of(node: &Node, id: &NodeId) -> (u64, u64) {
 }
 
 /// What whoever has the machine can still do, and what not.
-fn plainly(role: Role, shards: u64, bytes: u64) -> (Vec<String>, Vec<String>) {
+fn plainly(role: Role, shards: u64, bytes: u64) -> (Vec<Notice>, Vec<Notice>) {
     let holds = format!("{} ({})", units::counted(shards, "piece", "pieces"), units::bytes(bytes));
     let can = match role {
         Role::Vault => vec![
-            format!("keep {holds}, which it cannot read: the key was never on it"),
+            notice!("keep {}, which it cannot read: the key was never on it", public(&holds)),
             "see how much is in the library and when it came, and the names and addresses of your computers"
                 .into(),
         ],
         Role::Studio => vec![
-            format!(
-                "read the photos on its drives ({holds}) and every list of files: the library's reading key is on \
-                 it, and nothing takes that back"
+            notice!(
+                "read the photos on its drives ({}) and every list of files: the library's reading key is on \
+                 it, and nothing takes that back",
+                public(&holds)
             ),
             "read other drives of yours that they get hold of, such as a vault's".into(),
-            format!(
+            notice!(
                 "use the client links and sign-ins of all your studios, until you end them with `{}`",
                 Step::Lockout
             ),

@@ -1,6 +1,6 @@
 //! What a removal comes to.
 
-use safelight_common::Verdict;
+use safelight_common::{Notice, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -24,9 +24,9 @@ pub struct RemovalDoc {
     /// Their bytes.
     pub bytes: u64,
     /// What whoever has the machine can still do: sentences.
-    pub can: Vec<String>,
+    pub can: Vec<Notice>,
     /// What it cannot do any more: sentences.
-    pub cannot: Vec<String>,
+    pub cannot: Vec<Notice>,
     /// Nodes that it had let in, and that stay, by name.
     pub let_in: Vec<String>,
     /// Nodes that it had let in or removed, and that are shut out because people said so: their ids.

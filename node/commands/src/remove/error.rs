@@ -1,6 +1,7 @@
 //! Why a computer is not removed.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -9,9 +10,9 @@ use serde::Serialize;
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum RemoveError {
     #[error("{node} may open or admit others, so removing it needs the recovery phrase; nothing was changed")]
-    NeedsPhrase { node: String, command: Advice },
+    NeedsPhrase { node: String, command: Notice },
     #[error("this computer may not remove others without the recovery phrase; nothing was changed")]
-    MayNot { command: Advice },
+    MayNot { command: Notice },
     #[error("that computer was removed before")]
     RemovedBefore,
     #[error("a computer cannot remove itself; nothing was changed")]
@@ -21,15 +22,22 @@ pub enum RemoveError {
 }
 
 impl Explain for RemoveError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::NeedsPhrase { node: name, .. } => Some(public(&name)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NeedsPhrase { command, .. } | Self::MayNot { command } => command.clone(),
             Self::RemovedBefore => Step::Nodes.into(),
-            Self::ItIsThisOne => advice!(
+            Self::ItIsThisOne => notice!(
                 "remove it on another studio; to give this computer away, empty it first with `{}`",
                 Step::Retire
             ),
-            Self::NotConcerned { .. } => advice!("give the id that `{}` lists", Step::Nodes),
+            Self::NotConcerned { .. } => notice!("give the id that `{}` lists", Step::Nodes),
         })
     }
 

@@ -6,7 +6,7 @@ pub mod error;
 
 use std::sync::Arc;
 
-use safelight_common::{Failure, Outcome, PhraseText, Reporter, Step, Verdict};
+use safelight_common::{Failure, Outcome, PhraseText, Reporter, Step, Verdict, notice};
 use safelight_core::event::{Confirmed, Event};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
@@ -88,7 +88,7 @@ impl Action for Remove {
         if !preview {
             // A full disk must not keep a thief in the library.
             if let Err(failure) = orphans::note_removal(app, id).await {
-                reporter.notice(format!("You will not be reminded of its buckets: {}", failure.message));
+                reporter.notice(notice!("You will not be reminded of its buckets: {}", failure.message));
             }
             app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
@@ -117,7 +117,7 @@ async fn has_deliveries(engine: &Engine, gateway: NodeId) -> bool {
 async fn end_its_links(app: &App, studio: NodeId, reporter: &Reporter) {
     let ended = give_up(&app.engine, studio).await;
     if let Err(failure) = recall::follow_change(app, reporter).await.and(ended) {
-        reporter.notice(format!("Its deliveries may be still open at the gateway: {}", failure.message));
+        reporter.notice(notice!("Its deliveries may be still open at the gateway: {}", failure.message));
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
-use safelight_common::{Advice, Failure, Step, advice};
+use safelight_common::{Failure, Notice, Step, notice};
 use safelight_library::store::with_store;
 use safelight_store::Store;
 use safelight_store::sealed::{AUTHORITY, AUTHORITY_FOUNDER, Sealed};
@@ -38,7 +39,7 @@ pub async fn take(
         done.taken.push(format!("people who can sign in: {}", names(&taken)));
     }
     if !out.is_empty() {
-        done.to_do.push(advice!(
+        done.to_do.push(notice!(
             "access for {} had been ended, and stays so. To give it again: `{}`",
             names(&out),
             Step::People
@@ -83,7 +84,7 @@ pub async fn take_recalls(heir: Heir<'_>, parts: &Parts) -> Result<(), Failure> 
 }
 
 /// What the owner has to do about a stolen set-up. An earlier takeover may have put some of it to work here.
-pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Advice>, Failure> {
+pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Notice>, Failure> {
     let own_links = with_store(heir.library, Store::links).await?;
     let ended = parts.links().iter().filter(|link| own_links.iter().all(|own| own.id != link.id)).count();
     let roster = heir.people.now().await;
@@ -93,18 +94,18 @@ pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Advice>, F
     let to_do = [
         (
             ended > 0,
-            advice!(
+            notice!(
                 "{} ended, since a thief may know them. Send new ones",
-                counted(ended as u64, "client link has", "client links have")
+                public(&counted(ended as u64, "client link has", "client links have"))
             ),
         ),
         (
             !out.is_empty(),
-            advice!("{} cannot sign in any more. Give them new passwords: `{}`", names(&out), Step::People),
+            notice!("{} cannot sign in any more. Give them new passwords: `{}`", names(&out), Step::People),
         ),
         (
             had_alerts && !heir.notifier.has_ways(),
-            advice!(
+            notice!(
                 "alerts are off. Change the passwords and topics that they used, then set them up again: `{}`",
                 Step::AddAlert
             ),
@@ -115,7 +116,7 @@ pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Advice>, F
         ),
         (
             true,
-            advice!(
+            notice!(
                 "the thief may also know the links and sign-ins of your other studios, and any that this computer had \
                  before. Remove the stolen computer, then end them all with `{}`",
                 Step::Lockout

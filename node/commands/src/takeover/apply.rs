@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Failure, Step, advice, blocking};
+use safelight_common::{Failure, Step, blocking, notice};
 use safelight_engine::settings::list::{KEEP_LOCAL, Kind, NONE, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::{check, web, working_folder};
 use safelight_library::landing::folders::{self, Folder};
@@ -80,7 +81,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
     {
         done.taken.push(format!("the working folder {}", plain(path)));
     } else if working_folder(&library.store).is_none() {
-        let advice = advice!(
+        let advice = notice!(
             "the working folder was {}. Say where it is to be here with `{}`; then `{}` puts every file back at its path",
             plain(path),
             Step::WorkingFolder,
@@ -93,9 +94,9 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
             set_unless_set(library, KEEP_LOCAL, span).await.map(drop)?
         }
         span => done.to_do.extend(span.map(|span| {
-            advice!(
+            notice!(
                 "recent shoots were kept in the working folder for {}. Once there is one: `{}`",
-                span,
+                public(&span),
                 Step::Setting { key: KEEP_LOCAL.into() }
             )
         })),
@@ -124,11 +125,23 @@ async fn watched(
             Ok(folder) if exists(folder.path.as_path(), Path::is_dir).await => {
                 let path = folder.path.as_path().display().to_string();
                 let is_here = own.folders.iter().any(|known| known.path == folder.path);
-                if taken.admit(("watched", &path), is_here, format!("the watched folder {}", plain(&path)), done) {
+                if taken.admit(
+                    ("watched", &path),
+                    is_here,
+                    format!("the watched folder {}", plain(&path)),
+                    done,
+                ) {
                     found.push(folder);
                 }
             }
-            _ => done.to_do.push(advice!("the watched folder {} is not on this computer. `{}` lists it among the folders that can come back; then watch it again with `{}`", plain(&text("path")), Step::History, Step::WatchFolder { shoot: text("shoot") })),
+            _ => done.to_do.push(notice!(
+                "folder-unwatched",
+                "the watched folder {} is not on this computer. `{}` lists it among the folders that can \
+                 come back; then watch it again with `{}`",
+                plain(&text("path")),
+                Step::History,
+                Step::WatchFolder { shoot: text("shoot") }
+            )),
         }
     }
     let told = "taking in cards when they are plugged in";
@@ -179,9 +192,9 @@ async fn pages(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Resu
         if check(setting.kind, value).is_err()
             || (is_file && !exists(&PathBuf::from(value), Path::is_file).await)
         {
-            done.to_do.push(advice!(
+            done.to_do.push(notice!(
                 "{} is not on this computer. Bring it here and name it with `{}`",
-                plain(value),
+                public(&plain(value)),
                 Step::Setting { key: setting.key.into() }
             ));
         } else if set_unless_set(library, setting.key, Some(value)).await? {
@@ -214,11 +227,15 @@ pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>
                 taken.0.insert(key);
             }
         } else if is_new {
-            done.to_do.push(advice!("alerts by {} could not be added here: `{}`", shown, Step::AddAlert));
+            done.to_do.push(notice!(
+                "alerts by {} could not be added here: `{}`",
+                public(&shown),
+                Step::AddAlert
+            ));
         } else {
-            done.to_do.push(advice!(
+            done.to_do.push(notice!(
                 "alerts by {} stay off. To have them again: `{}`",
-                shown,
+                public(&shown),
                 Step::AddAlert
             ));
         }

@@ -1,6 +1,6 @@
 //! Damaged parts of a set-up: this computer's are taken from the library's copy, and another's are told.
 
-use safelight_common::{Advice, Failure};
+use safelight_common::{Failure, Notice, notice};
 use safelight_library::journal::Log;
 use safelight_library::store::with_store;
 use safelight_library::{Library, landing, naming, watches};
@@ -35,13 +35,13 @@ async fn mend(library: &Library) -> Result<(), Failure> {
 }
 
 /// What a takeover cannot read of another studio's set-up.
-pub(crate) fn in_setup(parts: &Parts, is_journal_whole: bool) -> Vec<Advice> {
+pub(crate) fn in_setup(parts: &Parts, is_journal_whole: bool) -> Vec<Notice> {
     let documents = [naming::KEY, watches::KEY, landing::folders::KEY, PEOPLE, WAYS, CERTIFICATE_AUTHORITY];
     let keys = parts.0.keys().filter(|key| documents.contains(&key.as_str()) || key.starts_with(LINK));
     let damaged = keys.filter(|key| parts.get::<IgnoredAny>(key).is_none());
-    let name = |key: &str| if key.starts_with(LINK) { "a client link".to_owned() } else { describe(key) };
-    let mut told: Vec<Advice> =
-        damaged.map(|key| format!("{} cannot be read. Set that up again", name(key)).into()).collect();
+    let name = |key: &str| if key.starts_with(LINK) { "a client link".into() } else { describe(key) };
+    let mut told: Vec<Notice> =
+        damaged.map(|key| notice!("{} cannot be read. Set that up again", name(key))).collect();
     if !is_journal_whole {
         told.push("a part of the library's history is missing here, so this set-up may be an earlier one. Look over the settings".into());
     }

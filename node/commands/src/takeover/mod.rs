@@ -12,7 +12,7 @@ pub(crate) mod unsent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Step, advice, wall_millis};
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice, wall_millis};
 use safelight_core::files::history::{History, latest_at};
 use safelight_engine::Engine;
 use safelight_engine::rights::studio_only;
@@ -66,7 +66,7 @@ pub struct TakeoverDoc {
     /// What works here as it did there.
     pub taken: Vec<String>,
     /// What could not be taken over, and what to do about it.
-    pub to_do: Vec<Advice>,
+    pub to_do: Vec<Notice>,
     /// The path of its working folder, if it had one.
     pub working_folder: Option<String>,
 }
@@ -77,24 +77,30 @@ struct Kept {
     at_ms: u64,
     done: TakeoverDoc,
     steps: Vec<Vec<Step>>,
+    /// The typed form of each thing to do. Older versions keep only the steps.
+    #[serde(default)]
+    notices: serde_json::Value,
 }
 
 impl TakeoverDoc {
     /// What came of the last takeover on this computer, unless that was long ago.
     pub fn last(store: &Store) -> Option<Self> {
-        let Kept { at_ms, mut done, steps } = store.document::<Option<Kept>>(KEY)?;
-        done.to_do.iter_mut().zip(steps).for_each(|(advice, steps)| advice.steps = steps);
+        let Kept { at_ms, mut done, steps, notices } = store.document::<Option<Kept>>(KEY)?;
+        for (at, (notice, steps)) in done.to_do.iter_mut().zip(steps).enumerate() {
+            *notice = steps.into_iter().fold(notice.clone(), Notice::offering);
+            notice.restore(&notices[at]);
+        }
         (wall_millis() < at_ms + SHOWN_MS).then_some(done)
     }
 
     /// One warning for each watched folder of that studio whose shoot has none here yet.
-    pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Advice> + use<> {
+    pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Notice> + use<> {
         let watched = WatchSettings::of(store).folders;
         let is_open = move |step: &Step| matches!(step, Step::WatchFolder { shoot } if watched.iter().all(|folder| folder.shoot != *shoot));
         Self::last(store)
             .into_iter()
             .flat_map(|done| done.to_do)
-            .filter(move |advice| advice.steps.iter().any(&is_open))
+            .filter(move |advice| advice.steps().any(&is_open))
     }
 }
 
@@ -146,8 +152,9 @@ impl Takeover {
         }
         let latest = setup_of(engine, &all, studio, None).await?;
         self.apply(heir, studio, parts, &latest, &mut done).await?;
-        let steps = done.to_do.iter().map(|advice| advice.steps.clone()).collect();
-        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps };
+        let steps = done.to_do.iter().map(|advice| advice.steps().cloned().collect()).collect();
+        let notices = done.to_do.iter().map(Notice::to_stored).collect();
+        let kept = Kept { at_ms: wall_millis(), done: done.clone(), steps, notices };
         with_store(engine, move |store| {
             succeed(store, &former).and_then(|()| store.keep_document(KEY, &kept))
         })
@@ -291,7 +298,7 @@ pub enum TakeoverError {
 }
 
 impl Explain for TakeoverError {
-    fn next(&self) -> Option<Advice> {
-        Some(advice!("name the studio that this computer replaces: `{}`", Step::Takeover))
+    fn next(&self) -> Option<Notice> {
+        Some(notice!("name the studio that this computer replaces: `{}`", Step::Takeover))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use safelight_common::{Advice, Failure};
+use safelight_common::{Failure, Notice};
 use safelight_library::backlog::{Gaps, file_gap};
 use safelight_library::store::with_store;
 use safelight_store::db::backlog::Inlet;
@@ -24,7 +24,7 @@ pub(super) async fn account(app: &App, is_written: bool) {
 }
 
 /// For a command that may have withdrawn something.
-pub(crate) async fn warning(app: &App) -> Result<Option<Advice>, Failure> {
+pub(crate) async fn warning(app: &App) -> Result<Option<Notice>, Failure> {
     let is_unsent = is_stuck_here(app).await? && with_store(app, count).await? > 0;
     Ok(is_unsent.then(|| UNSENT.into()))
 }

@@ -102,6 +102,7 @@ fn node() -> NodeDoc {
 
 fn volume() -> VolumeDoc {
     VolumeDoc {
+        name: String::new(),
         bucket: None,
         id: "0b".into(),
         node: "0a".into(),

@@ -10,7 +10,8 @@ pub(crate) mod rescue;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Advice, Explain, Failure, Outcome, Reporter, Signal, Step, timing, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Signal, Step, timing, wall_millis};
 use safelight_engine::rights;
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_library::store::with_store;
@@ -183,7 +184,14 @@ pub enum ThinError {
 }
 
 impl Explain for ThinError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::StudioUnheard { studios: name } => Some(public(&name)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(Step::Status.into())
     }
 }

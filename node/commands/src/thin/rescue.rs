@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, Reporter, blocking, wall_millis};
+use safelight_common::{Failure, Notice, Reporter, blocking, notice, wall_millis};
 use safelight_core::files::{FileList, Shelf};
 use safelight_library::listing::{Lists, clock_of};
 use safelight_library::shoots::{ShootView, shoots_of, title};
@@ -133,21 +134,29 @@ struct InTrash {
 }
 
 /// For `status`, in the two weeks afterwards.
-pub fn notice(store: &Store) -> Option<Advice> {
+pub fn notice(store: &Store) -> Option<Notice> {
     let Rescued { at_ms, back, erased } = store.document(KEY);
     let files = |by_shoot: BTreeMap<String, u64>| {
         let names = Vec::from_iter(by_shoot.keys().take(MAX_NAMED_SHOOTS).map(String::as_str)).join(", ");
         let more = if by_shoot.len() > MAX_NAMED_SHOOTS { " and other shoots" } else { "" };
-        (!by_shoot.is_empty())
-            .then(|| format!("{} of {names}{more}", counted(by_shoot.values().sum(), "file", "files")))
+        (!by_shoot.is_empty()).then(|| {
+            notice!(
+                "{} of {}{}",
+                public(&counted(by_shoot.values().sum(), "file", "files")),
+                names,
+                public(&more)
+            )
+        })
     };
-    let mut text =
-        "Before the update, Safelight thinned out files only because later ones had the same names"
-            .to_owned();
-    text.extend(files(back).map(|files| format!(". It has taken {files} back out of the trash")));
-    text.extend(
-        files(erased)
-            .map(|files| format!(". It had erased {files} already; add those again if you still have them")),
-    );
-    (at_ms > 0 && wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| text.into())
+    let back = files(back).map(|files| notice!(". It has taken {} back out of the trash", files));
+    let erased = files(erased)
+        .map(|files| notice!(". It had erased {} already; add those again if you still have them", files));
+    (at_ms > 0 && wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| {
+        notice!(
+            "thinning-undone",
+            "Before the update, Safelight thinned out files only because later ones had the same names{}{}",
+            back.unwrap_or_default(),
+            erased.unwrap_or_default()
+        )
+    })
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_common::Step;
 use safelight_common::units::format_time;
+use safelight_common::{Step, notice};
 use safelight_core::node::{Node, Sparse};
 use safelight_engine::names::Names;
 use safelight_library::shoots::{ShootView, shoots_of};
@@ -64,7 +64,7 @@ pub fn contents(node: &Node, names: &Names, moved: &BTreeMap<RollId, BTreeSet<u3
                 like.stored_bytes = 0;
                 like.stays = Some(match referred.contains(&roll.roll) {
                     true => "other photos share its space".into(),
-                    false => stays(sparse.iter().find(|sparse| sparse.roll == roll.roll)),
+                    false => stays(sparse.iter().find(|sparse| sparse.roll == roll.roll)).into(),
                 });
             }
             PartlyDeleted { roll: roll.clone(), deleted: places(roll), like }
@@ -101,7 +101,7 @@ fn deleted(node: &Node, shoot: &ShootView) -> DeletedDoc {
         running_seconds_left: left.map(|millis| millis.div_ceil(1000)),
         stays: match (left, node.braked()) {
             (None, _) => Some("another shoot has the same files".into()),
-            (Some(_), Some(_)) => Some(format!("you have to confirm it: {}", Step::ReleaseBrake)),
+            (Some(_), Some(_)) => Some(notice!("you have to confirm it: {}", Step::ReleaseBrake)),
             (Some(_), None) => None,
         },
     }

@@ -6,7 +6,7 @@ use safelight_library::folders::contents::lost_to_histories;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, Outcome, Places, Reporter};
+use safelight_common::{Content, Failure, Outcome, Places, Reporter, notice};
 use safelight_core::event::Event;
 use safelight_engine::{Engine, rights};
 use safelight_library::catalogs::{self, local_catalogs, wait_for_catalogs};
@@ -83,7 +83,7 @@ impl Action for Delete {
         let document = discard(engine, found, bodies, (files, bytes)).await?;
         let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
-            reporter.notice(format!(
+            reporter.notice(notice!(
                 "These files may also be in the history of a folder. That could not be checked: {}",
                 failure.message
             ));
@@ -128,8 +128,9 @@ async fn withdraw_from_clients(app: &App, shoot: &str, deleted: &BTreeSet<Hash>,
         Ok(())
     };
     if let Err(failure) = own.await.and(of_others) {
-        reporter.notice(format!(
-            "If you left these files for a client, they may be still open at the gateway. That could not be checked: {}",
+        reporter.notice(notice!(
+            "If you left these files for a client, they may be still open at the gateway. That could not \
+             be checked: {}",
             failure.message
         ));
     }

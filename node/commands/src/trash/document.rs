@@ -1,5 +1,6 @@
 //! What is deleted, and what was taken back.
 
+use safelight_common::Notice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +36,7 @@ pub struct DeletedDoc {
     /// How much longer this node has to run until it frees its part; null for what stays.
     pub running_seconds_left: Option<u64>,
     /// Why it stays; null when it goes.
-    pub stays: Option<String>,
+    pub stays: Option<Notice>,
 }
 
 /// `delete`, `inbox refuse`.

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, Places, Reporter, Signal, Step, advice, timing, wall_millis};
+use safelight_common::{Failure, Notice, Places, Reporter, Signal, Step, notice, timing, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::names::{Names, normal_name};
 use safelight_engine::tasks::{Job, Next, Worker};
@@ -81,13 +82,16 @@ pub async fn settle(app: &Arc<App>, rolls: BTreeSet<RollId>) -> Result<bool, Fai
 }
 
 /// For `status`, in the week afterwards.
-pub fn notice(store: &Store) -> Option<Advice> {
+pub fn notice(store: &Store) -> Option<Notice> {
     let (at_ms, files, shoot) = store.document::<Option<(u64, u64, String)>>(KEY)?;
     let files = counted(files, "deleted file", "deleted files");
     (wall_millis().abs_diff(at_ms) < TOLD_FOR_MS).then(|| {
-        advice!(
-            "A computer that was out of touch took in {files} of {shoot} again. What you delete stays deleted, so look in the trash if \
-             you meant to keep that: `{}`",
+        notice!(
+            "deleted-again",
+            "A computer that was out of touch took in {} of {} again. What you delete stays deleted, so \
+             look in the trash if you meant to keep that: `{}`",
+            public(&files),
+            shoot,
             Step::Trash
         )
     })

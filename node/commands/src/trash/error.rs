@@ -1,6 +1,6 @@
 //! Why nothing is deleted or taken back.
 
-use safelight_common::{Advice, Explain, Step, advice};
+use safelight_common::{Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,9 +17,9 @@ pub enum TrashError {
 }
 
 impl Explain for TrashError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoSuchFile { .. } => advice!("`{}` and `{}` list the names", Step::Files, Step::Trash),
+            Self::NoSuchFile { .. } => notice!("`{}` and `{}` list the names", Step::Files, Step::Trash),
             Self::NothingDeleted { .. } => Step::Trash.into(),
             Self::Erased { .. } => "if you still have the card or another copy, take it in again".into(),
         })

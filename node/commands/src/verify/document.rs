@@ -1,6 +1,6 @@
 //! What `verify` found.
 
-use safelight_common::Verdict;
+use safelight_common::{Notice, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,5 +48,5 @@ pub struct UnverifiedDoc {
     /// The volume's folder.
     pub path: String,
     /// Why.
-    pub reason: String,
+    pub reason: Notice,
 }

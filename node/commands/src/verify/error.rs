@@ -1,6 +1,7 @@
 //! Why drives are not read through.
 
-use safelight_common::{Advice, Explain, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -9,7 +10,11 @@ use serde::Serialize;
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum VerifyError {
     #[error("the drive at {path} is not there now: {reason}. Nothing on it is given up")]
-    NotThere { path: String, reason: String },
+    NotThere {
+        path: String,
+        #[source]
+        reason: Notice,
+    },
     #[error("that drive is on {host}, and a computer checks its own drives only")]
     Elsewhere { host: String },
     #[error("interrupted. What was found damaged until then is being repaired")]
@@ -17,10 +22,10 @@ pub enum VerifyError {
 }
 
 impl Explain for VerifyError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotThere { .. } => "plug it in and run it again".into(),
-            Self::Elsewhere { host } => advice!("run `{}` on {host}", Step::Verify.there()),
+            Self::Elsewhere { host } => notice!("run `{}` on {}", Step::Verify.there(), public(&host)),
             Self::Interrupted => "run it again: it begins anew".into(),
         })
     }

@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use safelight_common::{Failure, Outcome, Progress, Reporter, VolumeName, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, Outcome, Progress, Reporter, VolumeName, notice, wall_millis};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
@@ -78,7 +79,7 @@ struct Found {
     shards: u64,
     bytes: u64,
     bad: Vec<Shard>,
-    unverified: Vec<String>,
+    unverified: Vec<Notice>,
 }
 
 /// How far all of it is.
@@ -133,8 +134,8 @@ async fn plan(
     Ok((plans, unavailable))
 }
 
-fn unverified_doc(volume: VolumeId, path: &Path, reason: &str) -> UnverifiedDoc {
-    UnverifiedDoc { volume: volume.to_string(), path: path.display().to_string(), reason: reason.to_owned() }
+fn unverified_doc(volume: VolumeId, path: &Path, reason: impl Into<Notice>) -> UnverifiedDoc {
+    UnverifiedDoc { volume: volume.to_string(), path: path.display().to_string(), reason: reason.into() }
 }
 
 /// The name of each volume's node.
@@ -209,7 +210,12 @@ async fn read_volume(engine: &Arc<Engine>, plan: &Plan, tally: &Arc<Tally>, repo
                 found.bad.push(*shard);
             }
             Ok(Finding::Unread(why)) => {
-                found.unverified.push(format!("piece {} of {}: {why}", shard.index, shard.roll.short()));
+                found.unverified.push(notice!(
+                    "piece {} of {}: {}",
+                    public(&shard.index),
+                    public(&shard.roll.short()),
+                    why
+                ));
                 continue;
             }
             Ok(Finding::Stopped) => {
@@ -217,7 +223,7 @@ async fn read_volume(engine: &Arc<Engine>, plan: &Plan, tally: &Arc<Tally>, repo
                 return found;
             }
             Err(error) => {
-                found.unverified.push(error.to_string());
+                found.unverified.push(Notice::of_error(&error));
                 return found;
             }
         }

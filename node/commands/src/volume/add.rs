@@ -84,7 +84,10 @@ impl Action for VolumeAdd {
                 Some((_, State::Unavailable(why))) => why,
                 _ => "it went away".into(),
             };
-            return Err(VolumeError::AddedButClosed { path: arg.path.display().to_string(), reason }.into());
+            return Err(Failure::caused(reason, |reason| VolumeError::AddedButClosed {
+                path: arg.path.display().to_string(),
+                reason,
+            }));
         }
         drives::check_drives(&app.engine, drives::trust_declared()).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;

@@ -1,6 +1,7 @@
 //! Why a drive is not added, unplugged or given up.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::notice::public;
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -35,22 +36,22 @@ pub enum VolumeError {
 }
 
 impl Explain for VolumeError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::CannotBeAdded { .. } => "name another folder, or free this one".into(),
             Self::OtherLibrary { .. } => "name another folder".into(),
             Self::AddedButClosed { .. } => {
-                advice!("it is used as soon as it can be; `{}` lists it", Step::Volumes)
+                notice!("it is used as soon as it can be; `{}` lists it", Step::Volumes)
             }
             Self::NameTaken { .. } => "give both the same name, or leave drive= out".into(),
             Self::IsACopy { folder, .. } => format!(
                 "to use it as a new drive, delete the folder {folder} and add it again; to use it instead of the other, unplug that one first"
             ).into(),
-            Self::Elsewhere { host } => advice!("run `{}` on {host}", Step::EjectVolume.there()),
+            Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
             Self::Busy { .. } => "wait until that has ended, then try again".into(),
             Self::StillOpen => "try again in a minute".into(),
             Self::InUse { .. } => {
-                advice!("to empty it first: {}; to unplug it: {}", Step::RetireVolume, Step::EjectVolume)
+                notice!("to empty it first: {}; to unplug it: {}", Step::RetireVolume, Step::EjectVolume)
             }
             Self::LeftBefore => Step::Volumes.into(),
             _ => return None,

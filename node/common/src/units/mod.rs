@@ -9,7 +9,7 @@ use chrono::{DateTime, Local, TimeZone};
 use safelight_core::shown;
 use safelight_proto::record::Hlc;
 
-pub use safelight_core::shown::plain;
+pub use safelight_core::shown::{is_unseen, plain};
 
 /// A size in decimal units, as on the box of the drive.
 pub fn bytes(count: u64) -> String {

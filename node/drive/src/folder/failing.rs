@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::{fs, io};
 
+use safelight_common::Notice;
 use safelight_platform::device::Device;
 use safelight_platform::fs::direct::{is_fault_of_medium, read_start};
 
@@ -19,9 +20,9 @@ pub enum DriveAnswer {
     /// At least one read succeeded.
     Reads,
     /// The drive is plugged in and every read failed, with this error.
-    Dead(String),
+    Dead(Notice),
     /// Reads fail, but the drive may just be unplugged, or its server off.
-    Away(String),
+    Away(Notice),
 }
 
 impl DriveAnswer {
@@ -36,8 +37,8 @@ impl DriveAnswer {
                 Ok(_) => return Self::Reads,
                 // Given up a moment ago.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(error) if is_fault_of_medium(&error) => failure = Some(error.to_string()),
-                Err(error) => return Self::Away(error.to_string()),
+                Err(error) if is_fault_of_medium(&error) => failure = Some(Notice::of_error(&error)),
+                Err(error) => return Self::Away(Notice::of_error(&error)),
             }
         }
         let Some(why) = failure else { return Self::Reads };

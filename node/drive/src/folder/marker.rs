@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use safelight_common::Notice;
 use safelight_platform::device::DriveName;
 use safelight_platform::fs::{durable, file};
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
@@ -118,7 +119,7 @@ impl Marker {
     }
 
     fn parse(path: &Path, bytes: &[u8]) -> Result<Self, Unavailable> {
-        let bad = |why: String| Unavailable::Marker { path: path.to_owned(), why };
+        let bad = |why: String| Unavailable::Marker { path: path.to_owned(), why: why.into() };
         let text: Text = serde_json::from_slice(bytes).map_err(|e| bad(e.to_string()))?;
         if text.format > FORMAT {
             return Err(Unavailable::Newer { path: path.to_owned(), format: text.format });
@@ -152,7 +153,7 @@ pub(super) fn why(path: &Path, error: &io::Error) -> Unavailable {
         io::ErrorKind::NotADirectory => Unavailable::NotADirectory(path),
         io::ErrorKind::ReadOnlyFilesystem => Unavailable::ReadOnly(path),
         io::ErrorKind::PermissionDenied => Unavailable::Denied(path),
-        _ => Unavailable::Gone { path, why: error.to_string() },
+        _ => Unavailable::Gone { path, why: Notice::of_error(error) },
     }
 }
 

@@ -11,8 +11,8 @@ use std::time::Instant;
 
 use futures::future::join_all;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
-use safelight_common::Signal;
 use safelight_common::VolumeName;
+use safelight_common::{Notice, Signal};
 use safelight_proto::id::VolumeId;
 use tokio::sync::OwnedMutexGuard;
 
@@ -28,7 +28,7 @@ pub enum State {
     /// Present and being opened, which takes a while with many shards.
     Opening,
     /// Unavailable, with the reason. Its shards still count.
-    Unavailable(String),
+    Unavailable(Notice),
 }
 
 /// What is known of a volume that belongs to this node.
@@ -89,7 +89,7 @@ impl Volumes {
         let known = all.entry(volume).or_insert_with(|| Known {
             home: home.clone(),
             at: home.clone(),
-            state: State::Unavailable(String::new()),
+            state: State::Unavailable(Notice::default()),
             ejected: false,
             left: false,
             remains: None,
@@ -114,7 +114,7 @@ impl Volumes {
     }
 
     /// Marks a volume as unavailable. Returns whether that is a change.
-    pub fn set_unavailable(&self, volume: VolumeId, why: String) -> bool {
+    pub fn set_unavailable(&self, volume: VolumeId, why: Notice) -> bool {
         let mut all = self.write();
         let Some(known) = all.get_mut(&volume) else { return false };
         let news = !matches!(&known.state, State::Unavailable(old) if *old == why);

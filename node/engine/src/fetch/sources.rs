@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use safelight_common::notice::{public, terminal};
+use safelight_common::{Notice, notice};
 use safelight_core::node::Node;
 use safelight_proto::id::{CodingId, Hash, NodeId, RecordId, RollId, VolumeId};
 use safelight_proto::record::Roll;
@@ -192,13 +194,13 @@ impl RollSources {
     }
 
     /// Why the roll cannot be rebuilt, and who would help.
-    pub fn shortfall(&self, may: impl Fn(&Source) -> bool, without: &[Site]) -> String {
+    pub fn shortfall(&self, may: impl Fn(&Source) -> bool, without: &[Site]) -> Notice {
         let of = |coding: &CodingSources, take: &dyn Fn(&Source) -> bool| -> BTreeSet<u8> {
             coding.shards.iter().filter(|source| take(source)).map(|source| source.index).collect()
         };
         let usable = |coding: &CodingSources| of(coding, &may).len();
         let Some(coding) = self.codings.iter().max_by_key(|coding| usable(coding)) else {
-            return format!("it is on no known drive ({})", self.roll.roll.short());
+            return notice!("it is on no known drive ({})", public(&self.roll.roll.short()));
         };
         let have = of(coding, &may);
         let mut silent = BTreeSet::new();
@@ -212,18 +214,20 @@ impl RollSources {
                 () => failed.insert(place),
             };
         }
-        let mut text = format!(
+        let mut text = notice!(
             "only {} of the {} pieces that it takes can be read ({})",
-            have.len(),
-            coding.geometry.k,
-            self.roll.roll.short()
+            public(&have.len()),
+            public(&coding.geometry.k),
+            public(&self.roll.roll.short())
         );
-        for (places, what) in
-            [(silent, "not within reach"), (left_out, "left out by --without"), (failed, "damaged")]
-        {
+        for (places, what) in [
+            (silent, notice!("not within reach")),
+            (left_out, notice!("left out{}", terminal(" by --without", ""))),
+            (failed, notice!("damaged")),
+        ] {
             if !places.is_empty() {
                 let places: Vec<String> = places.into_iter().collect();
-                text.push_str(&format!("; {what}: {}", places.join(", ")));
+                text = notice!("{}; {}: {}", text, what, public(&places.join(", ")));
             }
         }
         text

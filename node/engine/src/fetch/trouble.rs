@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::Notice;
 use safelight_drive::DriveError;
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::vocabulary::Site;
@@ -21,7 +22,7 @@ pub const RETRIES: u32 = 3;
 /// Why a roll is not read now.
 #[derive(Debug)]
 pub struct Obstacle {
-    pub why: String,
+    pub why: Notice,
     /// Waiting may help.
     pub hope: bool,
 }

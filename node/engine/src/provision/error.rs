@@ -1,6 +1,7 @@
 //! Why this computer does not become a node.
 
-use safelight_common::{Advice, Exit, Explain};
+use safelight_common::notice::terminal;
+use safelight_common::{Exit, Explain, Notice, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -21,10 +22,19 @@ pub enum NewNodeError {
 }
 
 impl Explain for NewNodeError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::NotADrive { typed, .. } => Some(notice!("{}{}", terminal("--volume ", ""), typed)),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::Drive { .. } => "choose another folder with --volume".into(),
-            Self::Home { .. } => "name another folder with --home".into(),
+            Self::Drive { .. } => notice!("choose another folder{}", terminal(" with --volume", "")),
+            Self::Home { .. } => {
+                notice!("name another folder with {}", terminal("--home", "the option under Details"))
+            }
             _ => return None,
         })
     }

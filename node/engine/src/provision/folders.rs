@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use safelight_common::clutter::is_clutter;
+use safelight_common::notice::{public, terminal};
 use safelight_common::units::{bytes, quoted};
-use safelight_common::{Failure, Step, advice};
+use safelight_common::{Failure, Notice, Step, notice};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
@@ -47,7 +48,10 @@ pub fn check(home: &Path, plan: &NodePlan, own: &Reusable) -> Result<(), Failure
         let shown = volume.path.display();
         if real(&volume.path).starts_with(&real_home) {
             return Err(refused(format!("{shown} is inside Safelight's data folder {}", home.display()))
-                .next("keep them apart: name another folder with --volume, or another home with --home"));
+                .next(notice!(
+                    "keep them apart: name another folder{}",
+                    terminal(" with --volume, or another home with --home", "")
+                )));
         }
         let place = Place::of(&volume.path)?;
         if before.iter().any(|other| other.is(&place)) {
@@ -94,7 +98,7 @@ pub fn check_target(path: &Path) -> Result<(), Failure> {
     match existing(path).is_dir() {
         true => check_writable(path),
         false => Err(refused(format!("{} is a file, not a folder", existing(path).display()))
-            .next("name a folder with --to")),
+            .next(notice!("name a folder{}", terminal(" with --to", "")))),
     }
 }
 
@@ -112,7 +116,7 @@ impl Place {
         let folder = match fs::metadata(path) {
             Ok(meta) if !meta.is_dir() => {
                 return Err(refused(format!("{} is a file, not a folder", path.display()))
-                    .next("name a folder with --volume"));
+                    .next(notice!("name a folder{}", terminal(" with --volume", ""))));
             }
             Ok(_) => FileId::at(path).ok(),
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -166,8 +170,11 @@ fn check_marker(path: &Path, own: &Reusable) -> Result<(), Failure> {
         true => return Ok(()),
         false => {}
     }
-    Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(advice!("name a new folder; one on the same drive will do. If it is of the same library, add it once Safelight \
-         runs: {}", Step::AddFolder { path: quoted(path) })))
+    Err(refused(format!("{shown} belongs to a library already, and photos may lie in it")).next(notice!(
+        "name a new folder; one on the same drive will do. If it is of the same library, add it once \
+         Safelight runs: {}",
+        Step::AddFolder { path: quoted(path) }
+    )))
 }
 
 /// That `path`, or the folder it is to be made in, can be written and has some room.
@@ -204,12 +211,12 @@ fn unusable(path: &Path, error: &io::Error) -> Failure {
             .next("mount its drive so that it can be written, or name another folder"),
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => refused(format!("the drive of {shown} is full"))
             .next("make room there, or name a folder on another drive"),
-        _ => refused(format!("{shown} cannot be written: {error}")).next("name another folder"),
+        _ => refused(notice!("{} cannot be written: {}", public(&shown), error)).next("name another folder"),
     }
 }
 
-fn refused(what: String) -> Failure {
-    NewNodeError::Folder { what }.into()
+fn refused(what: impl Into<Notice>) -> Failure {
+    Failure::caused(what.into(), |what| NewNodeError::Folder { what })
 }
 
 #[cfg(test)]
@@ -241,7 +248,7 @@ mod tests {
                 volumes.iter().map(|name| self.place(name).display().to_string()).collect();
             let plan = NodePlan::parse("studio", &site, &typed).expect("a plan");
             let own = Reusable::Begun(begun.to_vec());
-            check(&self.place("home"), &plan, &own).map_err(|failure| failure.message)
+            check(&self.place("home"), &plan, &own).map_err(|failure| failure.to_string())
         }
 
         fn names(&self) -> Vec<PathBuf> {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Advice, Failure, Step, Verdict, advice, timing};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, Step, Verdict, notice, timing};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -59,7 +60,7 @@ impl Health {
     }
 
     /// One warning for each worker that has stopped or keeps failing.
-    pub fn warnings(&self) -> Vec<Advice> {
+    pub fn warnings(&self) -> Vec<Notice> {
         self.0.lock().values().filter_map(Record::warning).collect()
     }
 
@@ -102,19 +103,24 @@ impl Record {
         }
     }
 
-    fn warning(&self) -> Option<Advice> {
+    fn warning(&self) -> Option<Notice> {
         let activity = self.job.activity;
         if self.has_panicked {
-            return Some(advice!(
-                "a bug in Safelight has stopped this computer from {activity}. What is stored stays stored. Restart Safelight, \
+            return Some(notice!(
+                "worker-stopped",
+                "a bug in Safelight has stopped this computer from {}. What is stored stays stored. Restart Safelight, \
                  and please report it with `{}`",
+                public(&activity),
                 Step::SupportBundle
             ));
         }
         let failure = self.lasting_failure()?;
-        Some(advice!(
-            "this computer has trouble {activity}, and keeps trying: {failure}. Stored photos are not harmed. If you cannot mend \
+        Some(notice!(
+            "worker-failing",
+            "this computer has trouble {}, and keeps trying: {}. Stored photos are not harmed. If you cannot mend \
              the cause, please report it with `{}`",
+            public(&activity),
+            failure.message,
             Step::SupportBundle
         ))
     }
@@ -139,7 +145,12 @@ impl Entry {
         drop(records);
         if before.as_ref().map(|streak| &streak.last) != failure {
             match failure {
-                Some(failure) => tracing::warn!("failed, and is tried again: {failure}"),
+                // The log goes into support bundles; `status` has the whole sentence.
+                Some(failure) => tracing::warn!(
+                    code = failure.code,
+                    "failed, and is tried again: {}",
+                    failure.message.redacted()
+                ),
                 None => tracing::info!("works again"),
             }
         }

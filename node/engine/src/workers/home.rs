@@ -38,7 +38,7 @@ impl Worker for HomeCheck {
         let Some((filled, home)) = checked.await else { return Ok(next) };
         if std::mem::replace(&mut self.state, home.state) != home.state {
             match home_disk::warning(&home) {
-                Some(warning) => tracing::warn!("{}", warning.text),
+                Some(warning) => tracing::warn!("{warning}"),
                 None => tracing::info!("the disk of the node's home has room again"),
             }
         }

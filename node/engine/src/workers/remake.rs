@@ -51,7 +51,7 @@ async fn try_remake(engine: &Arc<Engine>, remake: &Remake) -> Result<Made, Strin
         let may = |source: &Source| {
             source.within_reach && !source.lost && !bad.contains(&(source.volume, source.hash))
         };
-        let Some((from, chosen)) = known.choose(may) else { return Err(known.shortfall(may, &[])) };
+        let Some((from, chosen)) = known.choose(may) else { return Err(known.shortfall(may, &[]).into()) };
         let (geometry, chosen) = (from.geometry, chosen.into_iter().cloned().collect::<Vec<Source>>());
         let rooms = engine.rooms().await.map_err(|error| error.to_string())?;
         let library = engine.library_id;

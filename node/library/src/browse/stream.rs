@@ -162,7 +162,11 @@ async fn read(
         match reader.read(&library.engine, &slices).await? {
             Ok(chunks) => return Ok(library.cache.windows.keep(chunks)),
             Err(obstacle) if obstacle.hope && waited < PATIENCE => drop(turn),
-            Err(obstacle) => return Err(RestoringError::NotReadableNow { reason: obstacle.why }.into()),
+            Err(obstacle) => {
+                return Err(Failure::caused(obstacle.why, |reason| RestoringError::NotReadableNow {
+                    reason,
+                }));
+            }
         }
         tokio::time::sleep(GLANCE).await;
         waited += GLANCE;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use safelight_common::{Advice, Explain, Failure, Places, Step, advice, blocking};
+use safelight_common::{Explain, Failure, Notice, Places, Step, blocking, notice};
 use safelight_core::event::Event;
 use safelight_core::manifest::trash_whole_roll;
 use safelight_core::node::Node;
@@ -117,16 +117,16 @@ pub enum MoveError {
 }
 
 impl Explain for MoveError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::SameShoot => return None,
-            Self::NameTaken { .. } => advice!("to make one of the two: {}", Step::MergeShoots),
+            Self::NameTaken { .. } => notice!("to make one of the two: {}", Step::MergeShoots),
             Self::NothingFits { .. } => Step::FilesOfShoot.into(),
             Self::ListNotStored { .. } => Step::Status.into(),
             Self::InBoth { .. } => {
-                advice!("do what `{}` says; the move then finishes by itself", Step::Status)
+                notice!("do what `{}` says; the move then finishes by itself", Step::Status)
             }
-            Self::StillMoving => advice!("try again when `{}` says that both shoots are safe", Step::Status),
+            Self::StillMoving => notice!("try again when `{}` says that both shoots are safe", Step::Status),
         })
     }
 }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::{Failure, Reporter, Verdict};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Reporter, Verdict, notice};
 use safelight_core::drill::order;
 use safelight_engine::Engine;
 use safelight_proto::catalog::Catalog;
@@ -164,7 +165,7 @@ impl<'a> DrillRun<'a> {
             let Some(roll) = shoot.rolls.iter().find(|roll| roll.roll == *id) else { continue };
             let proven = self.work.prove_catalog(roll, shoot.hidden.get(id), catalog).await?;
             if let Err(why) = proven {
-                let error = format!("a list of files ({}) does not come back: {why}", id.short());
+                let error = notice!("a list of files ({}) does not come back: {}", public(&id.short()), why);
                 self.failed.push(DrillFailureDoc { error, ..DrillFailureDoc::default() });
             }
         }

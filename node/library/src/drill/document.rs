@@ -1,6 +1,6 @@
 //! What drills answer with.
 
-use safelight_common::Verdict;
+use safelight_common::{Notice, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -39,7 +39,7 @@ pub struct DrillFailureDoc {
     /// The file; null when it is a shard or a whole roll.
     pub path: Option<String>,
     /// What is wrong.
-    pub error: String,
+    pub error: Notice,
     /// The roll of a bad shard.
     pub roll: Option<String>,
     /// Its index.

@@ -1,6 +1,6 @@
 //! Why a drill is not held.
 
-use safelight_common::{Advice, Explain, Step};
+use safelight_common::{Explain, Notice, Step};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -15,7 +15,7 @@ pub enum DrillError {
 }
 
 impl Explain for DrillError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoPhotos => Step::IngestCard.into(),
             Self::Interrupted => "run it again: it begins anew".into(),

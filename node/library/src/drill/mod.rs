@@ -21,7 +21,8 @@ use std::time::Instant;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
-use safelight_common::{Failure, NodeError, Reporter};
+use safelight_common::notice::public;
+use safelight_common::{Failure, NodeError, Reporter, notice};
 use safelight_core::drill::{Candidate, shares};
 use safelight_core::event::Event;
 use safelight_core::manifest::Standing;
@@ -187,7 +188,11 @@ async fn hold(
         .filter(|(node, _)| node.site != request.without && engine.site == request.without)
     {
         if let Err(error) = rehearse_recovery(&node, &tended, reporter).await {
-            let error = format!("the bucket {} would be no way back into the library: {error}", node.name);
+            let error = notice!(
+                "the bucket {} would be no way back into the library: {}",
+                public(&node.name),
+                public(&error)
+            );
             document.failed.push(DrillFailureDoc { error, ..DrillFailureDoc::default() });
             document.passed = false;
         }

@@ -8,8 +8,9 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
-use safelight_common::{Advice, Content, Failure, Step, advice, blocking};
+use safelight_common::{Content, Failure, Notice, Step, blocking, notice};
 use safelight_core::shown::quoted;
 use safelight_engine::Engine;
 use safelight_store::Store;
@@ -76,17 +77,18 @@ impl Alarm {
         Self::change(engine, move |all| all.retain(|alarm| alarm.folder != folder)).await
     }
 
-    pub fn advice(&self) -> Advice {
+    pub fn advice(&self) -> Notice {
         let back = match self.is_working {
             true => Step::RestoreWorking,
             false => Step::RestoreFolder { path: quoted(&self.folder), time: self.last_good.to_string() },
         };
-        advice!(
+        notice!(
+            "ransomware",
             "{} or more in {} stopped being photos, as after ransomware. The library has the folder as it was on {}, and takes in \
              nothing from there for now. Disconnect the computer that did it, then go back with `{}`. If you did this yourself: `{}`",
-            counted(self.photos, "photo", "photos"),
+            public(&counted(self.photos, "photo", "photos")),
             plain(&self.folder),
-            self.last_good.local(),
+            public(&self.last_good.local()),
             back,
             Step::AcceptChanges
         )

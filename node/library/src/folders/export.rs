@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use safelight_common::units::counted;
-use safelight_common::{Failure, Outcome, RawPath, Reporter, Wanted, blocking};
+use safelight_common::{Failure, Notice, Outcome, RawPath, Reporter, Wanted, blocking};
 use safelight_core::files::history::Tree;
 use safelight_engine::Engine;
 use safelight_proto::journal::{FileItem, Item, Presence};
@@ -165,7 +165,7 @@ impl Export {
             {
                 doc.files_failed.push(FailedFileDoc {
                     path: String::from_utf8_lossy(&path).into_owned(),
-                    error: error.to_string(),
+                    error: Notice::of_error(&error),
                 });
             }
         }

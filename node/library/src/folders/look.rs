@@ -2,14 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use safelight_common::Content;
 use safelight_common::clutter::{INCOMING, is_clutter, is_system_folder, is_unfinished};
+use safelight_common::{Content, Notice};
 use safelight_core::files::database_of;
-use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::is_icloud_stub;
 use safelight_platform::fs::rights;
 use safelight_platform::fs::times::Times;
@@ -20,7 +18,7 @@ use crate::ingest::survey::{Found, Source, found};
 use crate::listing::kind::Kind;
 use crate::sqlite;
 use crate::tally::{Fate, FileTally};
-use crate::walk::{Entry, SYSTEM, walk_folder};
+use crate::walk::{Entry, SYSTEM, VANISHED, walk_folder, why_unreadable};
 use crate::working::as_path;
 
 /// Folders below the one that is looked through; the empty path for that itself.
@@ -58,7 +56,7 @@ pub struct Look {
     pub folder: PathBuf,
     pub files: Vec<Seen>,
     /// Paths that cannot be taken in, and why.
-    pub failed: Vec<(String, String)>,
+    pub failed: Vec<(String, Notice)>,
     pub left_out: FileTally,
     /// The topmost paths of what is left out or has failed, below the folder.
     pub skipped: BTreeSet<PathBuf>,
@@ -132,8 +130,7 @@ pub fn look(folder: &Path, scope: &Scope, within: Option<Within>) -> Look {
             .for_each(|path| look.add_folder(&path, scope));
     }
     // What was moved or removed during the walk has not failed.
-    let vanished = explain_unreadable(&ErrorKind::NotFound.into());
-    look.failed.retain(|(_, why)| *why != vanished);
+    look.failed.retain(|(_, why)| why.code() != VANISHED);
     if !scope.takes_all {
         look.join_logs();
     }
@@ -162,7 +159,7 @@ impl Look {
             (Found::LeftOut(_, skip), _) => self.left_out.count(Fate::LeftOut(skip.rule()), skip.files()),
             (Found::Nothing(why), _) => self.failed.push((self.folder.display().to_string(), why)),
         }
-        self.note(&name, mark((&name, self.failed.get(failures))));
+        self.note(&name, mark((&name, self.failed.get(failures).map(|(path, why)| (path, why.as_str())))));
         self.skipped.extend(Some(name).filter(|name| name != Path::new(INCOMING) && name.parent().is_some()));
     }
 
@@ -181,7 +178,7 @@ impl Look {
                     lock,
                 });
             }
-            Err(error) => self.failed.push((source.path.display().to_string(), explain_unreadable(&error))),
+            Err(error) => self.failed.push((source.path.display().to_string(), why_unreadable(&error))),
         }
     }
 

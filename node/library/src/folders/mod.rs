@@ -25,7 +25,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use safelight_common::clutter::{INCOMING, SET_ASIDE};
-use safelight_common::{Advice, Explain, Failure, Reporter, Step, advice};
+use safelight_common::{Explain, Failure, Notice, Reporter, Step, notice};
 use safelight_core::files::history::{History, Mark, Tree, folders_at};
 use safelight_engine::Engine;
 use safelight_engine::rights::RightsError;
@@ -172,8 +172,9 @@ impl FolderAt {
         let (studio, time) = (studios.name(self.history.studio), AsOf(self.mark.time_ms).local());
         reporter.notice(format!("{} on {studio}, as it was on {time}.", self.path()));
         if self.history.has_gaps(self.mark) || studios.has_unread_pages {
-            reporter.notice(format!(
-                "A part of the history is missing here, so files may be left out or lie at older paths. `{}` brings back every photo.",
+            reporter.notice(notice!(
+                "A part of the history is missing here, so files may be left out or lie at older paths. \
+                 `{}` brings back every photo.",
                 Step::RestoreAll
             ));
         }
@@ -219,13 +220,13 @@ pub enum FolderError {
 }
 
 impl Explain for FolderError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::CatalogIsOpen { .. } => {
                 "close that program. If it is not running, delete the .lock or -shm file beside the catalog"
                     .into()
             }
-            _ => advice!(
+            _ => notice!(
                 "`{}` lists the folders and their moments; `{}` brings back the photos by shoot",
                 Step::History,
                 Step::RestoreAll

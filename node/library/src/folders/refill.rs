@@ -5,8 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::sample;
-use safelight_common::{Content, Failure, Reporter, Step, advice, blocking};
+use safelight_common::{Content, Failure, Notice, Reporter, Step, blocking, notice};
 use safelight_core::files::history::Tree;
 use safelight_engine::settings::working_folder;
 use safelight_platform::fs::rights;
@@ -153,13 +154,13 @@ async fn tell_taken_paths(
     })
     .await?;
     if !taken.is_empty() {
-        let advice = advice!(
+        let advice = notice!(
             "Not put back, because the folder has different files under these names: {}. Nothing was overwritten. To \
              get the backed-up ones as well: {}",
             sample(&Vec::from_iter(taken)),
             Step::RestoreAll
         );
-        reporter.notice(advice.text);
+        reporter.notice(advice);
     }
     Ok(())
 }
@@ -197,7 +198,8 @@ pub(super) async fn refill_with(
     let mut copied = Vec::new();
     for wishes in by_shoot.into_values().take_while(|_| !reporter.is_cancelled()) {
         let lacking = wishes.iter().find(|(file, _)| !sources.located.contains_key(&file.content.hash));
-        let problem = lacking.map(|(file, _)| format!("{}: {NOT_IN_LIBRARY}", as_path(&file.path).display()));
+        let problem =
+            lacking.map(|(file, _)| notice!("{}: {}", as_path(&file.path), public(&NOT_IN_LIBRARY)));
         let (folder, sources, tree) = (folder.clone(), Arc::clone(&sources), Arc::clone(&tree));
         let plan =
             move || Ok(wishes.iter().filter_map(|wish| placing(&folder, wish, &sources, &tree)).collect());
@@ -215,7 +217,11 @@ pub(super) async fn refill_with(
     })
     .await;
     copied.extend(made.err().map(|error| {
-        CopiedDoc::failed(Failure::new(format!("a folder in {} cannot be made: {error}", shown.display())))
+        CopiedDoc::failed(Failure::new(notice!(
+            "a folder in {} cannot be made: {}",
+            shown,
+            Notice::of_error(&error)
+        )))
     }));
     if copied.iter().all(|copy| copy.problem.is_none()) {
         Goal::keep(library, None).await?;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use safelight_common::Content;
+use safelight_common::{Content, Notice};
 use safelight_proto::catalog::{Catalog, Details, Entry, Extent, Repeat};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::limit::{EXTENTS_MAX, REFERENCES};
@@ -99,7 +99,7 @@ impl Tally {
     }
 
     /// Notes a file of named path `root` that was not taken in.
-    pub fn fail_in(&mut self, root: usize, path: impl Into<String>, error: impl Into<String>) {
+    pub fn fail_in(&mut self, root: usize, path: impl Into<String>, error: impl Into<Notice>) {
         self.lack(root);
         self.fail(path, error);
     }
@@ -115,7 +115,7 @@ impl Tally {
     }
 
     /// Notes a file that was not taken in.
-    pub fn fail(&mut self, path: impl Into<String>, error: impl Into<String>) {
+    pub fn fail(&mut self, path: impl Into<String>, error: impl Into<Notice>) {
         self.failed.push(FailedFileDoc { path: path.into(), error: error.into() });
     }
 }

@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use safelight_common::notice::terminal;
+use safelight_common::{Notice, notice};
 use safelight_media::{Examined, Examiner, Want};
 use safelight_platform::device::label;
 use safelight_proto::catalog::{Details, Flaws, Marks, Position, Taken};
@@ -97,13 +99,17 @@ impl Describer {
     }
 
     /// A sentence for each clock that was to be corrected, and that no new photo came from.
-    pub fn unused_clocks(&self) -> impl Iterator<Item = String> {
+    pub fn unused_clocks(&self) -> impl Iterator<Item = Notice> {
         let is_met = |body: &str| {
             self.cameras.iter().any(|(name, serial)| serial == body || spelling::contains_loosely(name, body))
         };
         let unused = self.options.clocks.keys().filter(move |body| !is_met(body));
         unused.map(|body| {
-            format!("No new photo comes from a camera '{body}', so --clock changed no date for it.")
+            notice!(
+                "No new photo comes from a camera '{}', so {} changed no date for it.",
+                body,
+                terminal("--clock", "the correction")
+            )
         })
     }
 }

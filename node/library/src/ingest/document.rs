@@ -1,6 +1,6 @@
 //! What `ingest` answers with.
 
-use safelight_common::{Content, Verdict};
+use safelight_common::{Content, Notice, Verdict};
 use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,7 +52,7 @@ pub struct IngestSourceDoc {
     /// Files of it that the library has now.
     pub files: u64,
     /// Why it has to be kept, whatever the verdict; null when the library has all of it.
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// The first light: all of it is stored and verified.
     #[serde(default)]
     pub copied: bool,

@@ -1,6 +1,7 @@
 //! Why photos are not taken in.
 
-use safelight_common::{Advice, Exit, Explain, Step};
+use safelight_common::notice::terminal;
+use safelight_common::{Exit, Explain, Notice, Step};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -33,12 +34,12 @@ pub enum IngestError {
 }
 
 impl Explain for IngestError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoPhotos { .. } => {
                 "look whether the photos show up there, then try again; keep the cards".into()
             }
-            Self::NoShootName => "--shoot \"2026-11-21 Smith wedding\"".into(),
+            Self::NoShootName => terminal("--shoot \"2026-11-21 Smith wedding\"", "type its name"),
             Self::NotReady => "start one of the other computers, and try again in a minute".into(),
             Self::Interrupted => "run it again: nothing is stored twice".into(),
             Self::WaitInterrupted => Step::Status.into(),

@@ -1,5 +1,7 @@
 //! One file: recognised and referred to, or read into the roll being written.
 
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_core::files::is_litter;
 use safelight_media::Want;
 use safelight_proto::catalog::{Details, Entry, Extent};
@@ -25,7 +27,7 @@ const TRIES: u32 = 3;
 /// Why a file was not taken in.
 pub(super) enum Trouble {
     /// It cannot be read.
-    File(String),
+    File(Notice),
     /// It changed while it was read.
     Changed,
     /// The reason is not the file's.
@@ -36,7 +38,7 @@ impl From<ReadError> for Trouble {
     fn from(error: ReadError) -> Self {
         match error {
             ReadError::Changed => Self::Changed,
-            other => Self::File(other.to_string()),
+            other => Self::File(Notice::of_error(&other)),
         }
     }
 }
@@ -61,8 +63,8 @@ impl Worker {
         let failed = match outcome {
             Ok(()) => None,
             Err(Trouble::File(error)) => Some(error),
-            Err(Trouble::Changed) => Some(format!("it changed while it was read, {TRIES} times")),
-            Err(Trouble::StopReason(StopReason::Room(no_room))) => Some(no_room.to_string()),
+            Err(Trouble::Changed) => Some(notice!("it changed while it was read, {} times", public(&TRIES))),
+            Err(Trouble::StopReason(StopReason::Room(no_room))) => Some(Notice::of_error(&no_room)),
             Err(Trouble::StopReason(halt)) => return Err(halt),
         };
         if let Some(error) = failed {

@@ -61,7 +61,7 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;
-use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, RawPath, Reporter, random};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, RawPath, Reporter, notice, random};
 use safelight_core::seal::SHOOT_NAME;
 use safelight_core::seal::{ReadingPublic, seal_text};
 use safelight_engine::Engine;
@@ -114,9 +114,8 @@ impl Ingest {
     }
 }
 
-/// The notice that turns the first light on, and the phase that leads to the second.
-pub const COPIED: &str =
-    "Copied and verified here. Keep the cards until the photos are at other places, too.";
+/// The code of the notice that turns a card's first light on.
+pub const COPIED: &str = "copied";
 pub const PROTECTING: &str = "protecting";
 
 /// When an ingest ends.
@@ -263,7 +262,10 @@ async fn ingest_with(
     };
     tokio::task::spawn_blocking(memory::release_free_memory);
     if request.wait == Wait::Safe && !request.by_listing && stored && taken.failed.is_empty() {
-        reporter.notice(COPIED);
+        reporter.notice(
+            notice!("Copied and verified here. Keep the cards until the photos are at other places, too.")
+                .coded(COPIED),
+        );
     }
     if request.wait == Wait::Safe {
         library.watches.send_gathered().await;

@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::Failure;
+use safelight_common::notice::public;
 use safelight_common::units::counted;
+use safelight_common::{Failure, Notice, notice};
 use safelight_proto::id::Hash;
 
 use super::batch::Tally;
@@ -24,7 +25,7 @@ pub struct Named {
     /// What the walk could not look at, or does not follow.
     failed: u64,
     /// Why it could not be looked through, or not to its end.
-    trouble: Option<String>,
+    trouble: Option<Notice>,
     /// Safelight's own data lies there.
     has_own: bool,
 }
@@ -47,10 +48,10 @@ impl Named {
     }
 
     /// Why it counts as failed, all in all.
-    fn missing(&self) -> Option<String> {
+    fn missing(&self) -> Option<Notice> {
         let empty = || match self.has_own {
-            true => "there is nothing in it but Safelight's own data".to_owned(),
-            false => "there is no file in it".to_owned(),
+            true => notice!("there is nothing in it but Safelight's own data"),
+            false => notice!("there is no file in it"),
         };
         self.trouble.clone().or_else(|| (!self.gave).then(empty))
     }
@@ -70,9 +71,9 @@ pub fn conclude(named: &[Named], mut tally: Tally) -> Result<Tally, Failure> {
         }
         let (taken, failed) = tally.of_root(root);
         let failed = failed + path.failed;
-        let lacks =
-            (failed > 0).then(|| format!("{} not taken in", counted(failed, "file was", "files were")));
-        let own = path.has_own.then(|| "Safelight's own data lies there".to_owned());
+        let lacks = (failed > 0)
+            .then(|| notice!("{} not taken in", public(&counted(failed, "file was", "files were"))));
+        let own = path.has_own.then(|| notice!("Safelight's own data lies there"));
         let (copied, problem) = (missing.is_none() && lacks.is_none(), missing.or(lacks).or(own));
         tally.sources.push(IngestSourceDoc {
             path: shown,

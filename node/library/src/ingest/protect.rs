@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
-use safelight_common::{Failure, Places, Progress, Reporter, Step, Verdict, blocking};
+use safelight_common::{Failure, Notice, Places, Progress, Reporter, Step, Verdict, blocking, notice};
 use safelight_core::node::Node;
 use safelight_core::place::Remedy;
 use safelight_engine::Engine;
@@ -125,9 +126,9 @@ async fn wait_for(
             if wait == Wait::Safe && verdict == Verdict::AtRisk && now.unaccepted == 0 {
                 let rolls = judged.rolls.clone();
                 if let Some(remedy) = engine.core.ask(move |node| remedy(node, &rolls)).await? {
-                    reporter.notice(format!(
+                    reporter.notice(notice!(
                         "These photos cannot become safe as things are. What would help: {}",
-                        advise(&remedy).text
+                        advise(&remedy)
                     ));
                 }
             }
@@ -196,17 +197,19 @@ fn waits_for(absent: &[String]) -> Option<String> {
 }
 
 /// What is to be done about so many bytes that a vault took in and others do not take yet.
-fn waits_for_a_studio(unaccepted: u64, is_studio: bool) -> String {
+fn waits_for_a_studio(unaccepted: u64, is_studio: bool) -> Notice {
     let size = bytes(unaccepted);
     match is_studio {
-        true => format!(
-            "{size} of this shoot came in on a vault and are not protected before you accept them: {}. Keep \
+        true => notice!(
+            "{} of this shoot came in on a vault and are not protected before you accept them: {}. Keep \
              the cards.",
+            public(&size),
             Step::Inbox
         ),
-        false => format!(
-            "{size} of this shoot are not protected yet: this computer took in more than others keep before a studio \
+        false => notice!(
+            "{} of this shoot are not protected yet: this computer took in more than others keep before a studio \
              accepts it. Keep the card, and ask for `{}` on a studio.",
+            public(&size),
             Step::AcceptInbox
         ),
     }

@@ -28,7 +28,7 @@ const CACHED: u64 = 8 << 20;
 pub enum ReadError {
     /// The system said no.
     #[error("{}", explain_unreadable(.0))]
-    Io(io::Error),
+    Io(#[source] io::Error),
     /// Its length or time changed: what was read is neither the old file nor the new one.
     #[error("it changed while it was read")]
     Changed,

@@ -1,7 +1,7 @@
 //! Where rolls begin and end: room found, batches recorded, and given up when a volume fails.
 
 use rand_chacha::rand_core::Rng;
-use safelight_common::Failure;
+use safelight_common::{Failure, notice};
 use safelight_engine::writer::VolumeFault;
 use safelight_proto::catalog::{Catalog, Extent};
 use safelight_proto::limit::{EXTENTS_MAX, THUMBNAIL_BYTES};
@@ -179,9 +179,11 @@ impl Worker {
     /// Drops the batch because a volume failed. Its files are to be read again.
     pub(super) fn give_up(&mut self, fault: VolumeFault) -> Result<Vec<Source>, Failure> {
         let VolumeFault { volume, error } = fault;
-        self.reporter
-            .notice(format!("A drive failed, so its photos are read and stored again without it: {error}"));
-        self.last_fault = error.to_string();
+        self.reporter.notice(notice!(
+            "A drive failed, so its photos are read and stored again without it: {}",
+            error.notice()
+        ));
+        self.last_fault = error.notice();
         match error.is_full() {
             true => self.crowded.insert(volume),
             false => self.broken.insert(volume),

@@ -142,7 +142,9 @@ impl Worker {
         };
         let mut ground = self.runtime.block_on(ground)?;
         if ground.is_empty() && !self.broken.is_empty() {
-            return Err(IngestError::NoDriveLeft { reason: self.last_fault.clone() }.into());
+            return Err(Failure::caused(self.last_fault.clone(), |reason| IngestError::NoDriveLeft {
+                reason,
+            }));
         }
         if ground.is_empty() {
             self.check_not_retired()?;

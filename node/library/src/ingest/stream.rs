@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
-use safelight_common::{Failure, NodeError};
+use safelight_common::{Failure, NodeError, notice};
 use safelight_core::code::{FinishedShard, RollEnd};
 use safelight_core::event::{Event, Shard};
 use safelight_core::ingest::{CodingPlan, FinishError, NewRoll, RollCoder, RollSealer, SealedRoll};
@@ -35,7 +35,7 @@ pub enum Fault {
 impl From<Fault> for Failure {
     fn from(fault: Fault) -> Self {
         match fault {
-            Fault::Volume(fault) => Self::new(format!("a drive failed: {}", fault.error)),
+            Fault::Volume(fault) => Self::new(notice!("a drive failed: {}", fault.error.notice())),
             Fault::Stop(failure) => failure,
         }
     }

@@ -5,6 +5,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_platform::path::portable;
 use safelight_proto::limit::{PATH_MAX, THUMBNAIL_BYTES};
 
@@ -63,11 +65,11 @@ pub enum Found {
     /// A file to take in.
     File(Source),
     /// To be listed as failed: path and reason.
-    Failed(String, String),
+    Failed(String, Notice),
     /// Left out by a rule: path and reason.
     LeftOut(String, Skip),
     /// One of the named paths gives nothing at all, and why.
-    Nothing(String),
+    Nothing(Notice),
 }
 
 /// Everything under `paths`, in order, each with the place of the named path that it belongs to.
@@ -84,15 +86,15 @@ pub(crate) fn found(entry: Entry) -> Found {
     let shown = entry.path.display().to_string();
     match entry.kind {
         Kind::Failed(error) if entry.is_root => Found::Nothing(error),
-        Kind::Skipped(skip @ Skip::Special) if entry.is_root => Found::Nothing(skip.to_string()),
+        Kind::Skipped(skip @ Skip::Special) if entry.is_root => Found::Nothing(Notice::of_error(&skip)),
         Kind::Failed(error) => Found::Failed(shown, error),
-        Kind::Skipped(skip @ Skip::Link) => Found::Failed(shown, skip.to_string()),
+        Kind::Skipped(skip @ Skip::Link) => Found::Failed(shown, Notice::of_error(&skip)),
         Kind::Skipped(skip) => Found::LeftOut(shown, skip),
         Kind::File { len } => match named(&entry.name) {
             Some((name, raw_name)) => {
                 Found::File(Source { root: entry.root, path: entry.path, name, raw_name, len })
             }
-            None => Found::Failed(shown, format!("its path is longer than {PATH_MAX} bytes")),
+            None => Found::Failed(shown, notice!("its path is longer than {} bytes", public(&PATH_MAX))),
         },
     }
 }

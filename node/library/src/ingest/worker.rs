@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rand_chacha::ChaCha20Rng;
-use safelight_common::{Failure, Progress, Reporter, wall_millis};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, Progress, Reporter, notice, wall_millis};
 use safelight_proto::id::VolumeId;
 use tokio::runtime::Handle;
 
@@ -48,7 +49,7 @@ pub struct Worker {
     pub(super) broken: BTreeSet<VolumeId>,
     pub(super) crowded: BTreeSet<VolumeId>,
     /// What the last of them said.
-    pub(super) last_fault: String,
+    pub(super) last_fault: Notice,
     pub(super) ingested_ms: u64,
     pub(super) first: Vec<u8>,
     /// Several paths were named, and may have equal names.
@@ -99,7 +100,7 @@ impl Worker {
             done: Totals::default(),
             broken: BTreeSet::new(),
             crowded: BTreeSet::new(),
-            last_fault: String::new(),
+            last_fault: Notice::default(),
             ingested_ms: wall_millis(),
             first: Vec::new(),
             several: false,
@@ -240,7 +241,7 @@ impl Worker {
         match stored {
             0 => failure,
             _ => Failure {
-                message: format!("{} ({stored} files were stored before)", failure.message),
+                message: notice!("{} ({} files were stored before)", failure.message, public(&stored)),
                 ..failure
             },
         }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use safelight_common::{Advice, Explain, Failure, Step, advice};
+use safelight_common::{Explain, Failure, Notice, Step, notice};
 use safelight_platform::fs::reserve::is_full;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -44,15 +44,15 @@ pub enum ReceiveError {
 }
 
 impl Explain for ReceiveError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::FileTooLarge { .. } => advice!("keep it, and take it in from a drive: {}", Step::Ingest),
+            Self::FileTooLarge { .. } => notice!("keep it, and take it in from a drive: {}", Step::Ingest),
             Self::NoRoomToReceive => "keep it, and send it again when twice its size is free there".into(),
             Self::TooManyArrivals => "keep it, and send it again in a minute".into(),
             Self::TooManyListed { .. } => "delete old folders there; the library keeps their files".into(),
             Self::CutOff | Self::LongerThanSaid | Self::NoUpload => "send the file again".into(),
             Self::UnusableName | Self::NameInUse => "choose another name".into(),
-            Self::ReadOnly => advice!("`{}` lists those folders", Step::Landing),
+            Self::ReadOnly => notice!("`{}` lists those folders", Step::Landing),
             Self::NoFolderAbove => "make that folder first".into(),
             Self::CannotReceive { .. } => {
                 "keep it, and check the drive that Safelight's data folder is on".into()

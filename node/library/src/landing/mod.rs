@@ -19,11 +19,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Advice, Failure, Signal, blocking};
+use safelight_common::{Failure, Notice, Signal, blocking, notice};
 use safelight_platform::fs::file;
 use safelight_proto::id::RollId;
-use safelight_store::db::landing::{Arrival, Change, Route, Stage};
+use safelight_store::db::landing::Change;
+// What the operations of this module take and return.
+pub use safelight_store::db::landing::{Arrival, Dropped, DroppedFile, Origin, Route, Stage};
 use safelight_store::{Store, StoreError};
 use tokio::sync::Semaphore;
 
@@ -57,13 +60,13 @@ pub(crate) struct State {
     /// When anybody last sent anything.
     pub(crate) last_heard: Option<Instant>,
     /// What went wrong for good, and when.
-    pub(crate) mishap: Option<(Instant, String)>,
+    pub(crate) mishap: Option<(Instant, Notice)>,
 }
 
 pub(crate) struct Staged {
     pub(crate) arrival: Arrival,
     /// Why it was not taken in, and when it is tried again.
-    pub(crate) failed: Option<(String, Instant)>,
+    pub(crate) failed: Option<(Notice, Instant)>,
     turn: Arc<uploads::Turn>,
     _claim: Claim,
 }
@@ -113,25 +116,29 @@ impl Landing {
     }
 
     /// What keeps files from the library, or kept some lately. It may name files.
-    pub fn trouble(&self) -> Option<String> {
+    pub fn trouble(&self) -> Option<Notice> {
         let state = self.state.lock();
         let failed = state.arrivals.values().find_map(|staged| staged.failed.as_ref());
-        let failed = failed.map(|(why, _)| format!("received files cannot be stored, and wait: {why}"));
+        let failed = failed.map(|(why, _)| notice!("received files cannot be stored, and wait: {}", why));
         let mishap = state.mishap.clone().filter(|(at, _)| at.elapsed() < TOLD_FOR).map(|(_, what)| what);
-        [mishap, failed, self.room.trouble()]
+        [mishap, failed, self.room.trouble().map(Notice::from)]
             .into_iter()
             .flatten()
-            .reduce(|all, next| format!("{all}; {next}"))
+            .reduce(|all, next| notice!("{}; {}", all, next))
     }
 
     /// For `status`, whose verdict counts the files that wait here only once they are late.
-    pub fn warnings(&self) -> Vec<Advice> {
+    pub fn warnings(&self) -> Vec<Notice> {
         let waiting = Some(self.waiting(|_| true)).filter(|files| *files > 0).map(|files| {
             let files =
                 counted(files, "file from a phone or browser is", "files from phones or browsers are");
-            format!("{files} received, but not in the library yet. Keep the originals")
+            notice!(
+                "uploads-waiting",
+                "{} received, but not in the library yet. Keep the originals",
+                public(&files)
+            )
         });
-        waiting.into_iter().chain(self.trouble()).map(Advice::from).collect()
+        waiting.into_iter().chain(self.trouble().map(|trouble| trouble.coded("uploads-failing"))).collect()
     }
 
     pub(crate) fn arrival(&self, id: u128) -> Option<Arrival> {

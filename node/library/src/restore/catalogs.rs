@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Failure, blocking};
+use safelight_common::{Failure, Notice, blocking, notice};
 use safelight_engine::fetch::{Obstacle, RETRIES};
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -58,7 +58,7 @@ impl Work<'_> {
                 for (roll, obstacle) in &unread {
                     let shown = format!("{} files ({})", roll.files, roll.roll.short());
                     let shown = folder.map_or(shown.clone(), |folder| format!("{folder}/{shown}"));
-                    self.fail(&shown, format!("the list of files has not come; {}", obstacle.why));
+                    self.fail(&shown, notice!("the list of files has not come; {}", obstacle.why));
                 }
                 return Ok(found);
             }
@@ -125,7 +125,7 @@ impl Work<'_> {
         roll: &Roll,
         hidden: Option<&BTreeSet<u32>>,
         known: &Catalog,
-    ) -> Result<Result<(), String>, Failure> {
+    ) -> Result<Result<(), Notice>, Failure> {
         loop {
             match self.catalog_from_shards(roll).await? {
                 Ok(mut catalog) => {

@@ -1,5 +1,6 @@
 //! What `restore` answers with.
 
+use safelight_common::Notice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,7 +49,7 @@ pub struct FailedFileDoc {
     /// Its path.
     pub path: String,
     /// Why.
-    pub error: String,
+    pub error: Notice,
 }
 
 /// Bytes read from one site.

@@ -1,6 +1,6 @@
 //! Why photos are not brought back.
 
-use safelight_common::{Advice, Explain, Step, advice};
+use safelight_common::{Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -23,13 +23,13 @@ pub enum RestoringError {
 }
 
 impl Explain for RestoringError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::NoSuchFile { .. } => advice!("`{}` lists the names", Step::FilesOfShoot),
+            Self::NoSuchFile { .. } => notice!("`{}` lists the names", Step::FilesOfShoot),
             Self::NothingThen { .. } => "name a later time".into(),
             Self::Interrupted => "run it again: what is there already is kept".into(),
             Self::NotReadableNow { .. } => {
-                advice!("`{}` says who does not answer, and what is safe", Step::Status)
+                notice!("`{}` says who does not answer, and what is safe", Step::Status)
             }
             Self::Target { .. } => "name another folder to put the photos into".into(),
             Self::NotDurable { .. } => {

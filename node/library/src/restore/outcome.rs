@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use safelight_common::Notice;
 use safelight_engine::fetch::Obstacle;
 use safelight_platform::path::portable;
 use safelight_proto::id::RollId;
@@ -45,16 +46,16 @@ impl Work<'_> {
                     count(&mut self.doc, &job.file, restored);
                     job.came = true;
                 }
-                Err(error) => self.fail(&job.file.shown, error.to_string()),
+                Err(error) => self.fail(&job.file.shown, Notice::of_error(&error)),
             }
         }
     }
 
-    pub(crate) fn fail(&mut self, path: &str, error: impl Into<String>) {
+    pub(crate) fn fail(&mut self, path: &str, error: impl Into<Notice>) {
         self.doc.files_failed.push(FailedFileDoc { path: path.to_owned(), error: error.into() });
     }
 
-    pub(super) fn cannot_read(&mut self, file: &WantedFile, why: &str) {
+    pub(super) fn cannot_read(&mut self, file: &WantedFile, why: &Notice) {
         self.unreadable.insert(file.wanted.hash);
         // The path of a stand-in is among the failed ones already.
         if file.stands_in.is_none() {
@@ -82,7 +83,7 @@ impl Work<'_> {
     }
 
     /// A file whose bytes cannot be had from where they are looked for: it is tried elsewhere, or has failed.
-    pub(super) fn lose(&mut self, job: &mut Job, number: usize, writer: &Writer, why: &str) {
+    pub(super) fn lose(&mut self, job: &mut Job, number: usize, writer: &Writer, why: &Notice) {
         if job.over {
             return;
         }

@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use futures::future::join_all;
-use safelight_common::{Failure, NodeError, blocking};
+use safelight_common::notice::public;
+use safelight_common::{Failure, NodeError, blocking, notice};
 use safelight_core::restore::{ReadPlan, RollReader};
 use safelight_core::seal::{Opener, WrappedKey};
 use safelight_engine::fetch::{
@@ -44,7 +45,7 @@ impl Work<'_> {
     ) -> Result<Attempt, Failure> {
         let known = self.engine.core.ask(move |node| roll_sources(node, &roll)).await?;
         let Some(mut known) = known else {
-            let why = format!("nothing is known of it yet ({})", roll.short());
+            let why = notice!("nothing is known of it yet ({})", public(&roll.short()));
             return Ok(Attempt::Not(Obstacle { why, hope: true }));
         };
         known.codings.retain(|coding| !self.wrong_codings.contains(&coding.coding));
@@ -56,7 +57,7 @@ impl Work<'_> {
         let (coding, geometry) = (coding.coding, coding.geometry);
         let opener = match self.opener(&known.roll) {
             Ok(opener) => opener,
-            Err(why) => return Ok(Attempt::Not(Obstacle { why, hope: false })),
+            Err(why) => return Ok(Attempt::Not(Obstacle { why: why.into(), hope: false })),
         };
         let reader = RollReader::new(geometry, opener)
             .map_err(|error| NodeError::broke_off("reading photos", error))?;
@@ -110,7 +111,7 @@ impl Work<'_> {
                 match self.read(roll, |reader| (vec![reader.plan_data(wanted.clone())], sink)).await? {
                     Attempt::Read => match came.try_iter().collect::<Vec<_>>().concat() {
                         bytes if bytes.len() as u64 == wanted.end - wanted.start => return Ok(bytes),
-                        _ => "the list of files does not fit what is stored".to_owned(),
+                        _ => notice!("the list of files does not fit what is stored"),
                     },
                     Attempt::Moved => continue,
                     Attempt::Not(obstacle) if obstacle.hope && self.pause().await? => continue,

@@ -4,7 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, blocking};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Notice, blocking, notice};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
 use safelight_engine::fetch::{Fault, Order, Source, open, roll_sources};
@@ -40,7 +41,7 @@ pub struct BadShard {
     /// Which; nothing when it is the coding.
     pub source: Option<Source>,
     /// What is wrong.
-    pub why: String,
+    pub why: Notice,
 }
 
 impl Rehearsal {
@@ -95,11 +96,12 @@ impl Work<'_> {
     }
 
     pub(super) fn note_wrong_coding(&mut self, roll: RollId, error: &str) {
-        let why = format!("its pieces are whole, but what they rebuild is not what was stored: {error}");
+        let why =
+            notice!("its pieces are whole, but what they rebuild is not what was stored: {}", public(&error));
         self.find(roll, None, why);
     }
 
-    fn find(&mut self, roll: RollId, source: Option<&Source>, why: String) {
+    fn find(&mut self, roll: RollId, source: Option<&Source>, why: Notice) {
         if let Some(rehearsal) = &mut self.rehearsal {
             let key = (roll, source.map(|source| (source.volume, source.hash)));
             rehearsal.findings.entry(key).or_insert(BadShard { roll, source: source.cloned(), why });
@@ -137,10 +139,10 @@ impl Work<'_> {
         }
         let source = &reading.source;
         let why = match &mishap.fault {
-            _ if mishap.bad => Some("it was damaged; it is moved aside and will be made again".to_owned()),
+            _ if mishap.bad => Some(notice!("it was damaged; it is moved aside and will be made again")),
             _ if source.here => self.inspect_here(of, reading).await,
-            Fault::Bad(why) => Some(why.clone()),
-            _ => self.inspect_there(of, reading, mishap).await?,
+            Fault::Bad(why) => Some(why.into()),
+            _ => self.inspect_there(of, reading, mishap).await?.map(Notice::from),
         };
         if let Some(why) = why {
             self.find(of.0, Some(source), why);
@@ -149,7 +151,7 @@ impl Work<'_> {
     }
 
     /// What is wrong with a shard on a volume here.
-    async fn inspect_here(&self, (roll, coding): (RollId, CodingId), reading: &Reading) -> Option<String> {
+    async fn inspect_here(&self, (roll, coding): (RollId, CodingId), reading: &Reading) -> Option<Notice> {
         let Source { index, hash, volume, .. } = reading.source;
         let shard = Shard { hash, bytes: reading.bytes, roll, coding, index, staged: false };
         let reporter = self.reporter.clone();

@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use safelight_common::{Failure, NodeError, Reporter, blocking};
+use safelight_common::notice::public;
+use safelight_common::{Failure, NodeError, Reporter, blocking, notice};
 use safelight_engine::Engine;
 use safelight_engine::fetch::{Obstacle, RollSources, Source, SourceFailures, roll_sources};
 use safelight_proto::id::{CodingId, Hash, RollId};
@@ -255,7 +256,7 @@ impl<'a> Work<'a> {
         }
         self.take_results(jobs, writer).await?;
         for number in beyond {
-            let why = format!("the list of files does not fit what is stored ({})", roll.short());
+            let why = notice!("the list of files does not fit what is stored ({})", public(&roll.short()));
             self.lose(&mut jobs[number], number, writer, &why);
         }
         Ok(attempt)

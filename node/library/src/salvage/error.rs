@@ -1,6 +1,6 @@
 //! Why `salvage` fails.
 
-use safelight_common::{Advice, Explain};
+use safelight_common::{Explain, Notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -23,7 +23,7 @@ pub enum SalvagingError {
 }
 
 impl Explain for SalvagingError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NotAFolder { .. } => "name the drives, or folders with copies of them".into(),
             Self::NothingFound => "name the drives that kept photos, or copies of them".into(),

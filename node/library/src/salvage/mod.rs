@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use safelight_common::units::counted;
-use safelight_common::{Failure, Outcome, Reporter};
+use safelight_common::{Failure, Notice, Outcome, Reporter};
 use safelight_core::restore::salvage::{FileError, NotOurs, Salvage, SalvageError, examine};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::names::normal_name;
@@ -263,7 +263,7 @@ impl Found {
     fn lose_roll(&self, roll: RollId, error: &SalvageError, doc: &mut RestoreDoc) {
         let path = format!("some files ({})", roll.short());
         let error = format!("its list of files cannot be rebuilt: {}", self.explain(roll, error));
-        doc.files_failed.push(FailedFileDoc { path, error });
+        doc.files_failed.push(FailedFileDoc { path, error: error.into() });
     }
 
     /// Writes one file, in the newest version that can be rebuilt; what cannot is listed. Only a full disk ends the salvage.
@@ -282,7 +282,7 @@ impl Found {
                 Err(lost) => {
                     if file.stands_in.is_none() {
                         doc.files_failed
-                            .push(FailedFileDoc { path: file.shown.clone(), error: lost.to_string() });
+                            .push(FailedFileDoc { path: file.shown.clone(), error: Notice::of_error(&lost) });
                     }
                     next = file.stand_in().filter(|_| matches!(lost, Lost::Bytes(_)));
                 }

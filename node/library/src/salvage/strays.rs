@@ -7,8 +7,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::{Failure, NodeError, Reporter, Signal, Step, blocking, timing};
+use safelight_common::{Failure, NodeError, Reporter, Signal, Step, blocking, notice, timing};
 use safelight_core::restore::salvage::Salvage;
 use safelight_drive::FsVolume;
 use safelight_engine::Engine;
@@ -85,10 +86,10 @@ pub async fn tell(library: &Library, reporter: &Reporter) {
         return;
     }
     match tokio::time::timeout(MAX_WAIT, check(library, true)).await {
-        Ok(Ok(gaps)) => {
-            gaps.iter().for_each(|(drive, gap)| reporter.notice(format!("{drive}: {}", gap.reason)))
-        }
-        _ => reporter.notice(format!(
+        Ok(Ok(gaps)) => gaps
+            .iter()
+            .for_each(|(drive, gap)| reporter.notice(notice!("{}: {}", public(&drive), gap.reason))),
+        _ => reporter.notice(notice!(
             "Keep your drives: they are still being checked for unknown work. Next: {}",
             Step::Status
         )),
@@ -230,7 +231,7 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
          computer's other drives. If they are gone, take in its last cards again, then leave this out"
             .into()
     } else {
-        format!(
+        notice!(
             "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. Take in the \
              cards again, or what this gets out of the old computer's drives: {}",
             names.join(", "),

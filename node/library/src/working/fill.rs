@@ -8,7 +8,7 @@ use std::{fs, io};
 
 use safelight_common::failure::Cause;
 use safelight_common::units::bytes;
-use safelight_common::{Content, Failure, Reporter, Wanted, blocking};
+use safelight_common::{Content, Failure, Notice, Reporter, Wanted, blocking, notice};
 use safelight_engine::Engine;
 use safelight_engine::settings::working_folder;
 use safelight_platform::device::Space;
@@ -30,7 +30,6 @@ use crate::catalogs::wait_for_catalogs;
 use crate::context::Library;
 use crate::listing::{Listing, shown};
 use crate::restore::files::{WantedFile, sort_for_reading, system_time};
-
 use crate::restore::tally::Tally;
 use crate::restore::target::Target;
 use crate::restore::work::Work;
@@ -51,7 +50,7 @@ pub struct CopiedDoc {
     /// The folders that they are in.
     pub folders: BTreeSet<String>,
     /// Why some are missing there; the library has them all the same.
-    pub problem: Option<String>,
+    pub problem: Option<Notice>,
     /// Paths that got the newest version that can be read, each with its date.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_versions: Vec<String>,
@@ -188,7 +187,7 @@ impl WorkingCopy {
             job.unreadable.clone_from(&work.unreadable);
         }
         let unfetched =
-            work.doc.files_failed.first().map(|failed| format!("{}: {}", failed.path, failed.error));
+            work.doc.files_failed.first().map(|failed| notice!("{}: {}", failed.path, failed.error));
         let mut fillings = library.working.lock().await;
         *fillings += 1;
         let copied = blocking(move || job.place()).await?;
@@ -295,7 +294,7 @@ impl Job {
                     copied.folders.extend(path.parent().map(|folder| folder.display().to_string()));
                     noted.push(WorkingFile { times: Times::at(&path, &written), ..placing.record.clone() });
                 }
-                Err(error) => drop(copied.problem.get_or_insert(format!("{}: {error}", path.display()))),
+                Err(error) => _ = copied.problem.get_or_insert(notice!("{}: {}", path, error)),
             }
         }
         let filled =

@@ -14,7 +14,7 @@ pub mod staging;
 
 use std::path::Path;
 
-use safelight_common::{Advice, Explain, Step};
+use safelight_common::{Explain, Notice, Step, notice};
 use safelight_platform::path::from_bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -46,7 +46,14 @@ pub enum WorkingError {
 }
 
 impl Explain for WorkingError {
-    fn next(&self) -> Option<Advice> {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::FolderGone { .. } => Some(notice!("`{}`", Step::Setting { key: "working.folder".into() })),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
         Some(if matches!(self, Self::NotSafeYet { .. }) { Step::Status } else { Step::WorkingFolder }.into())
     }
 }

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use futures::future::BoxFuture;
 use safelight_commands::nodes::Nodes;
 use safelight_commands::shoots::Shoots;
-use safelight_common::{Exit, Reporter, Token};
+use safelight_common::{Document, Exit, Reporter, Token};
 use safelight_store::home::HomeLock;
 use safelight_web::api::Operator;
 use safelight_web::api::server::Server;
@@ -33,7 +33,7 @@ fn rig(answers: Vec<String>) -> Rig {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("bound");
     let api = ApiFile { address, token: Token::random().expect("randomness"), pid: 1 };
-    let published = api.publish(&home).expect("writable");
+    let published = api.publish(&home.api_paths()).expect("writable");
     thread::spawn(move || {
         for answer in answers {
             let (mut stream, _) = listener.accept().expect("a client");
@@ -125,7 +125,11 @@ fn no_home_and_no_node_say_what_to_do() {
 struct Fake(std::sync::Arc<std::sync::atomic::AtomicBool>);
 
 impl Operator for Fake {
-    fn perform(&self, command: Command, reporter: Reporter) -> BoxFuture<'_, Result<Outcome, Failure>> {
+    fn perform(
+        &self,
+        command: Command,
+        reporter: Reporter,
+    ) -> BoxFuture<'_, Result<Outcome<Document>, Failure>> {
         let cancelled = self.0.clone();
         Box::pin(async move {
             reporter.notice("begun");
@@ -133,7 +137,7 @@ impl Operator for Fake {
                 reporter.cancelled().await;
                 cancelled.store(true, std::sync::atomic::Ordering::SeqCst);
             }
-            Ok(Outcome::done(serde_json::json!({"shoots": []})))
+            Ok(Outcome::done(Document::new(serde_json::json!({"shoots": []}))))
         })
     }
 }
@@ -146,7 +150,8 @@ fn the_client_and_the_real_server() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let (stop, cancelled) =
         (CancellationToken::new(), std::sync::Arc::<std::sync::atomic::AtomicBool>::default());
-    let (operator, stopped, at) = (std::sync::Arc::new(Fake(cancelled.clone())), stop.clone(), home.clone());
+    let (operator, stopped, at) =
+        (std::sync::Arc::new(Fake(cancelled.clone())), stop.clone(), home.api_paths());
     let served = runtime.spawn(async move {
         let server = Server::bind(Some(Loopback::port(0))).await?;
         // Slow to start: the client waits for it.

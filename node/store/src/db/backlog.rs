@@ -1,6 +1,7 @@
 //! The rows of the [backlog](crate::backlog).
 
 use redb::TableDefinition;
+use safelight_common::Notice;
 use serde::{Deserialize, Serialize};
 
 use super::{Result, Store, StoreError, collect, optional};
@@ -33,7 +34,7 @@ pub struct Gap {
     /// One for a folder that cannot be looked into.
     pub files: u64,
     /// Why, and what to do about it.
-    pub reason: String,
+    pub reason: Notice,
     /// The shoot that it belongs to, where that is known.
     pub shoot: Option<String>,
     /// Nothing has failed: it closes by itself.
@@ -52,7 +53,10 @@ impl Store {
             let damaged = |_| StoreError::Damaged("list of files that are not backed up");
             collect(&table, |(inlet, path), gap| {
                 let inlet = serde_json::from_str(inlet).map_err(damaged)?;
-                Ok((inlet, path.to_owned(), serde_json::from_str(gap).map_err(damaged)?))
+                let row: serde_json::Value = serde_json::from_str(gap).map_err(damaged)?;
+                let mut gap = Gap::deserialize(&row).map_err(damaged)?;
+                gap.reason.restore(&row["notice"]);
+                Ok((inlet, path.to_owned(), gap))
             })
         })
     }
@@ -65,7 +69,11 @@ impl Store {
                 let inlet = serde_json::json!(inlet).to_string();
                 let key = (inlet.as_str(), path.as_str());
                 match gap {
-                    Some(gap) => table.insert(key, serde_json::json!(gap).to_string().as_str())?,
+                    Some(gap) => {
+                        let mut row = serde_json::json!(gap);
+                        row["notice"] = gap.reason.to_stored();
+                        table.insert(key, row.to_string().as_str())?
+                    }
                     None => table.remove(key)?,
                 };
             }

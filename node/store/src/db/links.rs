@@ -3,12 +3,11 @@
 use std::cell::Cell;
 
 use redb::{ReadableTable, TableDefinition};
-use safelight_common::Content;
+use safelight_common::{Content, SecretKey};
 use safelight_proto::id::{FileId, Hash};
 use serde::{Deserialize, Serialize};
 
 use super::{Result, Store, StoreError, optional};
-use crate::sealed::SecretKey;
 
 /// By id, as sealed JSON.
 const LINKS: TableDefinition<&str, &[u8]> = TableDefinition::new("sealed links");

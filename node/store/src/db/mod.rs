@@ -29,8 +29,8 @@ use redb::{
     Key, ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableDefinition, TableError,
     Value, WriteTransaction,
 };
-use safelight_common::Signal;
 use safelight_common::{Failure, NodeError};
+use safelight_common::{SecretKey, Signal};
 use safelight_core::event::{Committed, InviteState, Shard, Step, Write};
 use safelight_platform::fs::reserve::{self, Reserve};
 use safelight_platform::fs::{durable, file};
@@ -42,7 +42,6 @@ use self::identity::Identity;
 use self::rows::{InviteRow, ShardRow};
 use self::settings::{SETTINGS, Settings};
 use crate::keys::KeysError;
-use crate::sealed::SecretKey;
 
 /// So much must be free before what found no room is tried again.
 const ROOM_AGAIN: u64 = 4 << 20;
@@ -72,6 +71,7 @@ pub enum StoreError {
     Io {
         path: PathBuf,
         /// What went wrong.
+        #[source]
         error: std::io::Error,
     },
     /// The node's keys, beside the database.

@@ -60,12 +60,13 @@ pub enum KeysError {
     #[error(
         "the keyring cannot be used for the key of this computer: {0}. Log in to your desktop and unlock it; your photos are untouched"
     )]
-    Keyring(io::Error),
+    Keyring(#[source] io::Error),
     /// The system refused.
     #[error("{}", refusal(path, error))]
     Io {
         path: PathBuf,
         /// What went wrong.
+        #[source]
         error: io::Error,
     },
 }

@@ -5,8 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::Step;
+use safelight_common::notice::{public, terminal};
 use safelight_common::synced::{Synced, synced};
+use safelight_common::{Notice, Step, notice};
 use safelight_platform::fs::access::owner;
 use safelight_platform::fs::file::FileId;
 use safelight_platform::path::{real, state_folder};
@@ -132,7 +133,7 @@ impl Places {
     }
 
     /// What the owner of `node` has to know about a home that is synced.
-    pub fn notice(&self, node: &NodeId) -> Option<String> {
+    pub fn notice(&self, node: &NodeId) -> Option<Notice> {
         let Synced { service, folder } = self.synced.as_ref()?;
         let about = format!(
             "This computer's data folder lies in {}, a folder that {service} syncs. Others may get to see there what computers and \
@@ -141,15 +142,24 @@ impl Places {
         );
         let kept = self.folders.iter().find(|folder| matches!(read(folder, node), Ok(Some(_))));
         let keys = match kept.filter(|folder| **folder != self.inside) {
-            Some(outside) => format!("Its key is kept outside, in {}, so a copy of the data folder cannot be started elsewhere; nor can a backup of it without \
-                 that file. If it was synced while its key still lay in it, a studio gets a new one by `{}`", outside.display(), Step::Rekey),
-            None => "Its key lies there, too, for no other place on this computer can keep it: whoever has a copy of the folder can \
+            Some(outside) => notice!(
+                "Its key is kept outside, in {}, so a copy of the data folder cannot be started elsewhere; nor can a backup of it without \
+                 that file. If it was synced while its key still lay in it, a studio gets a new one by `{}`",
+                public(&outside.display()),
+                Step::Rekey
+            ),
+            None => notice!(
+                "Its key lies there, too, for no other place on this computer can keep it: whoever has a copy of the folder can \
                      start it elsewhere, and read what this computer can read"
-                .to_owned(),
+            ),
         };
-        Some(format!(
-            "{about}. {keys}. Better stop Safelight, move that folder to a place that is not synced, and name it \
-             with --home"
+        Some(notice!(
+            "home-synced",
+            "{}. {}. Better stop Safelight, move that folder to a place that is not synced, and name it \
+             with {}",
+            public(&about),
+            keys,
+            terminal("--home", "the option under Details")
         ))
     }
 }

@@ -6,7 +6,7 @@ pub mod server;
 
 use futures::future::BoxFuture;
 use safelight_commands::Command;
-use safelight_common::{Failure, Outcome, Reporter};
+use safelight_common::{Document, Failure, Outcome, Reporter};
 
 /// Performs commands: the running node.
 pub trait Operator: Send + Sync + 'static {
@@ -14,5 +14,9 @@ pub trait Operator: Send + Sync + 'static {
     ///
     /// The future is polled to completion even when the client went away; `reporter` then says so, and a
     /// long command ends at its next safe point.
-    fn perform(&self, command: Command, reporter: Reporter) -> BoxFuture<'_, Result<Outcome, Failure>>;
+    fn perform(
+        &self,
+        command: Command,
+        reporter: Reporter,
+    ) -> BoxFuture<'_, Result<Outcome<Document>, Failure>>;
 }

@@ -21,9 +21,8 @@ use futures::future::BoxFuture;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::status::Status;
 use safelight_commands::{App, Command, Request};
-use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, Reporter, Reports, Token};
+use safelight_common::{ApiPaths, DEFAULT_TIMEOUT, Document, Failure, Outcome, Reporter, Reports, Token};
 use safelight_platform::fs::reserve::Reserve;
-use safelight_store::home::Home;
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::{Instant, MissedTickBehavior};
@@ -102,7 +101,7 @@ impl Server {
     /// Commands under way are cancelled by `stop` and have a few seconds to end.
     pub async fn serve(
         self,
-        home: &Home,
+        home: &ApiPaths,
         operator: Arc<dyn Operator>,
         pages: Router,
         stop: CancellationToken,
@@ -133,10 +132,10 @@ impl Server {
         Ok(())
     }
 
-    fn publish(&self, home: &Home) -> io::Result<Published> {
+    fn publish(&self, home: &ApiPaths) -> io::Result<Published> {
         let file = ApiFile { address: self.address, token: self.token.clone(), pid: std::process::id() };
         // Without it nobody could ask the node what is wrong.
-        Reserve::of(&home.database()).spend(0, || file.publish(home))
+        Reserve::of(&home.database).spend(0, || file.publish(home))
     }
 }
 
@@ -178,9 +177,8 @@ impl Api {
         let (reporter, _reports) = Reporter::under(&self.stop, DEFAULT_TIMEOUT);
         let failed = |failure| (StatusCode::SERVICE_UNAVAILABLE, failure);
         let looked = self.operator.perform(Status { shoot: None }.into(), reporter).await.map_err(failed)?;
-        let status: StatusDoc = serde_json::from_value(looked.document)
-            .map_err(|error| failed(NodeError::broke_off("reading the status", error).into()))?;
-        Ok(metrics::page(&status))
+        let status: &StatusDoc = looked.document.get().ok_or_else(|| failed(ApiError::BrokeOff.into()))?;
+        Ok(metrics::page(status))
     }
 
     fn permit(&self) -> Result<OwnedSemaphorePermit, Refusal> {
@@ -224,7 +222,7 @@ impl Api {
     }
 }
 
-type Performed = tokio::task::JoinHandle<Result<Outcome, Failure>>;
+type Performed = tokio::task::JoinHandle<Result<Outcome<Document>, Failure>>;
 
 /// Passes reports on until the command has ended, and then its end. Stops, which cancels, when the client is gone.
 async fn relay(mut performed: Performed, reports: Reports, lines: mpsc::Sender<String>) {
@@ -253,7 +251,7 @@ async fn relay(mut performed: Performed, reports: Reports, lines: mpsc::Sender<S
         Err(ApiError::BrokeOff.into())
     });
     let mut text: String = reports.take().into_iter().map(|report| Line::from(report).encode()).collect();
-    text.push_str(&Line::from(end).encode());
+    text.push_str(&Line::last(end));
     if lines.send(text).await.is_err() {
         tracing::debug!("the client left before the end");
     }
@@ -268,7 +266,11 @@ fn refuse((status, failure): Refusal) -> Response {
 pub struct NodeOperator(pub Arc<App>);
 
 impl Operator for NodeOperator {
-    fn perform(&self, command: Command, reporter: Reporter) -> BoxFuture<'_, Result<Outcome, Failure>> {
+    fn perform(
+        &self,
+        command: Command,
+        reporter: Reporter,
+    ) -> BoxFuture<'_, Result<Outcome<Document>, Failure>> {
         Box::pin(async move { command.perform(&self.0, &reporter).await })
     }
 }

@@ -17,10 +17,10 @@ use super::{Dashboard, rights};
 use crate::access::Visitor;
 use crate::error::WebError;
 use crate::fields::{DONE, Fields};
-use crate::forms::{form, hidden};
+use crate::forms::{Form, form};
 use crate::frame::{Refusal, document};
-use crate::refill::refilled;
-use crate::text::sentence;
+use crate::mistake::{Mistake, fold};
+use crate::notice::{details, sentence};
 
 /// Address, name, who sees it, and whether a vault has it.
 type Link = (&'static str, &'static str, Role, bool);
@@ -47,6 +47,8 @@ pub struct Page {
     pub query: Fields,
     /// The form that led here, if a browser sent one.
     pub sent: Option<Arc<Sent>>,
+    /// The failed form that this page shows again.
+    mistake: Option<Mistake>,
     path: String,
 }
 
@@ -54,7 +56,8 @@ impl FromRequestParts<Arc<Dashboard>> for Page {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, dashboard: &Arc<Dashboard>) -> Result<Self, Refusal> {
-        let page = Self {
+        let mut page = Self {
+            mistake: None,
             dashboard: Arc::clone(dashboard),
             visitor: parts.extensions.get().cloned().ok_or(WebError::NotSignedIn)?,
             query: Fields::of_query(&parts.uri),
@@ -68,6 +71,10 @@ impl FromRequestParts<Arc<Dashboard>> for Page {
                 return Err(Failure::from(RightsError::VaultCannotRead).into());
             }
         }
+        let retry = dashboard.retries.find(&page.visitor, &page.query);
+        page.mistake = retry.map(|retry| {
+            Mistake::new(&retry.sent.action, &retry.sent.fields, &retry.failure, page.may_decide())
+        });
         Ok(page)
     }
 }
@@ -114,15 +121,20 @@ impl Page {
         self.dashboard.jobs.seen_by(&self.visitor)
     }
 
-    pub fn form(&self, action: &str, body: Markup) -> Markup {
-        form(self.csrf(), action, body)
+    pub fn form(&self, action: &str, fields: &dyn Fn(&Form) -> Markup) -> Markup {
+        form(self.csrf(), action, self.mistake.as_ref(), fields)
+    }
+
+    /// A fold with forms in it.
+    pub fn fold(&self, id: &str, title: &str, body: &dyn Fn() -> Markup) -> Markup {
+        fold(self.mistake.as_ref(), id, title, body)
     }
 
     /// A form that is one button.
     pub fn button(&self, label: &str, action: &str, fields: &[(&str, &str)]) -> Markup {
         self.form(
             action,
-            html! { @for (name, value) in fields { (hidden(name, value)) } button.button { (label) } },
+            &|form| html! { @for (name, value) in fields { (form.hidden(name, value)) } button.button { (label) } },
         )
     }
 
@@ -139,18 +151,14 @@ impl Page {
             nav aria-label="Main" { (self.links(&ABOVE)) }
         };
         let done = self.job(self.query.exact(DONE)).ok().filter(|begun| begun.job.exit() == Some(Exit::Done));
-        let body = match self.dashboard.retries.find(&self.visitor, &self.query) {
-            Some(retry) => {
-                refilled(body, &retry.sent.action, &retry.sent.fields, &retry.failure, self.may_decide())
-            }
-            None => body,
-        };
+
         let main = html! {
             @if let Some(begun) = done {
                 div.card.safe role="status" {
-                    (begun.title) ": done." @for notice in begun.job.now().notices { " " (sentence(&notice)) }
+                    (begun.title) ": done." @for notice in begun.job.now().notices { " " (sentence(&notice)) (details(&notice, false)) }
                 }
             }
+            @if let Some(mistake) = &self.mistake { (mistake.error(false)) }
             (body)
         };
         let foot = html! {

@@ -1,4 +1,4 @@
-//! Leads a form that failed back to its page, where [`crate::refill`] shows the error and what was typed.
+//! Leads a form that failed back to its page, where the form shows the error and what was typed.
 //!
 //! Both are kept here, and the address carries only a number. Programs send no `Referer`, so they get the error itself.
 

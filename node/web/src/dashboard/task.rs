@@ -8,12 +8,9 @@ use axum::response::Redirect;
 use axum::routing::{MethodRouter, post};
 use maud::Markup;
 use safelight_commands::{Action, Command};
-use safelight_common::{DEFAULT_TIMEOUT, Exit, blocking};
+use safelight_common::{DEFAULT_TIMEOUT, Document, Exit, blocking};
 use safelight_library::ingest::Ingest;
 use safelight_platform::device::removable;
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
-use serde_json::Value;
 
 use super::Dashboard;
 use super::page::Page;
@@ -32,7 +29,7 @@ pub struct Task {
     pub view: View,
 }
 
-type Show = dyn Fn(&Value, &Page) -> Option<Markup> + Send + Sync;
+type Show = dyn Fn(&Document, &Page) -> Option<Markup> + Send + Sync;
 
 /// What people see when it is done.
 pub enum View {
@@ -72,15 +69,13 @@ impl Task {
         Self { title: title.into(), back: back.into(), command: command.into(), view: View::Back }
     }
 
-    pub fn shown<A: Action<Document: DeserializeOwned> + Into<Command>>(
+    pub fn shown<A: Action + Into<Command>>(
         title: impl Into<String>,
         back: &str,
         command: A,
         show: impl Fn(&A::Document, &Page) -> Markup + Send + Sync + 'static,
     ) -> Self {
-        let view = View::Document(Box::new(move |document, page| {
-            Some(show(&A::Document::deserialize(document).ok()?, page))
-        }));
+        let view = View::Document(Box::new(move |document, page| Some(show(document.get()?, page))));
         Self { view, ..Self::new(title, back, command) }
     }
 

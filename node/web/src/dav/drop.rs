@@ -1,6 +1,5 @@
 //! `/dav/drop/FOLDER`: a [landing folder](crate::landing::folders).
 
-use std::collections::BTreeSet;
 use std::io::SeekFrom;
 use std::sync::Arc;
 
@@ -11,7 +10,8 @@ use axum::response::{IntoResponse, Response};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use safelight_commands::App;
 use safelight_commands::landing::LandingError;
-use safelight_common::{Failure, blocking};
+use safelight_commands::serving::facts;
+use safelight_common::{Failure, notice};
 use safelight_engine::names::normal_name;
 use safelight_library::browse::album;
 use safelight_library::browse::stream::bytes;
@@ -20,9 +20,9 @@ use safelight_library::landing::Landing;
 use safelight_library::landing::draft::{Draft, next_piece};
 use safelight_library::landing::error::ReceiveError;
 use safelight_library::landing::folders::{Condition, Spot};
+use safelight_library::landing::{Dropped, DroppedFile};
 use safelight_library::workers::landing::account::unlist_lost;
 use safelight_proto::id::Hash;
-use safelight_store::db::landing::{Dropped, DroppedFile};
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio_util::io::ReaderStream;
 
@@ -181,7 +181,7 @@ async fn send(
         return Ok(answer);
     };
     let chunks = if let Ok(mut waiting) = tokio::fs::File::open(app.landing.path(file.id)).await {
-        let unread = |error| Failure::new(format!("the file cannot be read: {error}"));
+        let unread = |error: std::io::Error| Failure::new(notice!("the file cannot be read: {}", error));
         waiting.seek(SeekFrom::Start(range.start)).await.map_err(unread)?;
         ReaderStream::with_capacity(waiting.take(range.end - range.start), CHUNK).map_err(unread).boxed()
     } else {
@@ -203,12 +203,7 @@ async fn in_library(app: &Arc<App>, shoot: &str, file: DroppedFile) -> Result<Op
     if let Some(found) = album::find(&app.library, shoot).await?.and_then(look) {
         return Ok(Some(found));
     }
-    let store = Arc::clone(&app.store);
-    let rolls = blocking(move || store.rolls_listing(file.bytes, file.hash)).await?;
-    let shoots = app.core.ask(move |node| {
-        rolls.iter().filter_map(|roll| Some(node.manifest().roll(roll)?.0.shoot)).collect::<BTreeSet<_>>()
-    });
-    for shoot in shoots.await? {
+    for shoot in facts::shoots_with(app, file.bytes, file.hash).await? {
         if let Some(found) = album::find(&app.library, &shoot.to_string()).await?.and_then(look) {
             return Ok(Some(found));
         }

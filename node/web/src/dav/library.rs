@@ -12,12 +12,12 @@ use axum::http::Method;
 use axum::response::Response;
 use safelight_commands::App;
 use safelight_common::{Failure, blocking};
-use safelight_core::files::{split, with_mark};
 use safelight_library::browse::album;
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::destination::names::tame_name;
 use safelight_library::landing::error::ReceiveError;
 use safelight_library::shoots::list_shoots;
+use safelight_library::spelling::marked_name;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 use super::folders;
@@ -127,9 +127,8 @@ fn shown(name: &str) -> String {
 
 fn marked(name: &str) -> String {
     let tame = tame_name(OsStr::new(&name.replace('/', "_").nfc().collect::<String>()));
-    let (stem, ending) = split(tame.as_encoded_bytes());
     let mark = format!("{MARK}{}", &blake3::hash(name.as_bytes()).to_hex()[..MARK_DIGITS]);
-    String::from_utf8_lossy(&[&with_mark(stem, &mark), ending].concat()).into_owned()
+    marked_name(tame.as_encoded_bytes(), &mark)
 }
 
 fn is_marked(name: &str) -> bool {

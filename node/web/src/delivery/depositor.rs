@@ -7,13 +7,11 @@ use std::time::{Duration, Instant};
 
 use futures::TryStreamExt;
 use safelight_commands::links::recall;
+use safelight_commands::serving::deliveries::Link;
+use safelight_commands::serving::{deliveries, facts};
 use safelight_commands::{LeftDoc, WebServer, links};
-use safelight_common::{Failure, Signal, blocking, timing};
-use safelight_engine::settings::web::WebSettings;
+use safelight_common::{Failure, Notice, Signal, blocking, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_library::journal::lineage;
-use safelight_library::store::with_store;
-use safelight_store::db::links::Link;
 
 use super::Delivery;
 use super::gallery::{Gallery, Index};
@@ -32,7 +30,7 @@ const BATCH_PLAIN: usize = BATCH_BYTES / SEALED_CHUNK * CHUNK;
 const PICTURES_GUESS: u64 = 600_000;
 
 /// Why a deposit gets no further now, as the end of a sentence.
-struct Obstacle(String);
+struct Obstacle(Notice);
 
 impl From<Failure> for Obstacle {
     fn from(failure: Failure) -> Self {
@@ -68,24 +66,23 @@ impl DepositCheck {
     }
 }
 
-/// Of the settings, the manifest and the shoots' names; and the gateway's room.
-type Versions = (u64, u64, u64, Option<u64>);
+/// Of the settings and the library; and the gateway's room.
+type Versions = (u64, u64, Option<u64>);
 
 impl Worker for DepositCheck {
     const JOB: Job = Job { name: "deposit-check", activity: "checking what it has left at the gateway" };
 
     fn signals(&self) -> Vec<&Signal> {
         let app = &self.delivery.app;
-        vec![app.core.changed(), app.store.settings_changed(), app.names.changed()]
+        vec![facts::library_changed(app), facts::settings_changed(app), facts::names_changed(app)]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let app = &self.delivery.app;
-        let manifest = app.core.ask(|node| node.manifest().version()).await?;
+
         let now = (
-            app.store.settings_changed().count(),
-            manifest,
-            app.names.version(),
+            facts::settings_changed(app).count(),
+            deliveries::library_version(app).await?,
             app.web.gateway_room().ok(),
         );
         let marked = if self.marked == Some(now) { Ok(()) } else { recall::mark_stale(app).await };
@@ -109,7 +106,7 @@ impl Worker for Depositor {
     const JOB: Job = Job { name: "deposits", activity: "leaving deliveries at the gateway" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.0.app.store.settings_changed()]
+        vec![facts::settings_changed(&self.0.app)]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
@@ -137,7 +134,7 @@ impl Delivery {
     async fn look(&self) -> Result<(), Obstacle> {
         let state = self.network.state();
         // At the start the settings are not at work yet, which says nothing of what the gateway has.
-        if state.behind.as_ref().map(|behind| behind.gateway) != WebSettings::of(&self.app.store).gateway {
+        if state.behind.as_ref().map(|behind| behind.gateway) != facts::web_settings(&self.app).gateway {
             return Ok(());
         }
         let has_gateway = state.welcome().is_some();
@@ -154,8 +151,7 @@ impl Delivery {
         let _handing_over = self.handing_over.lock().await;
         let links = links::working(&self.app).await?;
         self.network.left.lock().retain(|id, _| links.iter().any(|link| link.id == *id));
-        let own: BTreeSet<String> =
-            lineage(&self.app.store, self.app.me).iter().map(ToString::to_string).collect();
+        let own: BTreeSet<String> = facts::lineage(&self.app).iter().map(ToString::to_string).collect();
         for (id, studio) in &deposits {
             if own.contains(studio) && links.iter().all(|link| link.id != *id) {
                 self.ask(Request::Remove { id: id.clone() }, &[]).await?;
@@ -201,7 +197,7 @@ impl Delivery {
     }
 
     async fn copy(&self, link: &Link) -> Result<(), Obstacle> {
-        self.network.gateway_room().map_err(|cause| Obstacle(cause.to_string()))?;
+        self.network.gateway_room().map_err(|cause| Obstacle(Notice::of_error(&cause)))?;
         let gallery =
             self.galleries.of(&self.app, link).await?.ok_or(Obstacle("none of its files is left".into()))?;
         let Reply::Held { zip_bytes, is_whole, .. } = self.begin(link, &gallery).await? else {
@@ -291,7 +287,7 @@ impl Delivery {
             change(link);
             true
         };
-        Ok(with_store(&self.app, move |store| store.change_link(&id, always)).await.map(drop)?)
+        Ok(deliveries::change_link(&self.app, id, always).await.map(drop)?)
     }
 
     fn tell(&self, link: &Link, state: LeftDoc) {

@@ -11,12 +11,12 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, Method};
 use axum::response::Response;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use safelight_commands::serving::deliveries;
+use safelight_commands::serving::deliveries::Link;
 use safelight_common::{Failure, blocking};
 use safelight_library::browse::stream::ByteStream;
 use safelight_library::cache::recent::Recent;
-use safelight_library::store::with_store;
 use safelight_proto::id::Hash;
-use safelight_store::db::links::Link;
 use tokio::sync::Mutex;
 
 use super::{Closed, Delivery, FilePath, Guest, Shared};
@@ -149,7 +149,7 @@ async fn count(delivery: &Delivery, guest: &Guest, is_further: bool) -> Result<(
             tally.put_into(link);
             is_allowed
         };
-        with_store(&delivery.app, move |store| store.change_link(&id, change)).await?
+        deliveries::change_link(&delivery.app, id, change).await?
     };
     if is_counted { Ok(()) } else { Err(Closed::UsedUp) }
 }

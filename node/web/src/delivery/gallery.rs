@@ -10,12 +10,13 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use safelight_commands::App;
 use safelight_commands::links::sent::Sent;
+use safelight_commands::serving::deliveries;
+use safelight_commands::serving::deliveries::Link;
 use safelight_common::{Failure, blocking};
 use safelight_library::browse::preview::PREVIEW_PIXELS;
 use safelight_library::browse::stream::{ByteStream, bytes};
 use safelight_library::cache::albums::{Album, KEPT_FILES};
 use safelight_library::cache::recent::Recent;
-use safelight_store::db::links::Link;
 use serde::{Deserialize, Serialize};
 
 use super::listing::{Listing, Size};
@@ -67,7 +68,7 @@ pub struct Index {
 impl Galleries {
     /// Nothing where none of the link's files is left.
     pub async fn of(&self, app: &Arc<App>, link: &Link) -> Result<Option<Arc<Gallery>>, Failure> {
-        let now = app.core.ask(|node| node.manifest().version()).await? + app.names.version() + link.revision;
+        let now = deliveries::library_version(app).await? + link.revision;
         let _making = self.making.lock().await;
         let kept = self.kept.get(&link.id);
         let from_library = kept.as_ref().and_then(|gallery| match &gallery.source {

@@ -19,10 +19,11 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::get;
 use futures::future::join_all;
+use safelight_commands::serving::deliveries::Link;
+use safelight_commands::serving::facts;
 use safelight_commands::{App, links};
 use safelight_common::{Failure, Signal, blocking, timing};
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_store::db::links::Link;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -120,7 +121,7 @@ impl Worker for LinkProbe {
     const JOB: Job = Job { name: "link-probe", activity: "trying out links" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.0.app.store.settings_changed()]
+        vec![facts::settings_changed(&self.0.app)]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {

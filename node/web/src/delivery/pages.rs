@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use maud::{Markup, html};
+use safelight_commands::serving::deliveries::Link;
 use safelight_common::units::{bytes, counted, listed, moment, number, plain, rfc3339};
-use safelight_store::db::links::Link;
 
 use super::Guest;
 use super::listing::{Item, Listing};

@@ -6,7 +6,7 @@
 pub mod sealed;
 pub mod shelf;
 
-use safelight_store::db::links::Link;
+use safelight_commands::serving::deliveries::Link;
 use serde::{Deserialize, Serialize};
 
 /// Most sealed bytes of one [`Request::Put`].

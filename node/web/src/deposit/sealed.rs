@@ -8,9 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::stream::{self, StreamExt};
-use safelight_common::{Failure, NodeError, blocking};
+use safelight_common::{Failure, NodeError, SecretKey, blocking};
 use safelight_library::browse::stream::ByteStream;
-use safelight_store::sealed::SecretKey;
 
 use super::{Part, Version};
 

@@ -6,10 +6,9 @@ use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use safelight_common::Token;
+use safelight_common::{ApiPaths, Token};
 use safelight_platform::fs::durable::{replace_secret, sync};
 use safelight_platform::fs::file;
-use safelight_store::home::Home;
 use serde::{Deserialize, Serialize};
 
 /// Largest `api.json` that is read, in bytes.
@@ -51,8 +50,8 @@ pub struct ApiFile {
 
 impl ApiFile {
     /// The file in `home`; nothing when no node says how to reach it, or said it only in part.
-    pub fn read(home: &Home) -> io::Result<Option<Self>> {
-        let file = match File::open(home.api()) {
+    pub fn read(home: &ApiPaths) -> io::Result<Option<Self>> {
+        let file = match File::open(&home.api) {
             Ok(file) => file,
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(e) => return Err(e),
@@ -63,16 +62,16 @@ impl ApiFile {
     }
 
     /// Puts the file into `home`, whole or not at all, for the owner's eyes only. It goes when the guard does.
-    pub fn publish(&self, home: &Home) -> io::Result<Published> {
-        let path = home.api();
+    pub fn publish(&self, home: &ApiPaths) -> io::Result<Published> {
+        let path = home.api.clone();
         let draft = path.with_extension("json.new");
         remove_if_there(&draft)?;
         let mut file = file::create_private(&draft)?;
         file.write_all(&serde_json::to_vec(self)?)?;
         sync(&file)?;
         file::rename(&draft, &path)?;
-        let published = Published { paths: [path, home.token()] };
-        replace_secret(&home.token(), self.token.as_str().as_bytes())?;
+        let published = Published { paths: [path, home.token.clone()] };
+        replace_secret(&home.token, self.token.as_str().as_bytes())?;
         Ok(published)
     }
 }
@@ -101,6 +100,11 @@ fn remove_if_there(path: &Path) -> io::Result<()> {
 }
 
 #[cfg(test)]
+pub(crate) fn paths_in(dir: &Path) -> ApiPaths {
+    ApiPaths { api: dir.join("api.json"), token: dir.join("token"), database: dir.join("database") }
+}
+
+#[cfg(test)]
 mod tests {
     use std::fs;
 
@@ -123,26 +127,26 @@ mod tests {
     #[test]
     fn published_privately_and_taken_back() {
         let temp = tempfile::tempdir().expect("temp");
-        let home = Home::create(temp.path()).expect("empty");
+        let home = paths_in(temp.path());
         assert_eq!(ApiFile::read(&home).expect("readable"), None);
         let token = Token::random().expect("randomness");
         let api = ApiFile { address: ([127, 0, 0, 1], 3211).into(), token, pid: 7 };
         let published = api.publish(&home).expect("writable");
         assert_eq!(ApiFile::read(&home).expect("readable"), Some(api.clone()));
-        assert_eq!(mode(&fs::metadata(home.api()).expect("there")) & 0o777, 0o600);
-        assert_eq!(fs::read_to_string(home.token()).expect("there"), api.token.as_str());
-        assert_eq!(mode(&fs::metadata(home.token()).expect("there")) & 0o777, 0o600);
+        assert_eq!(mode(&fs::metadata(&home.api).expect("there")) & 0o777, 0o600);
+        assert_eq!(fs::read_to_string(&home.token).expect("there"), api.token.as_str());
+        assert_eq!(mode(&fs::metadata(&home.token).expect("there")) & 0o777, 0o600);
         assert!(!format!("{api:?}").contains(api.token.as_str()));
         drop(published);
-        assert!(!home.token().exists());
+        assert!(!home.token.exists());
         assert_eq!(ApiFile::read(&home).expect("readable"), None);
     }
 
     #[test]
     fn half_a_file_is_none() {
         let temp = tempfile::tempdir().expect("temp");
-        let home = Home::create(temp.path()).expect("empty");
-        fs::write(home.api(), b"{\"address\":\"127.0.").expect("writable");
+        let home = paths_in(temp.path());
+        fs::write(&home.api, b"{\"address\":\"127.0.").expect("writable");
         assert_eq!(ApiFile::read(&home).expect("readable"), None);
     }
 

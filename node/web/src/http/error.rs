@@ -1,6 +1,6 @@
 //! Why a request to the local API is refused.
 
-use safelight_common::{Advice, Exit, Explain, Step, advice};
+use safelight_common::{Exit, Explain, Notice, Step, notice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -29,7 +29,7 @@ pub enum ApiError {
 }
 
 impl Explain for ApiError {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::OtherHost => "use http://127.0.0.1 and the port that Safelight runs on".into(),
             Self::NoToken => "the token stands in api.json in its data folder".into(),
@@ -37,7 +37,7 @@ impl Explain for ApiError {
             Self::Busy { .. } => "wait until one has ended, then try again".into(),
             Self::TooSlow => "try again".into(),
             Self::BrokeOff => {
-                advice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
+                notice!("try again; if it happens again, please report it with the log of `{}`", Step::Run)
             }
             _ => return None,
         })

@@ -1,8 +1,9 @@
 //! An answer on its way: lines of JSON, one report each, the last one the end.
 
-use safelight_common::advice::{Advice, Step, known_steps};
+use std::collections::BTreeMap;
+
 use safelight_common::screen::json_line;
-use safelight_common::{Exit, Failure, Outcome, Progress, Report};
+use safelight_common::{Document, Exit, Failure, Notice, Outcome, Progress, Report, Step, known_steps};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -19,7 +20,7 @@ pub enum Line {
     /// A sentence.
     Notice {
         /// The sentence.
-        notice: String,
+        notice: Notice,
     },
     /// The last line of a command that was done.
     Done {
@@ -39,9 +40,9 @@ pub enum Line {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ErrorBody {
     /// What happened.
-    pub message: String,
+    pub message: Notice,
     /// What to do next, if there is anything.
-    pub next: Option<String>,
+    pub next: Option<Notice>,
     /// The steps that `next` names.
     #[serde(default, deserialize_with = "known_steps", skip_serializing_if = "Vec::is_empty")]
     pub steps: Vec<Step>,
@@ -55,7 +56,7 @@ pub struct ErrorBody {
 
 impl From<Failure> for ErrorBody {
     fn from(Failure { message, next, code, details, .. }: Failure) -> Self {
-        let (next, steps) = next.map_or_else(Default::default, |next| (Some(next.text), next.steps));
+        let steps = next.iter().flat_map(Notice::steps).cloned().collect();
         Self { message, next, steps, code, details }
     }
 }
@@ -64,7 +65,10 @@ impl ErrorBody {
     /// The failure that it tells of.
     pub fn failure(self, exit: Exit) -> Failure {
         let Self { message, next, steps, code, details } = self;
-        let next = next.map(|text| Box::new(Advice { text, steps }));
+        let next = next.map(|next| match next.steps().count() {
+            0 => steps.into_iter().fold(next, Notice::offering),
+            _ => next,
+        });
         let code = match (code.is_empty(), exit) {
             (false, _) => code,
             (true, Exit::Usage) => "usage".to_owned(),
@@ -85,6 +89,14 @@ impl Line {
         serde_json::from_str(text)
             .map(|Done { done }| Self::Done { done })
             .or_else(|_| serde_json::from_str(text))
+    }
+
+    /// The last line of an answer, as it is sent.
+    pub fn last(end: Result<Outcome<Document>, Failure>) -> String {
+        match end {
+            Ok(done) => json_line(&BTreeMap::from([("done", done)])),
+            Err(failure) => Self::from(failure).encode(),
+        }
     }
 
     /// The line as it is sent, with its line end.
@@ -109,15 +121,6 @@ impl From<Failure> for Line {
     }
 }
 
-impl From<Result<Outcome, Failure>> for Line {
-    fn from(result: Result<Outcome, Failure>) -> Self {
-        match result {
-            Ok(done) => Self::Done { done },
-            Err(failure) => failure.into(),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,7 +130,8 @@ mod tests {
         let lines = [
             (Report::Notice("hello".into()).into(), r#"{"notice":"hello"}"#),
             (
-                Ok(Outcome::done(serde_json::json!({"a": 1}))).into(),
+                Line::decode(&Line::last(Ok(Outcome::done(Document::new(serde_json::json!({"a": 1}))))))
+                    .expect("ours"),
                 r#"{"done":{"exit":0,"document":{"a":1}}}"#,
             ),
             (

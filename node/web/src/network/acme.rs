@@ -1,7 +1,6 @@
 //! Certificates from a public authority, which checks the name by a handshake on port 443 (TLS-ALPN-01). That handshake passes
 //! through a gateway like any other, so the key is made here and stays here.
 
-use safelight_store::sealed::Sealed;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +14,8 @@ use instant_acme::{
     NewAccount, NewOrder, OrderStatus, RetryPolicy,
 };
 use safelight_commands::alerts::send::web::{client, explain};
-use safelight_common::blocking;
+use safelight_commands::serving::secrets::{Secrets, Slot};
+use safelight_common::{Notice, blocking};
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 use zeroize::Zeroizing;
@@ -23,10 +23,6 @@ use zeroize::Zeroizing;
 use super::certificate::{self, ACME_PROTOCOL, Certificate, Pem};
 use super::error::Reason;
 use super::{Network, authority};
-
-/// Slots in the store.
-const ACCOUNT: &str = "sealed.web.account";
-const ISSUED: &str = "sealed.web.issued";
 
 /// The only profile under which Let's Encrypt certifies an IP address. Its certificates last 160 hours.
 const IP_PROFILE: &str = "shortlived";
@@ -55,12 +51,12 @@ pub struct Wish {
 pub struct Order {
     pub wish: Wish,
     /// Why the last try failed.
-    pub failure: watch::Receiver<Option<String>>,
+    pub failure: watch::Receiver<Option<Notice>>,
     _task: AbortOnDropHandle<()>,
 }
 
 impl Order {
-    pub fn place(network: Arc<Network>, sealed: Sealed, wish: Wish) -> Self {
+    pub fn place(network: Arc<Network>, sealed: Secrets, wish: Wish) -> Self {
         let (tell, failure) = watch::channel(None);
         let wanted = wish.clone();
         let task = tokio::spawn(async move {
@@ -69,7 +65,7 @@ impl Order {
                 let tried = tokio::time::timeout(ORDER_TIME, Box::pin(wanted.order(&network, &sealed))).await;
                 network.proof.send_replace(None);
                 let Err(reason) = tried.unwrap_or_else(|_| Err("it took too long".into())) else { return };
-                tell.send_replace(Some(reason.to_string()));
+                tell.send_replace(Some(Notice::of_error(&*reason)));
                 tokio::time::sleep(pause).await;
                 pause = (pause * 2).min(LAST_PAUSE);
             }
@@ -80,15 +76,15 @@ impl Order {
 
 impl Wish {
     /// The certificate that was last issued for it.
-    pub fn issued(&self, sealed: &Sealed) -> Option<Pem> {
-        sealed.get(ISSUED, &self.purpose())
+    pub fn issued(&self, sealed: &Secrets) -> Option<Pem> {
+        sealed.get(Slot::Issued, &self.purpose())
     }
 
     fn purpose(&self) -> String {
         format!("{} {}", self.name, self.directory)
     }
 
-    async fn order(&self, network: &Network, sealed: &Sealed) -> Result<(), Reason> {
+    async fn order(&self, network: &Network, sealed: &Secrets) -> Result<(), Reason> {
         let mut order = self.begin(sealed).await?;
         if let Some(mut check) = order.authorizations().next().await.transpose()?
             && check.status == AuthorizationStatus::Pending
@@ -110,15 +106,15 @@ impl Wish {
             return Err("the authority sent one for another name".into());
         }
         let (sealed, purpose) = (sealed.clone(), self.purpose());
-        Ok(blocking(move || sealed.put(ISSUED, &purpose, &pem)).await?)
+        Ok(blocking(move || sealed.put(Slot::Issued, &purpose, &pem)).await?)
     }
 
     /// Places the order with the account that is kept, or with a new one if that is gone.
-    async fn begin(&self, sealed: &Sealed) -> Result<instant_acme::Order, Reason> {
+    async fn begin(&self, sealed: &Secrets) -> Result<instant_acme::Order, Reason> {
         let trust = self.trust.clone();
         let http = client(Some(&blocking(move || certificate::read(trust)).await?))?;
         let builder = || Account::builder_with_http(Box::new(Client(http.clone())));
-        if let Some(kept) = sealed.get(ACCOUNT, &self.directory) {
+        if let Some(kept) = sealed.get(Slot::Account, &self.directory) {
             match self.begin_as(builder().from_credentials(serde_json::from_str(&kept)?).await?).await {
                 Err(instant_acme::Error::Api(problem))
                     if problem.r#type.as_deref().is_some_and(|kind| ACCOUNT_GONE.contains(&kind)) =>
@@ -134,7 +130,7 @@ impl Wish {
         let (account, credentials) = builder().create(&new, self.directory.clone(), None).await?;
         let text = Zeroizing::new(serde_json::to_string(&credentials)?);
         let (sealed, directory) = (sealed.clone(), self.directory.clone());
-        blocking(move || sealed.put(ACCOUNT, &directory, &text)).await?;
+        blocking(move || sealed.put(Slot::Account, &directory, &text)).await?;
         Ok(self.begin_as(account).await?)
     }
 

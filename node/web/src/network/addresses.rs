@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use safelight_commands::serving::deliveries::Link;
 use safelight_commands::{CannotLeave, GatewayOffer, LeftDoc, Reach, WayDoc, WebDoc, WebServer};
-use safelight_common::Advice;
+use safelight_common::{Notice, notice};
 use safelight_proto::id::NodeId;
-use safelight_store::db::links::Link;
 
 use super::error::Trouble;
 use super::state::State;
@@ -30,7 +30,7 @@ impl WebServer for Network {
         }
     }
 
-    fn certificate_trouble(&self) -> Option<Advice> {
+    fn certificate_trouble(&self) -> Option<Notice> {
         self.state().certificate_trouble().map(Trouble::told)
     }
 
@@ -44,8 +44,10 @@ impl WebServer for Network {
             other => other.is_of_certificate() && state.public.as_ref().is_some_and(|own| own.has_expired()),
         });
         let failed = tried.clone().and_then(Result::err).filter(|_| reach == Reach::Anywhere);
-        let failed = failed.map(|reason| format!("When this computer tried it, {reason}. It keeps trying."));
-        let trouble = closed.or(state.certificate_trouble()).map(|trouble| format!("{trouble}."));
+        let failed =
+            failed.map(|reason| notice!("When this computer tried it, {}. It keeps trying.", reason));
+        let trouble =
+            closed.or(state.certificate_trouble()).map(|trouble| notice!("{}.", Notice::of_error(trouble)));
         let left = match self.left.lock().get(&link.id) {
             _ if link.is_left => LeftDoc::Done,
             Some(LeftDoc::Done) | None => LeftDoc::Copying { bytes_done: 0, bytes_total: link.size.1 },

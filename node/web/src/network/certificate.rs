@@ -12,7 +12,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use safelight_common::units::rfc3339;
-use safelight_common::wall_millis;
+use safelight_common::{notice, wall_millis};
 use safelight_net::tls::certificates;
 use safelight_platform::secrets::decode_text;
 use zeroize::Zeroizing;
@@ -117,7 +117,7 @@ pub fn read(paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Pem, Re
             true => File::open(path)?.take(MAX_FILE).read_to_end(&mut bytes),
             false => Err(io::Error::other("it is no file")),
         });
-        read.map_err(|error| format!("{}: {error}", path.display()))?;
+        read.map_err(|error| notice!("{}: {}", path, error))?;
         text.push_str(&decode_text(&bytes));
         text.push('\n');
     }

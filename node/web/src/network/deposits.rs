@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
+use safelight_commands::serving::{facts, gateways};
 use safelight_common::blocking;
 use safelight_engine::settings::web::WebSettings;
 use safelight_net::Passage;
@@ -45,15 +46,7 @@ async fn request_at(
 ) -> io::Result<Reply> {
     let asked = ask(network, gateway, Question::Deposit { request }).await.map_err(io::Error::other)?;
     let (Answer::Yes, mut passage) = asked else { return Err(io::ErrorKind::Unsupported.into()) };
-    let pace = &network.engine.pace;
-    let line = if sealed.is_empty() { None } else { pace.lines.begin(&network.engine.net, gateway) };
-    for chunk in sealed.chunks(SEALED_CHUNK) {
-        passage.say(chunk).await?;
-        let bytes = chunk.len() as u64;
-        if let Some(until) = pace.up.pass(bytes).max(line.as_ref().and_then(|line| line.pass(bytes))) {
-            tokio::time::sleep_until(until).await;
-        }
-    }
+    gateways::send_paced(&network.engine, gateway, &mut passage, sealed.chunks(SEALED_CHUNK)).await?;
     Ok(serde_json::from_slice(&passage.hear().await?)?)
 }
 
@@ -91,10 +84,7 @@ pub async fn answer(
 pub fn limit(network: &Network) -> Limit {
     let disk = network.engine.home.look(false);
     let spare = disk.map(|disk| disk.free_bytes.saturating_sub(SPARE_DISK.min(disk.total_bytes / 10)));
-    Limit {
-        bytes: WebSettings::of(&network.engine.store).gateway_room,
-        disk_bytes: spare.unwrap_or(u64::MAX),
-    }
+    Limit { bytes: facts::web_settings(&network.engine).gateway_room, disk_bytes: spare.unwrap_or(u64::MAX) }
 }
 
 /// Removes what has expired, what is beyond the owner's limit, and what removed studios have left.
@@ -102,11 +92,8 @@ pub async fn sweep(network: &Network, settings: &WebSettings) {
     if network.shelf.is_empty() {
         return;
     }
-    let members = network
-        .engine
-        .core
-        .ask(|node| node.manifest().members().iter().map(|(id, _)| id.to_string()).collect());
-    let Ok(members): Result<BTreeSet<String>, _> = members.await else { return };
+    let Ok(members) = facts::members(&network.engine).await else { return };
+    let members: BTreeSet<String> = members.keys().map(ToString::to_string).collect();
     let most_bytes = if settings.gateway_listen.is_some() { settings.gateway_room } else { 0 };
     keep_only(network, most_bytes, move |record| members.contains(&record.studio)).await;
 }

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use safelight_common::units::moment;
-use safelight_common::{Advice, Explain, Step, advice};
+use safelight_common::{Explain, Notice, Step, notice};
 use serde::Serialize;
 
 /// What a library or the system said: only ever shown, as part of a [`Trouble`].
@@ -13,13 +13,25 @@ pub type Reason = Box<dyn std::error::Error + Send + Sync>;
 #[serde(tag = "code", rename_all = "kebab-case")]
 pub enum Trouble {
     #[error("Safelight cannot listen on {address}: {reason}")]
-    CannotListen { setting: &'static str, address: SocketAddr, reason: String },
+    CannotListen {
+        setting: &'static str,
+        address: SocketAddr,
+        #[source]
+        reason: Notice,
+    },
     #[error("This computer cannot make its certificate: {reason}")]
-    NoCertificate { reason: String },
+    NoCertificate {
+        #[source]
+        reason: Notice,
+    },
     #[error("A public certificate needs a name")]
     NoName,
     #[error("The certificate for {name} cannot be used: {reason}")]
-    BadCertificate { name: String, reason: String },
+    BadCertificate {
+        name: String,
+        #[source]
+        reason: Notice,
+    },
     #[error("The certificate for {name} has expired, so clients' browsers refuse your links")]
     Expired { name: String },
     #[error(
@@ -32,12 +44,21 @@ pub enum Trouble {
     )]
     GatewayCertificate,
     #[error("No certificate for {name} was issued, which is tried again later: {reason}")]
-    NotIssued { name: String, reason: String },
+    NotIssued {
+        name: String,
+        #[source]
+        reason: Notice,
+    },
     #[error(
         "The certificate for {name} could not be renewed, and clients' browsers refuse your links from {}: {reason}",
         moment(until)
     )]
-    NotRenewed { name: String, until: String, reason: String },
+    NotRenewed {
+        name: String,
+        until: String,
+        #[source]
+        reason: Notice,
+    },
     #[error("The gateway does not answer, so clients cannot open links now")]
     GatewayAway,
     #[error("The computer that was chosen as the gateway does not pass clients on")]
@@ -65,20 +86,25 @@ impl Trouble {
     }
 
     /// All that people are told of it.
-    pub fn told(&self) -> Advice {
-        advice!("{self}. Your photos are not affected. Next: {}.", self.next().unwrap_or_default())
+    pub fn told(&self) -> Notice {
+        notice!(
+            "web-trouble",
+            "{}. Your photos are not affected. Next: {}.",
+            Notice::of_error(self).disclosed(),
+            self.next().unwrap_or_default().disclosed()
+        )
     }
 }
 
 impl Explain for Trouble {
-    fn next(&self) -> Option<Advice> {
+    fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::CannotListen { setting, .. } => {
-                advice!("choose another port with `{}`", Step::Setting { key: (*setting).into() })
+                notice!("choose another port with `{}`", Step::Setting { key: (*setting).into() })
             }
-            Self::NoCertificate { .. } => advice!("`{}`", Step::Doctor),
+            Self::NoCertificate { .. } => notice!("`{}`", Step::Doctor),
             Self::NoName | Self::NameTaken => {
-                advice!(
+                notice!(
                     "give this computer a name of its own with `{}`",
                     Step::Setting { key: "web.name".into() }
                 )
@@ -91,13 +117,13 @@ impl Explain for Trouble {
             Self::NotIssued { name, .. } | Self::NotRenewed { name, .. } => {
                 format!("check that port 443 of {name} leads to this computer or its gateway").into()
             }
-            Self::GatewayAway => advice!("see with `{}` whether it is on", Step::Nodes),
-            Self::NoGateway => advice!(
+            Self::GatewayAway => notice!("see with `{}` whether it is on", Step::Nodes),
+            Self::NoGateway => notice!(
                 "update Safelight there, and set `{}`",
                 Step::Setting { key: "gateway.listen".into() }.there()
             ),
             Self::NoGatewayAddress => {
-                advice!("say it there with `{}`", Step::Setting { key: "gateway.address".into() }.there())
+                notice!("say it there with `{}`", Step::Setting { key: "gateway.address".into() }.there())
             }
         })
     }

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use axum::extract::Request;
 use axum::response::Response;
 use parking_lot::{Mutex, MutexGuard};
+use safelight_commands::serving::{facts, gateways};
 use safelight_net::limits::PASSAGES_PER_PEER;
 use safelight_proto::id::NodeId;
 use safelight_proto::vocabulary::Role;
@@ -112,7 +113,7 @@ pub async fn take_on(
     let mut studios = network.studios.current();
     let known = studios.remove(&node);
     studios.retain(|other, _| {
-        !former.contains(&label(*other)) || network.engine.net.connected().contains_key(other)
+        !former.contains(&label(*other)) || gateways::is_connected(&network.engine, other)
     });
     if is_gateways_name || studios.values().any(|other| other.through.host == through.host) {
         return Answer::NameTaken;
@@ -137,9 +138,7 @@ pub fn welcome(network: &Network, through: Option<Origin>) -> Option<Welcome> {
 }
 
 pub async fn is_studio(network: &Network, node: NodeId) -> bool {
-    let role =
-        network.engine.core.ask(move |core| core.manifest().members().get(&node).map(|member| member.role));
-    matches!(role.await, Ok(Some(Role::Studio)))
+    facts::members(&network.engine).await.is_ok_and(|members| members.get(&node) == Some(&Role::Studio))
 }
 
 pub async fn receive(network: Arc<Network>, Visit { wire, ip, stop }: Visit) -> io::Result<()> {
@@ -190,10 +189,7 @@ async fn front_door(
         None if gateway.relays => network.studios.find(|studio| studio.through == gateway.front),
         None => return pages::not_found(),
     };
-    let is_on = |studio: &Studio| {
-        network.engine.net.connected().get(&studio.node).is_some_and(|way| way.member)
-            && !network.engine.net.is_silent(&studio.node)
-    };
+    let is_on = |studio: &Studio| gateways::answers(&network.engine, &studio.node);
     match (studio.filter(is_on), relay) {
         (Some(studio), Some(relay)) if studio.through == gateway.front => {
             relay.pass(&network, studio, ip, request).await

@@ -1,11 +1,12 @@
 //! Makes the settings come true, again and again: ports, certificates, the place at a gateway.
 
-use safelight_store::sealed::{AUTHORITY, Sealed};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use safelight_common::{blocking, units};
+use safelight_commands::serving::secrets::{Secrets, Slot};
+use safelight_commands::serving::{facts, gateways, secrets};
+use safelight_common::{Notice, blocking, units};
 use safelight_engine::settings::web::{GATEWAY_LISTEN, LISTEN, WebSettings};
 use safelight_net::Endpoint;
 
@@ -16,12 +17,6 @@ use super::public::Public;
 use super::state::{Behind, Dashboard, Gateway, Origin, State};
 use super::{Network, authority, dashboard, deposits, gateway, proxy, studio};
 
-/// Slots in the store. Servers' certificates are kept too: whoever went past a browser's warning is not asked again.
-const OWN: &str = "sealed.web.own";
-const FOR_CLIENTS: &str = "sealed.web.clients";
-/// In the store: the gateway's public IP address when it was last known.
-const LAST_IP: &str = "known.gateway.ip";
-
 /// Addresses of this machine in its certificate.
 const MAX_ADDRESSES: usize = 16;
 
@@ -30,14 +25,14 @@ pub struct Keeper {
     dashboard: Port,
     gateway: Port,
     public: Public,
-    sealed: Option<Sealed>,
+    sealed: Option<Secrets>,
     /// So that a look at which nothing has changed costs nothing.
-    parsed: BTreeMap<&'static str, (Pem, Certificate)>,
+    parsed: BTreeMap<Slot, (Pem, Certificate)>,
 }
 
 impl Keeper {
     pub async fn look(&mut self, network: &Arc<Network>) {
-        let (settings, before) = (WebSettings::of(&network.engine.store), network.state());
+        let (settings, before) = (facts::web_settings(&network.engine), network.state());
         let mut state = State { proxy: settings.proxy.clone(), ..State::default() };
         let door = self.open_gateway(network, &settings).await;
         // A gateway without a name is certified under its IP address.
@@ -128,12 +123,14 @@ impl Keeper {
         hosts.extend(name.map(Endpoint::host));
         hosts.extend(settings.setup_host.clone());
         let certified: Vec<_> = hosts.iter().filter(|host| authority::is_private(host)).cloned().collect();
-        let (me, named) = (network.engine.store.authority_founder(network.engine.me), certified.clone());
-        let (pem, authority) =
-            self.kept(network, AUTHORITY, String::new(), |_| true, move || authority::found(me)).await?;
+        let me = secrets::authority_founder(&network.engine);
+        let named = certified.clone();
+        let (pem, authority) = self
+            .kept(network, Slot::Authority, String::new(), |_| true, move || authority::found(me))
+            .await?;
         let fits = |own: &Certificate| !own.is_due() && certified.iter().all(|host| own.covers(host));
         let issue = move || authority::issue(me, &pem, &named);
-        let (_, own) = self.kept(network, OWN, authority.fingerprint(), fits, issue).await?;
+        let (_, own) = self.kept(network, Slot::Own, authority.fingerprint(), fits, issue).await?;
         state.dashboard = Some(Dashboard { origin, is_public, hosts, authority, own });
         Ok(())
     }
@@ -153,22 +150,11 @@ impl Keeper {
             .listen(wanted, |_| false, move |visit| gateway::receive(Arc::clone(&shared), visit))
             .await;
         let bound = bound.map_err(|error| cannot_listen(GATEWAY_LISTEN, wanted, &error))?;
-        let places = network.engine.net.own_places();
-        let public =
-            places.iter().filter(|own| own.is_public() && own.is_reachable()).filter_map(|own| own.ip());
+        let public = gateways::public_ips(&network.engine).into_iter();
         let ip = public.filter(|ip| ip.is_ipv4() || bound.is_ipv6()).min();
         let ip = ip.or(Some(bound.ip()).filter(|ip| !ip.is_unspecified()));
         // Others have to confirm an address behind NAT, and they may all be off.
-        let ip = ip.or_else(|| network.engine.store.setting(LAST_IP)?.parse().ok());
-        if let Some(text) = ip
-            .map(|ip| ip.to_string())
-            .filter(|ip| network.engine.store.setting(LAST_IP).as_ref() != Some(ip))
-        {
-            let store = Arc::clone(&network.engine.store);
-            if let Err(error) = blocking(move || store.set(LAST_IP, &text)).await {
-                tracing::debug!(%error, "the gateway's address is not remembered yet");
-            }
-        }
+        let ip = gateways::lasting_ip(&network.engine, ip).await;
         Ok(Some(Door { ip, port: bound.port() }))
     }
 
@@ -195,7 +181,7 @@ impl Keeper {
             let host = outside_name(settings).unwrap_or_else(|| "studio.invalid".into());
             let (purpose, make) = (host.clone(), move || authority::self_signed(&[host]));
             behind.certificate =
-                Some(self.kept(network, FOR_CLIENTS, purpose, |own| !own.is_due(), make).await?.1);
+                Some(self.kept(network, Slot::ForClients, purpose, |own| !own.is_due(), make).await?.1);
         }
         offered
     }
@@ -204,7 +190,7 @@ impl Keeper {
     async fn kept(
         &mut self,
         network: &Network,
-        slot: &'static str,
+        slot: Slot,
         purpose: String,
         fits: impl Fn(&Certificate) -> bool,
         make: impl FnOnce() -> Result<Pem, Reason> + Send + 'static,
@@ -222,8 +208,8 @@ impl Keeper {
         Ok((pem.clone(), self.parse(slot, pem).map_err(no_certificate)?))
     }
 
-    fn parse(&mut self, slot: &'static str, pem: Pem) -> Result<Certificate, Reason> {
-        if let Some((_, known)) = self.parsed.get(slot).filter(|(known, _)| *known == pem) {
+    fn parse(&mut self, slot: Slot, pem: Pem) -> Result<Certificate, Reason> {
+        if let Some((_, known)) = self.parsed.get(&slot).filter(|(known, _)| *known == pem) {
             return Ok(known.clone());
         }
         let certificate = Certificate::parse(&pem)?;
@@ -231,12 +217,11 @@ impl Keeper {
         Ok(certificate)
     }
 
-    async fn sealed(&mut self, network: &Network) -> Result<Sealed, Reason> {
+    async fn sealed(&mut self, network: &Network) -> Result<Secrets, Reason> {
         if let Some(sealed) = &self.sealed {
             return Ok(sealed.clone());
         }
-        let store = Arc::clone(&network.engine.store);
-        Ok(self.sealed.insert(blocking(move || Sealed::open(&store)).await?).clone())
+        Ok(self.sealed.insert(Secrets::open(&network.engine).await?).clone())
     }
 }
 
@@ -305,9 +290,9 @@ fn hosts_of(bound: IpAddr) -> Vec<String> {
 }
 
 fn cannot_listen(setting: &'static str, address: SocketAddr, error: &std::io::Error) -> Trouble {
-    Trouble::CannotListen { setting, address, reason: error.to_string() }
+    Trouble::CannotListen { setting, address, reason: Notice::of_error(error) }
 }
 
 fn no_certificate(reason: Reason) -> Trouble {
-    Trouble::NoCertificate { reason: reason.to_string() }
+    Trouble::NoCertificate { reason: Notice::of_error(&*reason) }
 }

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use futures::StreamExt;
+use safelight_commands::serving::gateways;
 use safelight_net::limits::PASSAGES_PER_PEER;
 use safelight_net::{OpenError, Passage};
 use safelight_proto::id::NodeId;
@@ -57,13 +58,14 @@ pub async fn ask(
     question: Question,
 ) -> Result<(Answer, Passage), OpenError> {
     let question = serde_json::to_vec(&question).expect("plain JSON");
-    let (answer, passage) = network.engine.net.open_passage(node, &question).await?;
+    let (answer, passage) = gateways::open_passage(&network.engine, node, &question).await?;
     Ok((serde_json::from_slice(&answer).unwrap_or(Answer::No), passage))
 }
 
 /// Answers members for as long as it is polled.
 pub async fn answer(network: &Arc<Network>) {
-    let (mut passages, mut tasks) = (network.engine.net.passages(), JoinSet::new());
+    let mut passages = gateways::passages(&network.engine);
+    let mut tasks = JoinSet::new();
     let unanswered = Arc::new(Semaphore::new(MAX_UNANSWERED));
     let clients = Arc::new(Room::new(PASSAGES_PER_PEER));
     while let Some((from, passage)) = passages.next().await {

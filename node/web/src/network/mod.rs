@@ -41,8 +41,9 @@ use axum::extract::Request;
 use axum::response::Response;
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
+use safelight_commands::serving::facts;
 use safelight_commands::{GatewayOffer, LeftDoc};
-use safelight_common::{Failure, Signal, timing};
+use safelight_common::{Failure, Notice, Signal, timing};
 use safelight_engine::Engine;
 use safelight_engine::tasks::{Job, Next, Worker};
 use tokio::net::TcpListener;
@@ -121,7 +122,7 @@ impl Worker for Listeners {
     const JOB: Job = Job { name: "web", activity: "serving other devices" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.0.engine.core.changed(), self.0.engine.store.settings_changed()]
+        vec![facts::library_changed(&self.0.engine), facts::settings_changed(&self.0.engine)]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
@@ -151,7 +152,7 @@ pub(crate) fn serve_setup(
 ) -> Result<(String, impl Future<Output = ()>), Failure> {
     let certificate = authority::self_signed(&["localhost".into()])
         .and_then(|pem| Certificate::parse(&pem))
-        .map_err(|reason| Trouble::NoCertificate { reason: reason.to_string() })?;
+        .map_err(|reason| Trouble::NoCertificate { reason: Notice::of_error(&*reason) })?;
     let fingerprint = certificate.fingerprint();
     // Each connection holds a sender, so that the last answer, "set up", is out before the work ends.
     let (under_way, mut ended) = tokio::sync::mpsc::channel::<()>(1);

@@ -7,9 +7,10 @@ use axum::http::header::{CONTENT_TYPE, COOKIE, LOCATION};
 use parking_lot::Mutex;
 use reqwest::{RequestBuilder, Response, StatusCode, Url};
 use safelight_commands::alerts::send::web::{client, explain};
-use safelight_common::blocking;
-use safelight_engine::settings::web::WebSettings;
-use safelight_store::db::links::Link;
+use safelight_commands::serving::deliveries::Link;
+use safelight_commands::serving::facts;
+use safelight_common::notice::public;
+use safelight_common::{Notice, blocking, notice};
 
 use super::addresses::url_of;
 use super::{Network, certificate};
@@ -29,14 +30,14 @@ pub struct Probes(Mutex<BTreeMap<String, Probe>>);
 struct Probe {
     /// It holds for this address, and for whoever served the link then.
     of: (String, bool),
-    result: Result<(), String>,
+    result: Result<(), Notice>,
     at: Instant,
     pause: Duration,
 }
 
 impl Probes {
     /// Nothing if the link was not tried as it is now.
-    pub fn result(&self, link: &Link, url: &str) -> Option<Result<(), String>> {
+    pub fn result(&self, link: &Link, url: &str) -> Option<Result<(), Notice>> {
         self.last(link, url).map(|probe| probe.result)
     }
 
@@ -79,10 +80,10 @@ pub async fn try_link(network: &Network, link: &Link) {
     network.probes.0.lock().insert(link.id.clone(), probe);
 }
 
-async fn open(network: &Network, link: &Link, url: &str) -> Result<(), String> {
+async fn open(network: &Network, link: &Link, url: &str) -> Result<(), Notice> {
     // An owner who runs an authority has clients who trust it.
-    let own = WebSettings::of(&network.engine.store).acme_trust;
-    let own = blocking(move || certificate::read(own)).await.map_err(|reason| reason.to_string())?;
+    let own = facts::web_settings(&network.engine).acme_trust;
+    let own = blocking(move || certificate::read(own)).await.map_err(|reason| Notice::of_error(&*reason))?;
     let browser = client(Some(&own))?;
     let mut page: Url = url.split('#').next().unwrap_or_default().parse().map_err(|_| "it is no address")?;
     let mut door = send(browser.get(page.clone())).await?;
@@ -106,7 +107,7 @@ async fn open(network: &Network, link: &Link, url: &str) -> Result<(), String> {
     send(browser.get(page).header(COOKIE, cookies)).await.map(drop)
 }
 
-async fn send(request: RequestBuilder) -> Result<Response, String> {
+async fn send(request: RequestBuilder) -> Result<Response, Notice> {
     let answer = request.send().await.map_err(|error| explain(&error.without_url()))?;
     match answer.status() {
         status if status.is_success() || status.is_redirection() => Ok(answer),
@@ -114,6 +115,6 @@ async fn send(request: RequestBuilder) -> Result<Response, String> {
         StatusCode::SERVICE_UNAVAILABLE | StatusCode::BAD_GATEWAY => {
             Err("the way to this computer is not open".into())
         }
-        status => Err(format!("the answer was {status}")),
+        status => Err(notice!("the answer was {}", public(&status))),
     }
 }

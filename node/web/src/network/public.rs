@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use safelight_common::blocking;
+use safelight_commands::serving::secrets::Secrets;
+use safelight_common::{Notice, blocking};
 use safelight_engine::settings::web::WebSettings;
-use safelight_store::sealed::Sealed;
 
 use super::Network;
 use super::acme::{Order, Wish};
@@ -17,7 +17,7 @@ pub struct Public {
     known: Option<(Pem, Certificate)>,
     order: Option<Order>,
     /// What is to be ordered now.
-    due: Option<(Wish, Sealed)>,
+    due: Option<(Wish, Secrets)>,
 }
 
 impl Public {
@@ -26,7 +26,7 @@ impl Public {
         &mut self,
         settings: &WebSettings,
         name: String,
-        sealed: Sealed,
+        sealed: Secrets,
     ) -> (Option<Certificate>, Option<Trouble>) {
         self.known.take_if(|(_, known)| !known.covers(&name));
         let Some(directory) = settings.acme.clone().filter(|_| settings.certificate.is_none()) else {
@@ -34,7 +34,7 @@ impl Public {
             let files = [settings.certificate.clone(), settings.key.clone()];
             let read = blocking(move || certificate::read(files.iter().flatten())).await;
             let trouble = match read.and_then(|pem| self.take(pem, &name)) {
-                Err(reason) => Some(Trouble::BadCertificate { name, reason: reason.to_string() }),
+                Err(reason) => Some(Trouble::BadCertificate { name, reason: Notice::of_error(&*reason) }),
                 Ok(found) if found.has_expired() => Some(Trouble::Expired { name }),
                 Ok(found) => found.runs_out().then(|| Trouble::RunsOut { name, until: found.end() }),
             };

@@ -1,8 +1,6 @@
 //! A studio behind a gateway. It trusts the gateway with nothing: what comes through is a stranger, who gets links alone.
 
 use super::gateway::{MAX_FORMER, label};
-use safelight_engine::settings::web::WELCOME;
-use safelight_library::journal::lineage;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -12,7 +10,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures::future::join_all;
 use safelight_commands::GatewayOffer;
-use safelight_common::blocking;
+use safelight_commands::serving::{facts, gateways};
 use safelight_net::{OpenError, Passage};
 use safelight_proto::id::NodeId;
 use tokio::time::timeout;
@@ -36,40 +34,31 @@ pub async fn offer(
     gateway: NodeId,
     name: Option<String>,
 ) -> (Option<Welcome>, Result<(), Trouble>) {
-    let known: Option<(String, Welcome)> = network.engine.store.document(WELCOME);
-    let known = known.filter(|(node, _)| *node == gateway.to_string()).map(|(_, welcome)| welcome);
-    let former = lineage(&network.engine.store, network.engine.me)
-        .into_iter()
-        .skip(1)
-        .take(MAX_FORMER)
-        .map(label)
-        .collect();
-    let welcome = match ask(network, gateway, Question::Offer { name, former })
-        .await
-        .map(|(answer, _)| answer)
-    {
-        Ok(Answer::Welcome(welcome)) if welcome.front.is_sound() && welcome.through.is_sound() => welcome,
-        Ok(Answer::NameTaken) => return (None, Err(Trouble::NameTaken)),
-        Ok(Answer::NoAddress) => return (known, Err(Trouble::NoGatewayAddress)),
-        Ok(_) | Err(OpenError::NotAccepted) => return (None, Err(Trouble::NoGateway)),
-        Err(_) => {
-            // No link may lead to a computer that was removed.
-            let is_member =
-                network.engine.core.ask(move |node| node.manifest().members().get(&gateway).is_some()).await;
-            return if is_member.unwrap_or(true) {
-                (known, Err(Trouble::GatewayAway))
-            } else {
-                (None, Err(Trouble::NoGateway))
-            };
-        }
-    };
+    let known: Option<Welcome> = gateways::last_welcome(&network.engine, gateway);
+    let former = facts::lineage(&network.engine).into_iter().skip(1).take(MAX_FORMER).map(label).collect();
+    let welcome =
+        match ask(network, gateway, Question::Offer { name, former }).await.map(|(answer, _)| answer) {
+            Ok(Answer::Welcome(welcome)) if welcome.front.is_sound() && welcome.through.is_sound() => welcome,
+            Ok(Answer::NameTaken) => return (None, Err(Trouble::NameTaken)),
+            Ok(Answer::NoAddress) => return (known, Err(Trouble::NoGatewayAddress)),
+            Ok(_) | Err(OpenError::NotAccepted) => return (None, Err(Trouble::NoGateway)),
+            Err(_) => {
+                // No link may lead to a computer that was removed.
+                let is_member =
+                    facts::members(&network.engine).await.map(|members| members.contains_key(&gateway));
+                return if is_member.unwrap_or(true) {
+                    (known, Err(Trouble::GatewayAway))
+                } else {
+                    (None, Err(Trouble::NoGateway))
+                };
+            }
+        };
     // The rest holds only while the gateway answers.
     let lasting = Welcome { certificate_fails: false, room: None, ..welcome.clone() };
-    if known.as_ref() != Some(&lasting) {
-        let (store, kept) = (Arc::clone(&network.engine.store), (gateway.to_string(), lasting));
-        if let Err(error) = blocking(move || store.keep_document(WELCOME, &kept)).await {
-            tracing::debug!(%error, "the gateway's address is not remembered yet");
-        }
+    if known.as_ref() != Some(&lasting)
+        && let Err(error) = gateways::keep_welcome(&network.engine, gateway, lasting).await
+    {
+        tracing::debug!(%error, "the gateway's address is not remembered yet");
     }
     (Some(welcome), Ok(()))
 }
@@ -79,11 +68,14 @@ pub async fn find_gateways(network: &Network) -> Vec<GatewayOffer> {
     let offer = async |node| {
         let asked = timeout(OFFER_WAIT, ask(network, node, Question::Describe)).await;
         let Ok(Ok((Answer::Welcome(welcome), _))) = asked else { return None };
-        let name = network.engine.core.ask(move |core| core.name_of(&node)).await.ok()?;
+        let name = facts::name_of(&network.engine, node).await.ok()?;
         Some(GatewayOffer { node, name, is_secure: welcome.front.is_secure && !welcome.certificate_fails })
     };
-    let members = network.engine.net.connected().into_iter().filter(|(_, way)| way.member);
-    join_all(members.map(|(node, _)| offer(node))).await.into_iter().flatten().collect()
+    join_all(gateways::connected_members(&network.engine).into_iter().map(offer))
+        .await
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Cuts off the clients that came through a gateway, and tells it. If it does not hear, it misses the offers.

@@ -6,9 +6,9 @@ use maud::{Markup, html};
 use safelight_common::container;
 use safelight_common::units::bytes;
 
-use super::choices::offered;
+use super::choices::DriveChoice;
 use crate::fields::{Fields, wrong};
-use crate::forms::{checkbox, drive_options, input};
+use crate::forms::{Form, drive_options};
 use crate::frame::Refusal;
 use crate::picker;
 use crate::widgets::item;
@@ -60,9 +60,9 @@ fn value_of<'a>(option: &'a str, key: &str) -> Option<&'a str> {
 }
 
 /// The fields: as they were `typed`, or as they are proposed before the form was first sent.
-pub async fn fieldset(home: &Path, typed: &Fields) -> Markup {
+pub fn fieldset(form: &Form, home: &Path, offered: &[DriveChoice], typed: &Fields) -> Markup {
     let (first, others) = Preset::all();
-    let mut found = offered(&[]).await;
+    let mut found = offered.to_vec();
     // A second folder on a preset drive would get around its limit.
     let is_preset =
         |mount: &Path| others.iter().chain([&first]).any(|one| Path::new(&one.folder).starts_with(mount));
@@ -74,15 +74,15 @@ pub async fn fieldset(home: &Path, typed: &Fields) -> Markup {
         .finish();
     let shown = if typed.has("name") { typed.clone() } else { Fields::parse(proposed.as_bytes()) };
     let tick = |name: &str, folder: &String, about: String| {
-        checkbox(item(name, about), "drive", folder, shown.all("drive").contains(folder))
+        form.checkbox(item(name, about), "drive", folder, shown.all("drive").contains(folder))
     };
     html! {
         fieldset.stack {
             legend { "Drives that keep the photos" }
             @for one in &others { (tick(&one.folder, &one.folder, format!("From this container's settings. {}", one.options.join(", ")))) }
             @for drive in found { (tick(&drive.name(), &drive.folder.display().to_string(), format!("{} free, in {}", bytes(drive.space.free), drive.folder.display()))) }
-            (picker::folder(input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else.")))
-            (drive_options(&shown))
+            (picker::folder(form.input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else.")))
+            (drive_options(form, &shown))
             @if let Some(limit) = first.option("capacity") {
                 small { "This container's settings allow " (limit) ". That holds unless you type another limit." }
             }

@@ -11,7 +11,6 @@ use safelight_common::Failure;
 
 use super::{Setup, pages, salvage};
 use crate::caller::Caller;
-use crate::refill::refilled;
 
 /// Middleware for forms that are refused at once.
 pub async fn show_again(
@@ -32,15 +31,14 @@ pub async fn show_again(
 
 /// The page of the form that is sent to `action`, with its error.
 pub async fn form_with(failure: &Failure, action: &str, setup: Arc<Setup>, caller: Caller) -> Option<Markup> {
-    let typed = setup.course().typed.clone();
+    setup.note_mistake(action, failure);
     let (setup, caller) = (State(setup), Extension(caller));
-    let page = match action {
+    Some(match action {
         "/setup/create" => pages::create(setup, caller).await,
         "/setup/check" => pages::check(setup).await.ok()?,
         "/setup/join" => pages::join(setup, caller).await,
         "/setup/recover" => pages::recover(setup, caller).await,
         salvage::FORM => salvage::page(setup).await,
         _ => return None,
-    };
-    Some(refilled(page, action, &typed, failure, false))
+    })
 }

@@ -22,13 +22,12 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 use data_encoding::HEXLOWER;
+use maud::Markup;
 use parking_lot::{Mutex, MutexGuard};
-use safelight_commands::accounts::{People, new_secret};
+use safelight_commands::accounts::new_secret;
+use safelight_commands::serving::setup::{Handover, has_home};
 use safelight_common::screen::tell;
-use safelight_common::{Failure, Step, Token, blocking, random, wall_millis};
-use safelight_engine::settings::web::keep_setup;
-use safelight_store::Store;
-use safelight_store::home::Home;
+use safelight_common::{Failure, Notice, Token, notice, random};
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
@@ -39,9 +38,11 @@ use crate::access::{cookie, shield, sign_in};
 use crate::caller::Caller;
 use crate::error::WebError;
 use crate::fields::Fields;
+use crate::forms::{Form, form};
 use crate::frame::Refusal;
 use crate::http::connections::{self, Limits};
 use crate::job::Job;
+use crate::mistake::Mistake;
 use crate::{assets, network, picker};
 
 /// Between two looks whether the home stands.
@@ -51,9 +52,6 @@ const RELOAD_SECONDS: u32 = 8;
 /// The pages that show the work. On the node that follows they lead on.
 const WORKING: &str = "/setup/working";
 const RECOVERING: &str = "/setup/recovering";
-/// Under this the store has what a recovery said. It is shown for a week.
-const NOTES: &str = "recovery-notes";
-const NOTES_MILLIS: u64 = 7 * 86_400_000;
 
 pub struct Setup {
     dir: PathBuf,
@@ -75,6 +73,8 @@ struct Course {
     host: Option<String>,
     /// The last form, so that one wrong word does not cost all 24.
     typed: Fields,
+    /// What the next form that is rendered has to show.
+    mistake: Option<Mistake>,
     draft: Option<Draft>,
     job: Option<Job>,
     /// The form that began the job.
@@ -88,12 +88,6 @@ pub fn afterwards() -> Router {
     Router::new()
         .route(WORKING, get(Redirect::to("/")))
         .route(RECOVERING, get(Redirect::to("/recover/photos")))
-}
-
-/// For the node: what was said on the page that the browser was led away from.
-pub fn notes(store: &Store) -> Vec<String> {
-    let (at_ms, notes): (u64, _) = store.document(NOTES);
-    if wall_millis() < at_ms + NOTES_MILLIS { notes } else { Vec::new() }
 }
 
 impl Setup {
@@ -138,7 +132,7 @@ impl Setup {
     ) -> Result<(), Failure> {
         let _stop = self.stop.drop_guard_ref();
         let made = async {
-            while Home::open(&self.dir).is_err() || self.course().is_busy() {
+            while !has_home(&self.dir) || self.course().is_busy() {
                 tokio::time::sleep(LOOK).await;
             }
             // For a moment nobody listens. Right after a look, the browser does not run into that.
@@ -157,24 +151,16 @@ impl Setup {
     }
 
     async fn hand_over(&self, listen: Option<SocketAddr>) -> Result<(), Failure> {
-        let (database, owner) = (Home::open(&self.dir)?.database(), self.course().wishes.owner.take());
-        let notes = self.course().notes();
-        let host = self.course().host.clone();
-        let store = blocking(move || {
-            let store = Store::open(&database)?;
-            store.keep_document(NOTES, &(wall_millis(), notes))?;
-            listen.map_or(Ok(()), |address| keep_setup(&store, address, host.as_deref())).map(|()| store)
-        });
-        let people = People::new(Arc::new(store.await?));
-        let signed_in = people.change(|roster| {
-            if let Some(owner) = &owner {
-                roster.remove(&owner.name);
+        let handover = {
+            let mut course = self.course();
+            Handover {
+                owner: course.wishes.owner.take(),
+                notes: course.notes(),
+                host: course.host.clone(),
+                listen,
             }
-            roster.sign_in(self.cookie.as_str(), owner.as_ref().map(|owner| owner.name.clone()));
-            roster.people.extend(owner);
-            Ok(())
-        });
-        signed_in.await
+        };
+        handover.keep(&self.dir, &self.cookie).await
     }
 
     fn routes(self: &Arc<Self>) -> Router {
@@ -207,23 +193,29 @@ impl Setup {
         cookie::read(browser).is_some_and(|given| self.cookie.accepts(&given))
     }
 
+    fn note_mistake(&self, action: &str, failure: &Failure) {
+        let mut course = self.course();
+        course.mistake = Some(Mistake::new(action, &course.typed, failure, false));
+    }
+
+    fn form(&self, action: &str, fields: &dyn Fn(&Form) -> Markup) -> Markup {
+        let mistake = self.course().mistake.take();
+        form(&self.csrf(), action, mistake.as_ref(), fields)
+    }
+
     fn csrf(&self) -> String {
         cookie::csrf_token(self.cookie.as_str())
     }
 }
 
 impl Course {
-    /// What a recovery said, but for who is silent: pages tell that as it is by then.
-    fn notes(&self) -> Vec<String> {
+    /// What a recovery said.
+    fn notes(&self) -> Vec<Notice> {
         let job = self.job.as_ref().filter(|_| self.wishes.is_recovery).map(Job::now).unwrap_or_default();
-        let broke_off = job
-            .failure()
-            .map(|failure| format!("It broke off, so shoots and computers may be missing here: {failure}"));
-        job.notices
-            .into_iter()
-            .filter(|notice| !notice.contains(&Step::Lost.to_string()))
-            .chain(broke_off)
-            .collect()
+        let broke_off = job.failure().map(|failure| {
+            notice!("It broke off, so shoots and computers may be missing here: {}", failure.message)
+        });
+        job.notices.into_iter().chain(broke_off).collect()
     }
 
     fn is_busy(&self) -> bool {

@@ -8,13 +8,14 @@ use maud::{Markup, html};
 use safelight_commands::people::MIN_PASSWORD_CHARS;
 use safelight_common::container;
 
+use super::choices::{DriveChoice, offered};
 use super::mistake::form_with;
 use super::{RELOAD_SECONDS, Setup, WORKING, drives, salvage};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
-use crate::forms::{bucket_access, checkbox, form, input, phrase};
+use crate::forms::{Form, bucket_access};
 use crate::frame::{Refusal, failure_page, plain, plain_with};
-use crate::text::sentence;
+use crate::notice::{details, sentence};
 use crate::widgets::{self, heading, how_far, reloading};
 
 pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
@@ -40,9 +41,9 @@ pub fn step(title: &str, about: &str, body: Markup) -> Markup {
 }
 
 /// The questions that all three ways ask.
-async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
+fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Caller, place: &str) -> Markup {
     let typed = setup.course().typed.clone();
-    let drives = drives::fieldset(&setup.dir, &typed).await;
+
     let preset = |variable, usual: &str| {
         std::env::var(variable)
             .ok()
@@ -51,25 +52,22 @@ async fn this_computer(setup: &Setup, caller: Caller, place: &str) -> Markup {
     };
     let name = preset(container::NAME, &safelight_platform::host::name());
     html! {
-        (input("Name of this computer", "name").value(name).typed(&typed))
-        (input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)
+        (form.input("Name of this computer", "name").value(name).typed(&typed))
+        (form.input("Place", "place").value(preset(container::PLACE, place)).typed(&typed)
             .hint("Such as studio, home or a friend's name. One building is one place."))
-        (drives)
-        @if setup.can_start { (checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
+        (drives::fieldset(form, &setup.dir, offered, &typed))
+        @if setup.can_start { (form.checkbox("Start Safelight whenever I log in", "start", "yes", true)) }
         @if caller.via != Via::Loopback {
-            (input("Your name, to sign in with", "owner").typed(&typed))
-            (input("Your password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
+            (form.input("Your name, to sign in with", "owner").typed(&typed))
+            (form.input("Your password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
         }
     }
 }
 
 pub async fn create(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
-    let fields = html! { (this_computer(&setup, caller, "studio").await) button.button.main { "Continue" } };
-    step(
-        "Create a library",
-        "This computer becomes its first studio.",
-        form(&setup.csrf(), "/setup/create", fields),
-    )
+    let offered = offered(&[]).await;
+    let fields = |form: &Form| html! { (this_computer(form, &setup, &offered, caller, "studio")) button.button.main { "Continue" } };
+    step("Create a library", "This computer becomes its first studio.", setup.form("/setup/create", &fields))
 }
 
 pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
@@ -81,52 +79,60 @@ pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
 
 pub async fn check(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
     let draft = setup.course().draft.clone().ok_or(WebError::NoSuchPage)?;
-    let fields = html! {
-        @for at in draft.asked { (input(&format!("Word {}", at + 1), &format!("word_{}", at + 1))) }
-        @for limit in draft.plan.limits() { p.soft { (limit) } }
-        div.row { button.button.main { "Create the library" } a.button href="/setup/words" { "Show the words again" } }
+    let fields = |form: &Form| {
+        html! {
+            @for at in &draft.asked { (form.input(&format!("Word {}", at + 1), &format!("word_{}", at + 1))) }
+            @for limit in draft.plan.limits() { p.soft { (limit) } }
+            div.row { button.button.main { "Create the library" } a.button href="/setup/words" { "Show the words again" } }
+        }
     };
-    Ok(step("Check your sheet", "Type three of the words.", form(&setup.csrf(), "/setup/check", fields)))
+    Ok(step("Check your sheet", "Type three of the words.", setup.form("/setup/check", &fields)))
 }
 
 pub async fn join(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let offered = offered(&[]).await;
     let typed = setup.course().typed.clone();
-    let fields = html! {
-        (input("Code", "code").typed(&typed).hint("It begins with SAFELIGHT-"))
-        (this_computer(&setup, caller, "").await)
-        (checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", typed.has("seeding")))
-        button.button.main { "Join" }
+    let fields = |form: &Form| {
+        html! {
+            (form.input("Code", "code").typed(&typed).hint("It begins with SAFELIGHT-"))
+            (this_computer(form, &setup, &offered, caller, ""))
+            (form.checkbox("It is filled at the studio first, and moves to its place later", "seeding", "yes", typed.has("seeding")))
+            button.button.main { "Join" }
+        }
     };
     step(
         "Join a library",
         "The code comes from “Add a place” on a studio.",
-        form(&setup.csrf(), "/setup/join", fields),
+        setup.form("/setup/join", &fields),
     )
 }
 
 pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let offered = offered(&[]).await;
     let typed = setup.course().typed.clone();
-    let fields = html! {
-        (phrase(typed.exact("phrase")))
-        (input("Address of a computer that is left", "address").typed(&typed).optional()
-            .hint("It is on your recovery kit, and on a vault's overview. Leave it empty if one is in this home or office."))
-        details #bucket open[typed.has("bucket")] {
-            summary { "No computer is left, but a storage bucket is" }
-            div.stack {
-                (bucket_access(&typed, true))
-                (input("Region, if it is asked for", "region").typed(&typed).optional())
-                (input("After a theft: a time just before it", "time").typed(&typed).optional()
-                    .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
+    let fields = |form: &Form| {
+        html! {
+            (form.phrase(typed.exact("phrase")))
+            (form.input("Address of a computer that is left", "address").typed(&typed).optional()
+                .hint("It is on your recovery kit, and on a vault's overview. Leave it empty if one is in this home or office."))
+            details #bucket open[typed.has("bucket")] {
+                summary { "No computer is left, but a storage bucket is" }
+                div.stack {
+                    (bucket_access(form, &typed, true))
+                    (form.input("Region, if it is asked for", "region").typed(&typed).optional())
+                    (form.input("After a theft: a time just before it", "time").typed(&typed).optional()
+                        .hint("Such as 2026-11-21 14:30. Whatever was written into the bucket later is ignored."))
+                }
             }
+            (this_computer(form, &setup, &offered, caller, "studio"))
+            (form.checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
+            button.button.main { "Find my library" }
+            small { "No computer is left, but drives are? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
         }
-        (this_computer(&setup, caller, "studio").await)
-        (checkbox("The old studio was stolen: end its client links, passwords and alerts", "stolen", "yes", typed.has("stolen")))
-        button.button.main { "Find my library" }
-        small { "No computer is left, but drives are? " a href=(salvage::FORM) { "Rescue photos from drives" } "." }
     };
     let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
                  those switched on. Next you choose what comes back first.";
-    step("Recover a library", about, form(&setup.csrf(), "/setup/recover", fields))
+    step("Recover a library", about, setup.form("/setup/recover", &fields))
 }
 
 pub async fn working(
@@ -147,8 +153,8 @@ pub async fn working(
                 "The dashboard opens when it is done."
                 @if caller.via != Via::Loopback { " It has another certificate, so your browser will warn you once more." }
             }))
-            section.card.stack { @for notice in &now.notices { p { strong { (sentence(notice)) } } } (how_far(&now)) }
-            (form(&setup.csrf(), WORKING, html! { button.button { "Stop" } }))
+            section.card.stack { @for notice in &now.notices { p { strong { (sentence(notice)) } } (details(notice, false)) } (how_far(&now)) }
+            (setup.form(WORKING, &|_| html! { button.button { "Stop" } }))
         }
     };
     let head = match caller.via {

@@ -8,23 +8,21 @@ use axum::response::Redirect;
 use futures::future::join_all;
 use maud::{Markup, html};
 use safelight_commands::phrase::parse_phrase;
-use safelight_common::{DEFAULT_TIMEOUT, Outcome, blocking, container};
+use safelight_common::{DEFAULT_TIMEOUT, Document, blocking, container};
 use safelight_library::cards::may_be_card;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::salvage::{Wanted, salvage};
-use serde::Deserialize;
 
 use super::Setup;
 use super::pages::step;
 use crate::error::WebError;
 use crate::fields::{Fields, wrong};
-use crate::forms::{checkbox, form, input, phrase};
+use crate::forms::Form;
 use crate::frame::{Refusal, plain_with};
 use crate::job::Job;
+use crate::notice::{noted, paragraph};
 use crate::picker::mounts::{mount_of, mounts, name_of};
 use crate::picker::{self, probe::probe};
-use crate::refill::refilled;
-use crate::text::sentence;
 use crate::widgets::{Tone, answer, files_and_bytes, heading, how_far, item, list, reloading};
 
 pub const FORM: &str = "/setup/salvage";
@@ -49,22 +47,24 @@ async fn drives() -> Vec<PathBuf> {
 pub async fn page(State(setup): State<Arc<Setup>>) -> Markup {
     let (drives, typed) = (drives().await, setup.course().typed.clone());
     let usual = if container::is_container() { "" } else { "~/Pictures/Restored" };
-    let fields = html! {
-        fieldset.stack {
-            legend { "Drives that kept the photos" }
-            @for drive in &drives {
-                @let path = drive.display().to_string();
-                (checkbox(item(name_of(drive), &path), "source", &path, typed.all("source").contains(&path)))
+    let fields = |form: &Form| {
+        html! {
+            fieldset.stack {
+                legend { "Drives that kept the photos" }
+                @for drive in &drives {
+                    @let path = drive.display().to_string();
+                    (form.checkbox(item(name_of(drive), &path), "source", &path, typed.all("source").contains(&path)))
+                }
+                small { "Plug in all that you have, then " a href=(FORM) { "look again" } ". Nothing on them is changed." }
+                (picker::folder(form.input("Or a folder with copies of them", "copies").typed(&typed).optional()))
             }
-            small { "Plug in all that you have, then " a href=(FORM) { "look again" } ". Nothing on them is changed." }
-            (picker::folder(input("Or a folder with copies of them", "copies").typed(&typed).optional()))
+            (form.phrase(typed.exact("phrase")))
+            (picker::folder(form.input("Into the folder", "target").value(usual).typed(&typed).hint("Nothing there is written over.")))
+            button.button.main { "Bring the photos back" }
         }
-        (phrase(typed.exact("phrase")))
-        (picker::folder(input("Into the folder", "target").value(usual).typed(&typed).hint("Nothing there is written over.")))
-        button.button.main { "Bring the photos back" }
     };
     let about = "Your words and enough of the drives bring photos back, without any other computer.";
-    step("Rescue photos from drives", about, form(&setup.csrf(), FORM, fields))
+    step("Rescue photos from drives", about, setup.form(FORM, &fields))
 }
 
 pub async fn begin(State(setup): State<Arc<Setup>>, fields: Fields) -> Result<Redirect, Refusal> {
@@ -83,7 +83,8 @@ pub async fn begin(State(setup): State<Arc<Setup>>, fields: Fields) -> Result<Re
         let to = target.clone();
         let job = Job::start(&setup.stop, DEFAULT_TIMEOUT, |reporter| {
             blocking(move || {
-                salvage(&sources, &phrase, &to, &Wanted::Shoots(None, None), &reporter).map(Outcome::encode)
+                salvage(&sources, &phrase, &to, &Wanted::Shoots(None, None), &reporter)
+                    .map(|done| done.map(Document::new))
             })
         });
         course.salvaging = Some(Salvaging { job, target });
@@ -100,18 +101,18 @@ pub async fn progress(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal
     let Salvaging { job, target } = setup.course().salvaging.clone().ok_or(WebError::NoSuchPage)?;
     let now = job.now();
     if let Some(failure) = now.failure() {
-        let typed = setup.course().typed.clone();
-        return Ok(refilled(page(State(setup)).await, FORM, &typed, &failure, false));
+        setup.note_mistake(FORM, &failure);
+        return Ok(page(State(setup)).await);
     }
-    let done = now.done.as_ref().and_then(|done| RestoreDoc::deserialize(&done.document).ok());
+    let done = now.done.as_ref().and_then(|done| done.document.get::<RestoreDoc>());
     let body = html! {
         div #salvaging .parts.narrow data-live[done.is_none()] data-events="" {
             @if let Some(done) = &done { (result(done, &target.display().to_string())) } @else {
                 (heading("Reading the drives", "Leave them plugged in. It goes on if you close this page."))
                 section.card.stack { (how_far(&now)) }
-                (form(&setup.csrf(), PROGRESS, html! { button.button { "Stop" } }))
+                (setup.form(PROGRESS, &|_| html! { button.button { "Stop" } }))
             }
-            (list("Along the way", &now.notices, |notice| html! { p.soft { (sentence(notice)) } }))
+            (list("Along the way", &now.notices, |notice| html! { div.soft { (paragraph(notice)) } }))
         }
     };
     Ok(plain_with("Rescuing photos", html! { @if done.is_none() { (reloading(3)) } }, body))
@@ -129,7 +130,7 @@ fn result(done: &RestoreDoc, target: &str) -> Markup {
             (true, _) => (answer(Tone::Safe, "The photos on these drives are", "back", about)),
             (false, _) => (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}"))),
         }
-        (list("Try again with more drives to get these", &done.files_failed, |file| item(&file.path, sentence(&file.error))))
+        (list("Try again with more drives to get these", &done.files_failed, |file| noted(&file.path, &file.error)))
         (list("Written under another name", &done.renamed, |file| item(&file.written_as, format!("for {}", file.path))))
         p { "Keep the drives as they are until the photos are safe in a new library." }
         div.row { a.button href=(FORM) { "Try more drives" } a.button href="/" { "Back to the first page" } }

@@ -11,12 +11,13 @@ use safelight_commands::join::Joining;
 use safelight_commands::people::PeopleAdd;
 use safelight_commands::phrase::{new_phrase, parse_phrase, places_to_ask};
 use safelight_commands::recover::{self, FromBucket, Recovery};
-use safelight_common::{DEFAULT_TIMEOUT, Failure, NodeError, Outcome, PhraseText, Reporter, blocking};
+use safelight_commands::serving::setup::has_home;
+use safelight_common::{
+    DEFAULT_TIMEOUT, Document, Failure, NodeError, Outcome, PhraseText, Reporter, blocking,
+};
 use safelight_engine::provision::init::{check_founding, found_library};
 use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;
-use safelight_store::home::Home;
-use serde_json::Value;
 use tokio::runtime::Handle;
 
 use super::{RECOVERING, Setup, WORKING, drives};
@@ -77,17 +78,18 @@ fn begin<T, F>(
     F: Future<Output = Result<T, Failure>>,
 {
     let (mut course, worker) = (setup.course(), Arc::clone(setup));
-    if course.is_working() || Home::open(&setup.dir).is_ok() {
+    if course.is_working() || has_home(&setup.dir) {
         return;
     }
     course.form = form;
     course.job = Some(Job::start(&setup.stop, patience, |reporter| {
         // Making a home blocks on the disk in between.
         blocking(move || {
-            let done =
-                Handle::current().block_on(Box::pin(work(reporter))).map(|_| Outcome::done(Value::Null));
+            let done = Handle::current()
+                .block_on(Box::pin(work(reporter)))
+                .map(|_| Outcome::done(Document::new(())));
             // A recovery that breaks off late leaves a good home, whose node learns the rest.
-            worker.course().wishes = Wishes { has_made_home: Home::open(&worker.dir).is_ok(), ..wishes };
+            worker.course().wishes = Wishes { has_made_home: has_home(&worker.dir), ..wishes };
             done
         })
     }));

@@ -16,7 +16,7 @@ use safelight_commands::accounts::Role;
 use safelight_common::Failure;
 use safelight_engine::rights::{members_only, studio_only};
 use safelight_library::ingest::shoot_name;
-use safelight_store::db::landing::{Origin, Route};
+use safelight_library::landing::{Origin, Route};
 
 use crate::access::Visitor;
 use crate::assets::{SCRIPT, asset};

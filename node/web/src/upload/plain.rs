@@ -13,8 +13,9 @@ use futures::FutureExt;
 use futures::channel::mpsc::{Sender, channel};
 use maud::{Markup, html};
 use safelight_commands::App;
-use safelight_common::Failure;
+use safelight_common::notice::public;
 use safelight_common::units::counted;
+use safelight_common::{Failure, notice};
 use safelight_library::ingest::error::IngestError;
 use safelight_library::landing::draft::{Draft, next_piece};
 use safelight_library::landing::error::ReceiveError;
@@ -81,7 +82,7 @@ pub async fn receive(
     outcome.map_err(|failure| match received {
         0 => refusal(failure),
         _ => refusal(Failure {
-            message: format!("{} ({files} arrived before that)", failure.message),
+            message: notice!("{} ({} arrived before that)", failure.message, public(&files)),
             ..failure
         }),
     })?;

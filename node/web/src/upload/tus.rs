@@ -17,7 +17,7 @@ use safelight_library::landing::draft::Draft;
 use safelight_library::landing::error::ReceiveError;
 use safelight_library::landing::room::MAX_FILE_BYTES;
 use safelight_library::landing::uploads::{EXPIRY, file_name};
-use safelight_store::db::landing::{Arrival, Stage};
+use safelight_library::landing::{Arrival, Stage};
 use serde_json::{Value, json};
 
 use super::{header, may_add, origin, refusal, route};

@@ -13,7 +13,7 @@ fn status() -> StatusDoc {
     let node = |name: &str, state: &str| json!({"id": name, "name": name, "site": name, "role": "vault", "state": state});
     let volume = |id: &str, node: &str, state: &str, replace: bool| {
         json!({
-            "id": id, "node": node, "site": node, "media": "hdd", "capacity_bytes": 1, "used_bytes": 1, "state": state,
+            "id": id, "name": format!("{node}'s hdd drive"), "node": node, "site": node, "media": "hdd", "capacity_bytes": 1, "used_bytes": 1, "state": state,
             "replace": replace, "age_days": 1500,
         })
     };

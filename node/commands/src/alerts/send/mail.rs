@@ -9,6 +9,8 @@ use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_net::tls;
 use safelight_platform::host;
 
@@ -19,9 +21,9 @@ use crate::alerts::ways::{Encryption, How};
 const REFUSED: u16 = 535;
 const QUIT_TIMEOUT: Duration = Duration::from_secs(2);
 
-pub async fn send(how: &How, message: &Message) -> Result<(), String> {
+pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
     let How::Mail { to, from, server, port, encryption, user, password, certificate } = how else {
-        return Err("this is no mail address".to_owned());
+        return Err(notice!("this is no mail address"));
     };
     let address = |text: &str| text.parse::<Address>().map_err(|_| format!("'{text}' is no e-mail address"));
     let sender = address(from)?;
@@ -74,17 +76,17 @@ fn greeting(host: &str) -> String {
     }
 }
 
-fn explain(error: Error) -> String {
+fn explain(error: Error) -> Notice {
     if error.status().map(u16::from) == Some(REFUSED) {
-        return format!("the mail server refuses the user name or the password ({REFUSED})");
+        return notice!("the mail server refuses the user name or the password ({})", public(&REFUSED));
     }
-    let mut reason: &dyn std::error::Error = &error;
+    let mut reason: &(dyn std::error::Error + 'static) = &error;
     while let Some(source) = reason.source() {
         reason = source;
     }
     match error.is_permanent() || error.is_transient() {
-        true => format!("the mail server refuses the message: {reason}"),
-        false => format!("the mail server cannot be used: {reason}"),
+        true => notice!("the mail server refuses the message: {}", Notice::of_error(reason)),
+        false => notice!("the mail server cannot be used: {}", Notice::of_error(reason)),
     }
 }
 

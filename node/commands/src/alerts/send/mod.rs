@@ -5,6 +5,8 @@ pub mod web;
 
 use std::time::Duration;
 
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_platform::desktop;
 
 use super::message::Message;
@@ -14,14 +16,16 @@ use super::ways::How;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sends a message; a failure says in a sentence what is wrong.
-pub async fn send(how: &How, message: &Message) -> Result<(), String> {
+pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
     let sent = async {
         match how {
-            How::Desktop => desktop::notify(&message.title, &message.text, message.urgent).await,
+            How::Desktop => {
+                desktop::notify(&message.title, &message.text, message.urgent).await.map_err(Notice::from)
+            }
             How::Mail { .. } => mail::send(how, message).await,
             How::Ntfy { .. } | How::Webhook { .. } | How::Ping { .. } => web::send(how, message).await,
         }
     };
-    let late = |_| format!("the other side did not answer within {} seconds", PATIENCE.as_secs());
+    let late = |_| notice!("the other side did not answer within {} seconds", public(&PATIENCE.as_secs()));
     tokio::time::timeout(PATIENCE, sent).await.map_err(late)?
 }

@@ -9,6 +9,8 @@ use data_encoding::HEXLOWER;
 use reqwest::redirect::Policy;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use ring::hmac;
+use safelight_common::notice::public;
+use safelight_common::{Notice, notice};
 use safelight_net::tls;
 use serde_json::json;
 
@@ -21,7 +23,7 @@ const MAX_NTFY: usize = 3_500;
 /// Makes the request, once there is a client for it.
 type Prepare<'a> = Box<dyn Fn(&Client) -> RequestBuilder + Send + 'a>;
 
-pub async fn send(how: &How, message: &Message) -> Result<(), String> {
+pub async fn send(how: &How, message: &Message) -> Result<(), Notice> {
     let (certificate, request): (_, Prepare<'_>) = match how {
         How::Ntfy { server, topic, token, certificate } => {
             let body = ntfy(topic, message).to_string();
@@ -48,7 +50,7 @@ pub async fn send(how: &How, message: &Message) -> Result<(), String> {
             )
         }
         How::Ping { url, certificate, .. } => (certificate, Box::new(|client| client.get(url.as_str()))),
-        How::Desktop | How::Mail { .. } => return Err("this is no web address".to_owned()),
+        How::Desktop | How::Mail { .. } => return Err(notice!("this is no web address")),
     };
     let client = client(certificate.as_deref())?;
     // An error must not show the address: it may be all that keeps strangers out.
@@ -57,7 +59,7 @@ pub async fn send(how: &How, message: &Message) -> Result<(), String> {
 }
 
 /// Over no proxy and to nowhere else than the owner said.
-pub fn client(certificate: Option<&str>) -> Result<Client, String> {
+pub fn client(certificate: Option<&str>) -> Result<Client, Notice> {
     let client = Client::builder().no_proxy().redirect(Policy::none()).user_agent("Safelight");
     client.tls_backend_preconfigured(tls::config(certificate)?).build().map_err(|error| explain(&error))
 }
@@ -75,28 +77,29 @@ fn signature(key: &Secret, time: u64, body: &str) -> String {
     format!("v1={}", HEXLOWER.encode(tag.as_ref()))
 }
 
-fn judge(status: StatusCode) -> Result<(), String> {
+fn judge(status: StatusCode) -> Result<(), Notice> {
     match status {
         status if status.is_success() => Ok(()),
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-            Err(format!("the server refuses the password or token ({})", status.as_u16()))
+            Err(notice!("the server refuses the password or token ({})", public(&status.as_u16())))
         }
-        StatusCode::NOT_FOUND => Err("the server does not know this address (404)".to_owned()),
-        status if status.is_redirection() => {
-            Err(format!("the server sends on to another address ({}); name that one", status.as_u16()))
-        }
-        status => Err(format!("the server answers with error {}", status.as_u16())),
+        StatusCode::NOT_FOUND => Err(notice!("the server does not know this address (404)")),
+        status if status.is_redirection() => Err(notice!(
+            "the server sends on to another address ({}); name that one",
+            public(&status.as_u16())
+        )),
+        status => Err(notice!("the server answers with error {}", public(&status.as_u16()))),
     }
 }
 
 /// The innermost reason says most.
-pub fn explain(error: &reqwest::Error) -> String {
-    let mut reason: &dyn std::error::Error = error;
+pub fn explain(error: &reqwest::Error) -> Notice {
+    let mut reason: &(dyn std::error::Error + 'static) = error;
     while let Some(source) = reason.source() {
         reason = source;
     }
     let what = if error.is_connect() { "the server cannot be reached" } else { "the server did not take it" };
-    format!("{what}: {reason}")
+    notice!("{}: {}", Notice::from(what), Notice::of_error(reason))
 }
 
 #[cfg(test)]

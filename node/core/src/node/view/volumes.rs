@@ -218,7 +218,17 @@ impl State {
     pub fn drive_name(&self, id: &VolumeId) -> String {
         match self.manifest().volume(id) {
             Some((host, info)) if info.bucket.is_some() => format!("the bucket {}", self.name_of(&host)),
-            Some((host, info)) => format!("{}'s {} drive {}", self.name_of(&host), info.media, id.short()),
+            Some((host, info)) => {
+                let name = format!("{}'s {} drive", self.name_of(&host), info.media);
+                // Records carry no folder or label, so only the id tells two of a kind apart.
+                let has_twin = self.manifest().each_volume().any(|(at, other)| {
+                    at == host
+                        && other.media == info.media
+                        && other.volume != *id
+                        && !self.drive_has_left(&other.volume)
+                });
+                if has_twin { format!("{name} {}", id.short()) } else { name }
+            }
             None => format!("drive {}", id.short()),
         }
     }

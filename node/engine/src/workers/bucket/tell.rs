@@ -21,9 +21,8 @@ pub async fn describe(engine: &Engine, tended: &Tended) -> Result<BucketInfo, St
     let (bucket, terms) = (&tended.bucket, tended.bucket.terms());
     let budget_bytes = bucket.check_budget(engine.core.ask(|node| node.settings().audit_period).await?);
     let problem = tended.problem().map(|error| {
-        let text = error
-            .next()
-            .map_or_else(|| error.to_string(), |next| format!("{error}. What to do: {}", next.text));
+        let text =
+            error.next().map_or_else(|| error.to_string(), |next| format!("{error}. What to do: {next}"));
         text[..text.floor_char_boundary(PROBLEM_BYTES)].to_owned()
     });
     Ok(BucketInfo {

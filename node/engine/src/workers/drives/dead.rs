@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::{blocking, timing};
+use safelight_common::{Notice, blocking, timing};
 use safelight_core::event::Event;
 use safelight_drive::{DriveError, Unavailable};
 use safelight_proto::id::VolumeId;
@@ -13,7 +13,7 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 
 /// Closes a volume on which nothing can be read, and withdraws all that it held. Only this node's home is written to.
-pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: String) -> Result<(), Stopped> {
+pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: Notice) -> Result<(), Stopped> {
     let error = DriveError::from(Unavailable::Dead(why));
     let store = Arc::clone(&engine.store);
     let shards = blocking(move || store.shards(&id)).await.unwrap_or_else(|error| {

@@ -17,7 +17,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use safelight_common::{Failure, Signal, timing};
+use safelight_common::notice::public;
+use safelight_common::{Failure, Signal, notice, timing};
 use safelight_core::event::Event;
 use safelight_drive::volumes::timeout::DRIVE_TIMEOUT;
 use safelight_drive::volumes::{State, is_same_folder, mounts};
@@ -194,7 +195,11 @@ async fn still_ours(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), 
 }
 
 fn silent(path: PathBuf) -> DriveError {
-    Unavailable::Gone { path, why: format!("nothing came within {} seconds", DRIVE_TIMEOUT.as_secs()) }.into()
+    Unavailable::Gone {
+        path,
+        why: notice!("nothing came within {} seconds", public(&DRIVE_TIMEOUT.as_secs())),
+    }
+    .into()
 }
 
 /// Takes a volume up that is not open, when it is in its own folder or on a drive in a usual place. One that was let go of
@@ -214,7 +219,7 @@ async fn seek(engine: &Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
     if engine.volumes.is_ejected(&id) {
         if let Err(why) = there {
             engine.volumes.set_ejected(id, false);
-            engine.volumes.set_unavailable(id, why.to_string());
+            engine.volumes.set_unavailable(id, why.notice());
         }
         return Ok(());
     }

@@ -91,7 +91,7 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
 
 /// Notes why a volume cannot be used now.
 pub(super) async fn miss(engine: &Arc<Engine>, id: VolumeId, why: &DriveError) {
-    if engine.volumes.set_unavailable(id, why.to_string()) {
+    if engine.volumes.set_unavailable(id, why.notice()) {
         tracing::warn!(volume = %id, "a volume is unavailable, nothing on it is given up: {why}");
     }
     tell::absent(engine, id, travels(why)).await;
@@ -119,7 +119,7 @@ async fn try_open(
 /// Closes a volume that cannot be used any more. Its files are waited for by nobody: their drive may keep them.
 pub(super) async fn close(engine: &Arc<Engine>, volume: Arc<FsVolume>, why: &DriveError) {
     let id = volume.id();
-    engine.volumes.set_unavailable(id, why.to_string());
+    engine.volumes.set_unavailable(id, why.notice());
     engine.core.tell(Event::VolumeGone(id)).await;
     tell::absent(engine, id, travels(why)).await;
     drop(tokio::spawn(async move { volume.let_go().await }));

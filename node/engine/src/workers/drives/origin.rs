@@ -6,8 +6,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use safelight_common::notice::public;
 use safelight_common::units::quoted;
-use safelight_common::{Advice, Step, advice, blocking, timing, wall_millis};
+use safelight_common::{Notice, Step, blocking, notice, timing, wall_millis};
 use safelight_core::node::Node;
 use safelight_drive::volumes::State;
 use safelight_drive::{DriveError, Unavailable};
@@ -140,7 +141,7 @@ pub fn is_any_unknown(engine: &Engine) -> bool {
 }
 
 /// One warning for each drive from another computer that is about to be looked through. One that stays away is missed like any other.
-pub fn unread(engine: &Engine) -> Vec<Advice> {
+pub fn unread(engine: &Engine) -> Vec<Notice> {
     let is_starting = engine.volumes.started.elapsed() < 2 * timing().drive_claim;
     let unread = engine.volumes.all().into_iter().filter(|(id, (_, state))| {
         Strays::on(engine, *id).is_unread
@@ -148,22 +149,28 @@ pub fn unread(engine: &Engine) -> Vec<Advice> {
             && (is_starting || !matches!(state, State::Unavailable(_)))
     });
     let warning = |path: &Path| {
-        format!("{} is still being checked for work that your library does not know", path.display())
+        notice!(
+            "drive-unread",
+            "{} is still being checked for work that your library does not know",
+            public(&path.display())
+        )
     };
-    unread.map(|(_, (path, _))| warning(&path).into()).collect()
+    unread.map(|(_, (path, _))| warning(&path)).collect()
 }
 
 /// One warning for each copy that is plugged in.
-pub fn copies(engine: &Engine) -> Vec<Advice> {
+pub fn copies(engine: &Engine) -> Vec<Notice> {
     let mut warnings = Vec::new();
     for (id, (path, state)) in engine.volumes.all() {
         if let (Origin::Copy { original, .. }, State::Unavailable(why)) = (origin(engine, id), state)
-            && why.contains(&original)
+            && why.code() == DriveError::COPY
         {
-            warnings.push(advice!(
-                "{} is a copy of {original}, so it is not used, and that drive goes on counting. Unplug it, or \
+            warnings.push(notice!(
+                "drive-is-a-copy",
+                "{} is a copy of {}, so it is not used, and that drive goes on counting. Unplug it, or \
                  see how it can be used: {}",
-                path.display().to_string(),
+                public(&path.display()),
+                public(&original),
                 Step::AddFolder { path: quoted(&path) }
             ));
         }

@@ -1,5 +1,6 @@
 //! One shard, read from the medium and judged.
 
+use safelight_common::Notice;
 use safelight_core::event::Shard;
 use safelight_drive::DriveError;
 use safelight_platform::fs::direct::is_fault_of_medium;
@@ -20,7 +21,7 @@ pub enum Finding {
     /// It was not read to its end: the volume was closed, or somebody said stop.
     Stopped,
     /// It could not be judged, and why: the system failed at it, and said nothing of the medium.
-    Unread(String),
+    Unread(Notice),
 }
 
 /// Reads a shard of the ledger; one that is bad is moved aside at once, which has it repaired from elsewhere. An error is
@@ -67,7 +68,7 @@ fn sort<T>(verified: Result<T, DriveError>) -> Result<Finding, DriveError> {
         Err(DriveError::Refused(_)) => Ok(Finding::Stopped),
         Err(DriveError::Io { source, .. }) if is_fault_of_medium(&source) => Ok(Finding::Bad),
         Err(error @ DriveError::Unavailable(_)) => Err(error),
-        Err(error) => Ok(Finding::Unread(error.to_string())),
+        Err(error) => Ok(Finding::Unread(error.notice())),
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{Content, Failure, Signal, timing, wall_millis};
+use safelight_common::{Content, Failure, Signal, notice, timing, wall_millis};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::db::landing::{Arrival, Change, Stage};
@@ -50,7 +50,7 @@ pub(super) async fn report(library: &Library) {
         };
         let (path, shoot) = (shown(arrival), Some(arrival.route.shoot.as_str()));
         let gap = match (failed, before.get(&path)) {
-            (Some((why, _)), _) => file_gap(format!("it was received, but cannot be stored: {why}"), shoot),
+            (Some((why, _)), _) => file_gap(notice!("it was received, but cannot be stored: {}", why), shoot),
             (None, Some(earlier)) => earlier.clone(),
             (None, None) if age(arrival, now_ms) < usual => return None,
             (None, None) => {

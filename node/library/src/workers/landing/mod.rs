@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Signal, blocking, timing, wall_millis};
+use safelight_common::{Failure, Notice, Signal, blocking, notice, timing, wall_millis};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::Inlet;
@@ -148,11 +148,7 @@ async fn try_taking_in(library: &Arc<Library>, batch: Arc<Batch>) -> Result<(), 
     let (card, options) = match &batch.route.origin {
         Origin::Browser { .. } => ("Upload", options),
         Origin::Folder { folder, naming } => {
-            let name_template = naming
-                .clone()
-                .map(Template::try_from)
-                .transpose()
-                .map_err(|error| Failure::new(error.to_string()))?;
+            let name_template = naming.clone().map(Template::try_from).transpose().map_err(Failure::new)?;
             (folder.as_str(), Options { no_working_copy: naming.is_none(), name_template, ..options })
         }
     };
@@ -169,7 +165,7 @@ impl Landing {
         let taken = done.sources.iter().flat_map(|source| &source.taken);
         let taken: HashMap<_, _> = taken.map(|file| (&file.path, &file.hash)).collect();
         let failed: HashMap<_, _> =
-            done.files_failed.iter().map(|file| (&file.path, file.error.as_str())).collect();
+            done.files_failed.iter().map(|file| (&file.path, file.error.clone())).collect();
         let (mut stored, mut news, again) = (Vec::new(), Vec::new(), batch.next_try());
         for (name, file @ (id, arrival)) in &batch.files {
             match (taken.get(name), failed.get(&self.path(*id).display().to_string())) {
@@ -181,20 +177,27 @@ impl Landing {
                     self.write_off(file)?;
                     news.push(account::news_of(arrival, true));
                 }
-                (_, why) => {
-                    self.postpone(*id, &format!("{name}: {}", why.unwrap_or(&"it was left out")), again)
-                }
+                (_, why) => self.postpone(
+                    *id,
+                    &notice!(
+                        "{}: {}",
+                        name,
+                        why.map_or_else(|| notice!("it was left out"), |why| Notice::clone(why))
+                    ),
+                    again,
+                ),
             }
         }
         if let Some(why) = done.working_copy.as_ref().and_then(|copy| copy.problem.as_ref()) {
-            self.note_mishap(format!(
-                "received files are in the library, but not in the working folder: {why}"
+            self.note_mishap(notice!(
+                "received files are in the library, but not in the working folder: {}",
+                why
             ));
         }
         self.apply(stored).map(|()| news)
     }
 
-    fn postpone(&self, id: u128, why: &str, again: Instant) {
+    fn postpone(&self, id: u128, why: &Notice, again: Instant) {
         if let Some(staged) = self.state.lock().arrivals.get_mut(&id) {
             staged.failed = Some((why.to_owned(), again));
         }
@@ -203,15 +206,15 @@ impl Landing {
     /// Gives up a file that is no longer what was received.
     fn write_off(&self, (id, arrival): &(u128, Arrival)) -> Result<(), Failure> {
         tracing::warn!("a received file was damaged or removed before it was stored");
-        self.note_mishap(format!(
-            "{} was damaged or removed on this computer before it was stored. Send it again, with all that came \
-             at that time, and check the drive that Safelight's data folder is on",
+        self.note_mishap(notice!(
+            "{} was damaged or removed on this computer before it was stored. Send it again, with all that \
+             came at that time, and check the drive that Safelight's data folder is on",
             arrival.name
         ));
         self.apply(self.discard(*id)?)
     }
 
-    pub(crate) fn note_mishap(&self, what: String) {
+    pub(crate) fn note_mishap(&self, what: Notice) {
         self.state.lock().mishap = Some((Instant::now(), what));
     }
 

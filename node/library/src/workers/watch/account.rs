@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::time::Instant;
 
+use safelight_common::{Notice, notice};
 use safelight_proto::id::Hash;
 use safelight_store::db::backlog::Gap;
 use safelight_store::db::working::WorkingFile;
@@ -21,7 +22,8 @@ const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. C
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
 const HELD: &str =
     "many photos here may be damaged, so no change in this folder is taken in until you decide";
-const QUEUED: &str = "new files in this folder are still being taken in";
+/// The code of the gap that stands for all files in the queue.
+const QUEUED: &str = "queued";
 
 pub struct Account<'a> {
     look: &'a Look,
@@ -33,7 +35,7 @@ pub struct Account<'a> {
     pub tally: FileTally,
     gaps: Gaps,
     /// Of a catalog whose changes wait.
-    pub open_catalog: Option<String>,
+    pub open_catalog: Option<Notice>,
     /// One of those is due after a time, also if nothing changes.
     pub is_paused: bool,
 }
@@ -105,8 +107,11 @@ impl<'a> Account<'a> {
     pub fn with(&self, settling: &Settling, mut before: Gaps) -> (Gaps, FileTally) {
         let (mut gaps, mut tally, mut queued) = (self.gaps.clone(), self.tally.clone(), 0);
         let under_way = |(path, gap), files| (path, Gap { files, is_under_way: true, ..gap });
-        let queue = self.gap(&self.look.folder, QUEUED);
-        let was_late = before.get(&queue.0).is_some_and(|gap| gap.reason == QUEUED);
+        let queue = self.gap(
+            &self.look.folder,
+            notice!("new files in this folder are still being taken in").coded(QUEUED),
+        );
+        let was_late = before.get(&queue.0).is_some_and(|gap| gap.reason.code() == QUEUED);
         for (path, delay) in settling.delays(Instant::now()) {
             match (delay, before.remove_entry(&path.display().to_string())) {
                 (Delay::Failed(why), _) => {
@@ -123,7 +128,7 @@ impl<'a> Account<'a> {
         (gaps, tally)
     }
 
-    pub fn gap(&self, path: &Path, reason: &str) -> (String, Gap) {
+    pub fn gap(&self, path: &Path, reason: impl Into<Notice>) -> (String, Gap) {
         let around = || {
             let mut folders = path.strip_prefix(&self.look.folder).ok()?.ancestors();
             folders.find_map(|folder| self.shoots.get(folder).copied())

@@ -4,8 +4,9 @@ use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use safelight_common::notice::public;
 use safelight_common::units::plain;
-use safelight_common::wall_millis;
+use safelight_common::{Notice, notice, wall_millis};
 use safelight_platform::device::Space;
 use safelight_platform::fs::dir;
 use safelight_store::db::working::WorkingFile;
@@ -27,13 +28,15 @@ pub fn is_paused(file: &Seen, before: Option<&WorkingFile>) -> bool {
 }
 
 /// What people are told of a catalog whose changes wait.
-pub fn open_note(file: &Seen, before: Option<&WorkingFile>) -> String {
+pub fn open_note(file: &Seen, before: Option<&WorkingFile>) -> Notice {
     let when =
         if file.lock.is_some() { "once you close Lightroom" } else { "when its program pauses or is closed" };
-    format!(
-        "the catalog {} is open. Its changes are backed up {when}. {}",
+    notice!(
+        "catalog-open",
+        "the catalog {} is open. Its changes are backed up {}. {}",
         plain(&file.source.path.display().to_string()),
-        last_kept(before)
+        public(&when),
+        public(&last_kept(before))
     )
 }
 

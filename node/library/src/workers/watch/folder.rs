@@ -9,15 +9,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{blocking, timing};
+use safelight_common::{Failure, Notice, blocking, timing};
 use safelight_engine::settings::working_folder;
-use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy};
+use safelight_platform::fs::access::is_closed_for_privacy;
 use safelight_platform::path::{canonical, portable, real};
 use safelight_platform::watch::{ChangeHints, Changed};
 
 use self::watcher::Watcher;
 use crate::context::Library;
 use crate::folders::look::{Look, Scope, Within, look};
+use crate::walk::why_unreadable;
 use crate::watches::{WatchTarget, WatchedFolder};
 use crate::working::{WorkingError, staging};
 
@@ -177,17 +178,19 @@ async fn look_patiently(
     hints: &Arc<ChangeHints>,
     (mut scope, within): (Scope, Option<Within>),
     patience: Duration,
-) -> Result<Look, String> {
+) -> Result<Look, Notice> {
     let (folder, hints, is_working) =
         (watcher.folder.to_owned(), Arc::clone(hints), watcher.watched.is_none());
     let working = working_folder(&watcher.library.store).filter(|_| !is_working);
     let mut looking = std::pin::pin!(blocking(move || {
         // A folder that a Mac keeps closed would pass for one that is not there.
         if let Some(refusal) = folder.read_dir().err().filter(is_closed_for_privacy) {
-            return Err(explain_unreadable(&refusal));
+            return Err(why_unreadable(&refusal));
         }
         if is_working && !staging::is_marked(&folder) {
-            return Err(WorkingError::FolderGone { path: folder.display().to_string() }.to_string());
+            return Err(
+                Failure::from(WorkingError::FolderGone { path: folder.display().to_string() }).message
+            );
         }
         let folder = canonical(&folder).ok().filter(|folder| folder.is_dir()).ok_or("it is not there")?;
         scope.working = working.as_deref().map(real);

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, timing, wall_millis};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, notice, timing, wall_millis};
 use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::browse::index;
@@ -89,7 +89,7 @@ async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String
             let wish =
                 WorkingCopyOptions { rules: Rules::of(&library.store, None), only: None, again: false };
             if let Some(why) = copy.finish(library, &title(&shoot), wish, &reporter).await.problem {
-                problem = Some(Failure::new(format!("{}: {why}", title(&shoot))));
+                problem = Some(Failure::new(notice!("{}: {}", title(&shoot), why)));
                 continue;
             }
         }

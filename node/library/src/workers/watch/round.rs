@@ -4,9 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, blocking};
+use safelight_common::{Content, Failure, Notice, blocking, notice};
 use safelight_engine::Engine;
-use safelight_platform::fs::access::explain_unreadable;
 use safelight_proto::id::Hash;
 use safelight_store::db::working::WorkingFile;
 
@@ -17,6 +16,7 @@ use crate::ingest::listed::Listed;
 use crate::ingest::options::Options;
 use crate::ingest::survey::Source;
 use crate::lookup::custody::Custody;
+use crate::walk::why_unreadable;
 use crate::watches::{WatchState, WatchedFolder};
 
 pub struct Round<'a> {
@@ -32,7 +32,7 @@ pub struct Round<'a> {
     /// Records whose paths other files have taken since the folder was last at rest. Their own files may still turn up.
     pub displaced: &'a mut Vec<WorkingFile>,
     /// Why files were not taken in.
-    pub failed: HashMap<PathBuf, String>,
+    pub failed: HashMap<PathBuf, Notice>,
     pub course: WatchState,
 }
 
@@ -104,7 +104,7 @@ impl<'a> Round<'a> {
                 (Some(content), None) => drop(taken.insert(source.path, *content)),
                 (_, why) => drop(
                     self.failed
-                        .insert(source.path, why.map_or("it was not stored", String::as_str).to_owned()),
+                        .insert(source.path, why.cloned().unwrap_or_else(|| notice!("it was not stored"))),
                 ),
             }
         }
@@ -141,7 +141,7 @@ pub async fn adopt(engine: &Arc<Engine>, watched: &WatchedFolder, look: &Look) -
     Ok(blocking(move || store.note_watched_files(folder.as_path(), &records, &[])).await?)
 }
 
-pub async fn read(file: &Source) -> Result<Content, String> {
+pub async fn read(file: &Source) -> Result<Content, Notice> {
     let path = file.path.clone();
-    blocking(move || Content::read(&path).map_err(|error| explain_unreadable(&error))).await
+    blocking(move || Content::read(&path).map_err(|error| why_unreadable(&error))).await
 }

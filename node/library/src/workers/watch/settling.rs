@@ -7,6 +7,8 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use safelight_common::Notice;
+
 use crate::folders::look::Seen;
 
 /// Files that are taken in at a time: after a restart no more are read again. In a large folder this part of it, since each round
@@ -31,7 +33,7 @@ struct Pending {
     first_seen: Instant,
     last_changed: Instant,
     was_given: bool,
-    failure: Option<String>,
+    failure: Option<Notice>,
 }
 
 /// Why a file is not in yet.
@@ -42,7 +44,7 @@ pub enum Delay<'a> {
     Queued,
     /// It is overdue, and still being written.
     Restless,
-    Failed(&'a str),
+    Failed(&'a Notice),
 }
 
 impl Settling {
@@ -79,7 +81,7 @@ impl Settling {
     }
 
     /// Notes what came of a file that was given out.
-    pub fn conclude(&mut self, path: &Path, failure: Option<String>) {
+    pub fn conclude(&mut self, path: &Path, failure: Option<Notice>) {
         match self.files.get_mut(path) {
             Some(pending) if failure.is_some() => pending.failure = failure,
             _ => drop(self.files.remove(path)),
@@ -133,7 +135,7 @@ impl Settling {
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::time::SystemTime;
+    use std::time::{Duration, SystemTime};
 
     use super::*;
     use crate::folders::look::{Scope, look};
@@ -161,7 +163,7 @@ mod tests {
         settling.conclude(&dir.path().join("tomorrow.CR3"), Some("no room".into()));
         assert!(settled(&mut settling, start + timing().file_settled).is_empty() && settling.has_failures());
         let delays: Vec<_> = settling.delays(start + timing().file_overdue).map(|(_, delay)| delay).collect();
-        assert!(delays.contains(&Delay::Restless) && delays.contains(&Delay::Failed("no room")));
+        assert!(delays.contains(&Delay::Restless) && delays.contains(&Delay::Failed(&"no room".into())));
         settling.try_again();
         assert_eq!(settled(&mut settling, start + timing().file_settled), ["tomorrow.CR3"]);
     }

@@ -9,8 +9,7 @@ use safelight_commands::Command;
 use safelight_commands::nodes::Nodes;
 use safelight_commands::shoots::Shoots;
 use safelight_commands::volumes::Volumes;
-use safelight_common::{Failure, Outcome, Progress, Reporter};
-use safelight_store::home::Home;
+use safelight_common::{ApiPaths, Document, Failure, Outcome, Progress, Reporter};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -18,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{MAX_COMMANDS, ServeError, Server};
 use crate::api::Operator;
-use crate::http::address::{ApiFile, Loopback};
+use crate::http::address::{ApiFile, Loopback, paths_in};
 use crate::http::body::MAX_REQUEST;
 use crate::http::connections::{Limits, MAX_HEAD};
 
@@ -29,7 +28,11 @@ struct Fake {
 }
 
 impl Operator for Fake {
-    fn perform(&self, command: Command, reporter: Reporter) -> BoxFuture<'_, Result<Outcome, Failure>> {
+    fn perform(
+        &self,
+        command: Command,
+        reporter: Reporter,
+    ) -> BoxFuture<'_, Result<Outcome<Document>, Failure>> {
         async move {
             match command {
                 Command::Shoots(Shoots {}) => {
@@ -37,7 +40,7 @@ impl Operator for Fake {
                     for files_done in 0..100_000 {
                         reporter.progress(Progress { files_done, ..Progress::default() });
                     }
-                    Ok(Outcome::attention(json!({"patience": reporter.patience().as_secs()})))
+                    Ok(Outcome::attention(Document::new(json!({"patience": reporter.patience().as_secs()}))))
                 }
                 Command::Nodes(Nodes {}) => Err(Failure::new("no").next("yes")),
                 Command::Volumes(Volumes {}) => panic!("a bug of ours"),
@@ -55,7 +58,7 @@ impl Operator for Fake {
 struct Rig {
     _temp: tempfile::TempDir,
     fake: Arc<Fake>,
-    home: Home,
+    home: ApiPaths,
     api: ApiFile,
     stop: CancellationToken,
     served: tokio::task::JoinHandle<Result<(), ServeError>>,
@@ -67,7 +70,7 @@ async fn rig() -> Rig {
 
 async fn rig_within(limits: Limits) -> Rig {
     let temp = tempfile::tempdir().expect("temp");
-    let home = Home::create(temp.path()).expect("empty");
+    let home = paths_in(temp.path());
     let mut server = Server::bind(Some(Loopback::port(0))).await.expect("a free port");
     server.limits = limits;
     let (fake, stop) = (Arc::new(Fake::default()), CancellationToken::new());
@@ -239,7 +242,7 @@ async fn stopping_ends_commands_and_takes_the_address_back() {
     stream.read_to_string(&mut answer).await.expect("read");
     assert!(answer.contains("cancelled"), "{answer}");
     rig.served.await.expect("no panic").expect("served");
-    assert!(!rig.home.api().exists());
+    assert!(!rig.home.api.exists());
 }
 
 #[tokio::test]

@@ -26,12 +26,12 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Card, Task, View, act};
 use crate::fields::{Fields, wrong};
-use crate::forms::{checkbox, hidden, input};
+use crate::forms::Form;
 use crate::frame::Refusal;
+use crate::notice::sentence;
 use crate::picker;
-use crate::text::sentence;
 use crate::upload;
-use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
+use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list, setback};
 
 /// A card reader that hangs must not hold up the page.
 const CARDS_TIME: Duration = Duration::from_secs(15);
@@ -74,46 +74,45 @@ async fn add(page: Page, Extension(caller): Extension<Caller>) -> Shown {
 
 fn plugged_in(page: &Page, card: &CardDoc) -> Markup {
     let shoot = page.query.text("shoot").or(card.looks_like.clone()).or(card.day.clone()).unwrap_or_default();
-    let form = html! {
-        h2 { (label(card.path.as_path())) }
-        small { (files_and_bytes(card.files, card.bytes)) @for camera in &card.cameras { " · " (camera) } }
-        (hidden("card", &serde_json::json!(card.path).to_string()))
-        (options(&shoot))
-        (working::offer(page))
-        div.row {
-            button.button.main { "Add this card" }
-            button.button formaction="/add/eject" formnovalidate { "Eject" }
-        }
-    };
-    html! { section.card { (page.form("/add/card", form)) } }
-}
-
-fn options(shoot: &str) -> Markup {
-    html! {
-        (input("Into the shoot", "shoot").value(shoot).of_shoots())
-        details {
-            summary { "More options" }
-            div.stack {
-                div.row { (input("Client", "client").optional()) (input("Photographer", "photographer").optional()) }
-                div.row {
-                    (input("Camera with a wrong clock", "camera").optional())
-                    (input("Minutes to add", "minutes").kind("number").optional())
-                }
-                (checkbox("Read every file twice, for a reader that you doubt", "twice", "yes", false))
+    let content = |form: &Form| {
+        html! {
+            h2 { (label(card.path.as_path())) }
+            small { (files_and_bytes(card.files, card.bytes)) @for camera in &card.cameras { " · " (camera) } }
+            (form.hidden("card", &serde_json::json!(card.path).to_string()))
+            (options(form, &shoot))
+            (working::offer(form, page))
+            div.row {
+                button.button.main { "Add this card" }
+                button.button formaction="/add/eject" formnovalidate { "Eject" }
             }
         }
+    };
+    html! { section.card { (page.form("/add/card", &content)) } }
+}
+
+fn options(form: &Form, shoot: &str) -> Markup {
+    html! {
+        (form.input("Into the shoot", "shoot").value(shoot).of_shoots())
+        (form.fold("", "More options", &|| html! {
+            div.row { (form.input("Client", "client").optional()) (form.input("Photographer", "photographer").optional()) }
+                div.row {
+                    (form.input("Camera with a wrong clock", "camera").optional())
+                    (form.input("Minutes to add", "minutes").kind("number").optional())
+                }
+            (form.checkbox("Read every file twice, for a reader that you doubt", "twice", "yes",false))
+        }))
     }
 }
 
 fn from_folders(page: &Page, shoot: &str) -> Markup {
     html! {
         section.card {
-            (fold("folder", "A folder on the studio computer", page.form("/add/card", html! {
-                (picker::folder(input("Folder", "folder"))) (options(shoot))
+            (page.fold("folder", "A folder on the studio computer", &|| page.form("/add/card", &|form| html! {
+                (picker::folder(form.input("Folder", "folder"))) (options(form, shoot))
                 button.button.main { "Add this folder" }
             })))
-            (fold("archive", "An old archive, a shoot for each folder", page.form("/add/archive", html! {
-                (picker::folder(input("The archive's folder", "folder"))) button.button.main { "See what is in it" }
+            (page.fold("archive", "An old archive, a shoot for each folder", &|| page.form("/add/archive", &|form| html! {
+                (picker::folder(form.input("The archive's folder", "folder"))) button.button.main { "See what is in it" }
             })))
             (fold("automatic", "Phones and cards that add by themselves", html! {
                 a.button href="/settings/folders" { "Set that up" }
@@ -160,7 +159,7 @@ fn eject(fields: &Fields) -> Asked {
     let about = "Only its two lights say whether you may format it.";
     let show = move |done: &Ejected, _: &Page| match &done.problem {
         None => answer(Tone::Quiet, "You can", "pull it out", about),
-        Some(problem) => answer(Tone::Risk, "Leave it", "in the reader", sentence(problem)),
+        Some(problem) => setback("Leave it", "in the reader", &problem.into()),
     };
     Ok(Task::shown("Ejecting a card", "/add", CardEject { path }, show))
 }
@@ -176,19 +175,21 @@ fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
         "Nothing is stored yet. Those that were added before are not ticked. "
         @if let Some(remedy) = &found.remedy { "Your drives cannot protect all of it. " (sentence(remedy)) }
     };
-    let form = html! {
-        (hidden("archive", &serde_json::json!(path).to_string()))
-        @for folder in found.shoots() {
-            @let value = serde_json::json!([folder.path, folder.shoot]).to_string();
-            (checkbox(item(&folder.shoot, files_and_bytes(folder.files, folder.bytes)), "folder", &value, !folder.taken_in))
+    let content = |form: &Form| {
+        html! {
+            (form.hidden("archive", &serde_json::json!(path).to_string()))
+            @for folder in found.shoots() {
+                @let value = serde_json::json!([folder.path, folder.shoot]).to_string();
+                (form.checkbox(item(&folder.shoot, files_and_bytes(folder.files, folder.bytes)), "folder", &value, !folder.taken_in))
+            }
+            button.button.main { "Add these shoots" }
         }
-        button.button.main { "Add these shoots" }
     };
     let shoots = found.shoots().count() as u64;
     html! {
         (heading(format!("Found {}", counted(shoots, "shoot", "shoots")), about))
         (card::failed_files("These cannot be read", &found.files_failed))
-        @if shoots > 0 { section.card { (page.form("/add/folders", form)) } }
+        @if shoots > 0 { section.card { (page.form("/add/folders", &content)) } }
     }
 }
 

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use maud::{Markup, html};
+use safelight_common::Notice;
 use safelight_common::units::{about, bytes, counted, moment, number, rfc3339};
 use safelight_library::ingest::card::{CardVerdict, ON_A_LEAVING_DRIVE, judge};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::{COPIED, PROTECTING};
 use safelight_library::restore::document::FailedFileDoc;
-use serde::Deserialize;
 
 use super::working;
 use crate::dashboard::jobs::Begun;
@@ -16,7 +16,8 @@ use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::Card;
 use crate::frame::explained;
 use crate::job::JobDoc;
-use crate::text::{in_url, sentence};
+use crate::notice::{details, noted, paragraph, sentence};
+use crate::text::in_url;
 use crate::widgets::{Tone, answer, how_far, item, list};
 
 #[derive(Clone, Copy, PartialEq)]
@@ -26,8 +27,8 @@ enum Light {
     On,
 }
 
-pub fn is_first_light(notice: &str) -> bool {
-    notice == COPIED
+pub fn is_first_light(notice: &Notice) -> bool {
+    notice.code() == COPIED
 }
 
 pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Shown {
@@ -43,7 +44,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
         return Ok(answer(Tone::Risk, "A card was put in since.", "Keep it", about));
     }
     let again = page.button("Read it again", "/add/again", &[("job", &begun.id)]);
-    let Some(done) = now.done.as_ref().and_then(|done| IngestDoc::deserialize(&done.document).ok()) else {
+    let Some(done) = now.done.as_ref().and_then(|done| done.document.get::<IngestDoc>()) else {
         return Ok(html! {
             (answer(Tone::Risk, "This did not finish.", "Keep the card", which))
             section.card.stack { @if let Some(failure) = now.failure() { (explained(&failure, page.may_decide())) } (again) }
@@ -52,7 +53,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
     // People format a card long after its job has ended, so it is judged whenever it is shown.
     let judged = judge(&page.app().engine, &mut begun.card.get().cloned().unwrap_or_default()).await?;
     Ok(html! {
-        (ended(&which, card, &done, &judged, again))
+        (ended(&which, card, done, &judged, again))
         @if done.stored && working::is_lacking(page) {
             (page.button("Get plain files for editing", working::HERE, &[("shoot", &done.shoot)]))
         }
@@ -60,7 +61,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
 }
 
 fn under_way(which: &str, now: &JobDoc) -> Markup {
-    let is_copied = now.notices.iter().any(|notice| is_first_light(notice));
+    let is_copied = now.notices.iter().any(is_first_light);
     let is_read = now.progress.as_ref().is_some_and(|progress| progress.phase == PROTECTING);
     let left = now.seconds_left.filter(|_| is_read).map(|seconds| about(Duration::from_secs(seconds)));
     let (tone, state, first, second) = match (is_copied, is_read) {
@@ -76,7 +77,7 @@ fn under_way(which: &str, now: &JobDoc) -> Markup {
 
 fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again: Markup) -> Markup {
     let is_safe = judged.may_format;
-    let problems: Vec<&String> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
+    let problems: Vec<_> = done.sources.iter().filter_map(|source| source.problem.as_ref()).collect();
     let is_whole = done.stored && done.files_failed.is_empty() && problems.is_empty();
     let light = |is_on| if is_on { Light::On } else { Light::Off };
     let about = html! {
@@ -94,7 +95,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
         }
         section.card.stack {
             (lights(light(is_whole), light(is_whole && is_safe)))
-            @for problem in problems { p { (sentence(problem)) } }
+            @for problem in problems { (paragraph(problem)) }
             @if judged.missing > 0 {
                 p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
             } @else if judged.needs_leaving_drive {
@@ -104,7 +105,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             }
             @if let Some(copy) = &done.working_copy {
                 @for folder in &copy.folders { small { "Plain files for editing are in " strong { (folder) } "." } }
-                @if let Some(problem) = &copy.problem { p { "The working folder: " (sentence(problem)) } }
+                @if let Some(problem) = &copy.problem { p { "The working folder: " (sentence(problem)) } (details(problem, false)) }
             }
             div.row {
                 @if done.stored { a.button.main href={ "/shoots/" (in_url(&done.shoot)) } { "See the shoot" } }
@@ -116,7 +117,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
 }
 
 pub fn failed_files(title: &str, files: &[FailedFileDoc]) -> Markup {
-    list(title, files, |file| item(&file.path, sentence(&file.error)))
+    list(title, files, |file| noted(&file.path, &file.error))
 }
 
 fn lights(first: Light, second: Light) -> Markup {

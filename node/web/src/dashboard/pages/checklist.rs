@@ -7,7 +7,7 @@ use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::{NodeDoc, NodeState};
 use safelight_commands::overview::volumes::VolumeState;
 use safelight_commands::recover::former::former_studios;
-use safelight_engine::settings::working_folder;
+use safelight_commands::serving::facts;
 
 use super::settings::alerts;
 use super::{places, working};
@@ -47,7 +47,7 @@ fn step(name: &str, about: &str, label: &str, path: &str) -> Markup {
 fn working(page: &Page) -> Option<Markup> {
     const NAME: &str = "A working folder";
     const ABOUT: &str = "Cards are also copied there as plain files, for Lightroom or any other editor.";
-    working_folder(&page.app().store).is_none().then(|| match working::proposed() {
+    facts::working_folder(page.app()).is_none().then(|| match working::proposed() {
         Some(folder) => html! {
             (item(NAME, html! { (ABOUT) " Proposed: " (folder) ", or " a href=(working::HERE) { "choose another" } "." }))
             (page.button("Use this working folder", working::HERE, &[("working", &folder)]))
@@ -101,7 +101,7 @@ fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {
 
 /// Repairs wait for a studio that is only silent, so the owner is asked about the one that this computer replaced.
 pub fn old_studio(page: &Page, status: &StatusDoc) -> Markup {
-    let former = former_studios(&page.app().store);
+    let former = former_studios(page.app());
     let is_asked = |node: &&NodeDoc| {
         matches!(node.state, NodeState::Away | NodeState::Unseen) && former.contains(&node.id)
     };

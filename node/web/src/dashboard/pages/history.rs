@@ -5,30 +5,27 @@ use axum::response::Redirect;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::history::{FolderHistory, HistoryDoc};
-use safelight_commands::takeover::TakeoverDoc;
+use safelight_commands::serving::facts;
 use safelight_commands::watch::WatchAccept;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
 use safelight_common::Step;
 use safelight_common::units::counted;
-use safelight_engine::settings::working_folder;
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
-use safelight_library::folders::refill::Goal;
 use safelight_library::restore::document::EARLIER_VERSIONS;
 
 use super::to_do::{ACCEPT, unreadable};
 use super::{job, recover, working};
-use crate::advice::{buttons, worded};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{hidden, input, select};
+use crate::forms::Form;
 use crate::frame::Refusal;
+use crate::notice::{advised, paragraph, sentence};
 use crate::picker;
-use crate::text::sentence;
-use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, list};
+use crate::widgets::{Tone, answer, files_and_bytes, heading, list, setback};
 
 const HERE: &str = "/recover/history";
 const BACK: &str = "/recover/history/back";
@@ -109,20 +106,22 @@ fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: 
         .find(|moment| moment.pinned)
         .map(|moment| moment.time.to_string())
         .unwrap_or_default();
-    let when = html! {
-        (hidden("from", &history.node))
-        div.row { (select("Moment", "time", &moments, &pinned)) (input("Or the end of any day", "day").kind("date").optional()) }
+    let when = |form: &Form| {
+        html! {
+            (form.hidden("from", &history.node))
+            div.row { (form.select("Moment", "time", &moments, &pinned)) (form.input("Or the end of any day", "day").kind("date").optional()) }
+        }
     };
     html! {
         section.card.stack {
             h2 { (history.folder) }
-            small { (sentence(&format!("{} folder of {}, remembered since {}", history.kind, history.computer, history.since.local()))) }
+            small { (sentence(format!("{} folder of {}, remembered since {}", history.kind, history.computer, history.since.local()))) }
             @if history.kind == "working" && has_working_folder {
-                (page.form(BACK, html! { (when) button.button.main { "Show what would change" } }))
+                (page.form(BACK, &|form| html! { (when(form)) button.button.main { "Show what would change" } }))
             }
-            (fold(&format!("copy-{number}"), "Restore it into another folder", page.form(RESTORE, html! {
-                (hidden("of", &history.folder)) (when)
-                (picker::folder(input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over.")))
+            (page.fold(&format!("copy-{number}"), "Restore it into another folder", &|| page.form(RESTORE, &|form| html! {
+                (form.hidden("of", &history.folder)) (when(form))
+                (picker::folder(form.input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over.")))
                 button.button.main { "Restore it" }
             })))
         }
@@ -209,7 +208,7 @@ pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
     let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
     html! {
         @match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
-            Some(problem) => (answer(Tone::Risk, "The working folder", "needs you", sentence(problem))),
+            Some(problem) => (setback("The working folder", "needs you", problem)),
             None => (answer(Tone::Safe, "The working folder is", "ready", about)),
         }
         (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
@@ -229,23 +228,27 @@ pub fn never_kept(paths: &[String]) -> Markup {
 
 /// What this computer took over from the studio that it replaces, and the way to its working folder.
 pub fn taken_over(page: &Page) -> Markup {
-    let store = &page.app().store;
-    let Some(mut done) = TakeoverDoc::last(store).filter(|_| page.may_decide()) else { return html! {} };
-    let folder = working_folder(store).map(|own| own.display().to_string()).or(done.working_folder.clone());
+    let Some(mut done) = facts::last_takeover(page.app()).filter(|_| page.may_decide()) else {
+        return html! {};
+    };
+    let folder = facts::working_folder(page.app())
+        .map(|own| own.display().to_string())
+        .or(done.working_folder.clone());
     // The form asks for that path.
-    done.to_do
-        .retain(|advice| done.working_folder.is_none() || !advice.steps.contains(&Step::RestoreWorking));
+    done.to_do.retain(|advice| {
+        done.working_folder.is_none() || advice.steps().all(|step| *step != Step::RestoreWorking)
+    });
     html! {
-        @if let Some(folder) = folder.filter(|_| Goal::of(store).is_some()) {
-            section.card { (page.form(REFILL, html! {
+        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app())) {
+            section.card { (page.form(REFILL, &|form| html! {
                 h2 { "Your working folder, as it last was" }
                 p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }
-                (picker::folder(input("Where it is to be", "working").value(folder)))
-                (input("Begin with this shoot", "begin").of_shoots().optional())
+                (picker::folder(form.input("Where it is to be", "working").value(&folder)))
+                (form.input("Begin with this shoot", "begin").of_shoots().optional())
                 button.button.main { "Restore the working folder" }
             })) }
         }
-        (list(&format!("Taken over from {}", done.studio), &done.taken, |part| html! { p { (sentence(part)) } }))
-        (list("Not taken over", &done.to_do, |advice| html! { p { (sentence(&worded(advice, true))) } (buttons(advice, true, false)) }))
+        (list(&format!("Taken over from {}", done.studio), &done.taken, |part| paragraph(part)))
+        (list("Not taken over", &done.to_do, |advice| advised(advice, true, false)))
     }
 }

@@ -14,7 +14,7 @@ use crate::dashboard::page::Page;
 use crate::dashboard::task::View;
 use crate::frame::{Refusal, failed};
 use crate::job::JobDoc;
-use crate::text::sentence;
+use crate::notice::paragraph;
 use crate::widgets::{Tone, answer, heading, how_far, list, reloading};
 
 pub fn routes() -> Routes {
@@ -47,12 +47,13 @@ async fn job(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {
     };
     // A card's lights go on changing after its job has ended.
     let (runs, is_card) = (!now.has_ended(), matches!(begun.view, View::Card(_)));
-    let notices: Vec<_> = now.notices.iter().filter(|notice| !card::is_first_light(notice)).collect();
+    let notices: Vec<_> =
+        now.notices.iter().filter(|notice| !card::is_first_light(notice)).cloned().collect();
     let body = html! {
         div #job .parts data-live[runs || is_card]
             data-events=[runs.then(|| format!("/api/v1{}/events", begun.url()))] {
             (story)
-            (list("Along the way", &notices, |notice| html! { p.soft { (sentence(notice)) } }))
+            (list("Along the way", &notices, |notice| html! { div.soft { (paragraph(notice)) } }))
             @if runs { (page.button("Stop", &begun.url(), &[])) } @else { a.button href=(begun.back) { "Close" } }
         }
     };

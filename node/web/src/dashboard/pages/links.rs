@@ -8,17 +8,18 @@ use safelight_commands::config::ConfigSet;
 use safelight_commands::links::{
     ClientLinkDoc, ClientLinksDoc, LinkAdd, LinkEnd, LinkList, LinkUpdate, MAX_MESSAGE_CHARS,
 };
+use safelight_commands::serving::deliveries;
 use safelight_commands::{GATEWAY_SEES, LeftDoc, Reach, WayDoc};
 use safelight_common::units::{bytes, counted, moment};
-use safelight_engine::settings::web::{GATEWAY, SENDER};
+use safelight_engine::settings::web::GATEWAY;
 
-use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{checkbox, hidden, input, select};
-use crate::text::{qr, sentence};
+use crate::forms::Form;
+use crate::notice::{advised, paragraph};
+use crate::text::qr;
 use crate::widgets::{Tone, answer, badge, bar, files_and_bytes, heading, to_copy};
 
 const HERE: &str = "/links";
@@ -88,7 +89,7 @@ fn state(way: &WayDoc) -> (Tone, &'static str) {
 
 fn way(way: &WayDoc) -> Markup {
     html! {
-        @for told in way.told() { p { (sentence(&told)) } }
+        @for told in way.told() { (paragraph(&told)) }
         @if let Some(LeftDoc::Copying { bytes_done, bytes_total }) = way.left { (bar("Copied to the gateway", bytes_done, bytes_total)) }
     }
 }
@@ -98,7 +99,7 @@ pub fn way_in(page: &Page, is_needed: bool) -> Markup {
     let offers = page.app().web.gateway_offers();
     html! {
         @for offer in &offers {
-            section.card.hint { (page.form("/links/gateway", html! {
+            section.card.hint { (page.form("/links/gateway", &|form| html! {
                 p {
                     strong { (offer.name) } " can pass your clients on to this computer. "
                     @if offer.is_secure {
@@ -107,7 +108,7 @@ pub fn way_in(page: &Page, is_needed: bool) -> Markup {
                         "It has no certificate yet, so their browsers would show a warning."
                     }
                 }
-                (hidden("computer", &offer.node.to_string()))
+                (form.hidden("computer", &offer.node.to_string()))
                 button.button.main { "Reach clients through " (offer.name) }
             })) }
         }
@@ -121,17 +122,17 @@ pub fn way_in(page: &Page, is_needed: bool) -> Markup {
 }
 
 /// The fields of a new link that do not depend on its files, and the button; read by [`making`].
-pub fn terms_fields(page: &Page) -> Markup {
+pub fn terms_fields(form: &Form, page: &Page) -> Markup {
     let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
-    let from = page.app().store.setting(SENDER).unwrap_or_default();
+    let from = deliveries::last_sender(page.app()).unwrap_or_default();
     html! {
-        (input("Your studio's name", "from").value(from).optional().hint("It stands above the gallery, and is remembered."))
-        label.field { "Message" textarea name="message" rows="3" maxlength=(MAX_MESSAGE_CHARS) {} small { "Optional." } }
-        (select("The link works for", "days", &times, "30"))
-        (input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
-        (input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
+        (form.input("Your studio's name", "from").value(from).optional().hint("It stands above the gallery, and is remembered."))
+        (form.input("Message", "message").message(MAX_MESSAGE_CHARS).optional().hint("Optional."))
+        (form.select("The link works for", "days", &times, "30"))
+        (form.input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
+        (form.input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
         @if let Ok(free) = page.app().web.gateway_room() {
-            (checkbox(html! {
+            (form.checkbox(html! {
                 "Keep it open while this computer is off"
                 small { "It is left at your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }
             }, "leave", "yes", false))

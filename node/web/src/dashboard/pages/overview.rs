@@ -7,6 +7,7 @@ use safelight_commands::accounts::Role;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::VolumeState;
+use safelight_commands::serving::facts;
 use safelight_common::Verdict;
 use safelight_common::units::{about, ago, bytes, counted, moment, number};
 use safelight_library::drill::document::CertificateDoc;
@@ -172,12 +173,12 @@ fn of_vault(page: &Page, status: &StatusDoc) -> Sentence {
     };
     let is_well = !drives.is_empty()
         && drives.iter().all(|drive| matches!(drive.state, VolumeState::Ok | VolumeState::Leaving));
-    let (tone, answer) = match (is_well && is_online(true) && !page.app().core.is_held_up(), is_online(false))
-    {
-        (false, _) => (Tone::Risk, "needs you"),
-        (true, false) => (Tone::Busy, "waits for the others"),
-        (true, true) => (Tone::Safe, "is healthy"),
-    };
+    let (tone, answer) =
+        match (is_well && is_online(true) && !facts::is_held_up(page.app()), is_online(false)) {
+            (false, _) => (Tone::Risk, "needs you"),
+            (true, false) => (Tone::Busy, "waits for the others"),
+            (true, true) => (Tone::Safe, "is healthy"),
+        };
     let about = format!(
         "It keeps {} of sealed pieces on {}. Nobody here can open them.",
         bytes(drives.iter().map(|drive| drive.used_bytes).sum()),

@@ -6,7 +6,7 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::kit::WHAT_MUST_SURVIVE;
 use safelight_commands::overview::document::SilentKind;
-use safelight_commands::recover::much_deleted;
+use safelight_commands::recover::{much_deleted, notes};
 use safelight_commands::{Action, Command};
 use safelight_common::container;
 use safelight_common::units::{counted, number};
@@ -24,11 +24,11 @@ use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{checkbox, input, select};
+use crate::forms::Form;
 use crate::frame::Refusal;
-use crate::text::sentence;
+use crate::notice::{noted, paragraph, sentence};
+use crate::picker;
 use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list};
-use crate::{picker, setup};
 
 /// Covers that are shown beside the question what comes first.
 const LATEST_SHOOTS: usize = 8;
@@ -67,10 +67,10 @@ async fn what_happened(page: Page) -> Shown {
                 p.soft { (WHAT_MUST_SURVIVE) }
                 a.button href="/settings/phrase" { "Make the recovery kit" }
             }))
-            (fold("drill", "Rehearse the loss of a place", page.form("/recover/drill", html! {
+            (page.fold("drill", "Rehearse the loss of a place", &|| page.form("/recover/drill", &|form| html! {
                 p.soft { "A drill really rebuilds photos without one place, and compares them with the originals." }
-                (select("Without", "place", &places, ""))
-                (checkbox("Every file, not a sample of 100", "all", "yes", false))
+                (form.select("Without", "place", &places, ""))
+                (form.checkbox("Every file, not a sample of 100", "all", "yes", false))
                 button.button.main { "Start the drill" }
             })))
         }
@@ -89,15 +89,17 @@ async fn what_survives(page: Page) -> Shown {
     let silent: Vec<_> =
         glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
     let cautions = cautions(&page).await?;
-    let form = html! {
-        h2 { "What do you need first?" }
-        div.row { @for label in ["First", "Second", "Third"] { (input(label, "first").of_shoots().optional()) } }
-        small {
-            "All other shoots follow, the latest first. Your folders come back as they last were, so your editing program finds its "
-            "photos. What lay in none of them gets a folder for each shoot."
-         }
-        (target(None))
-        button.button.main { "Bring everything back" }
+    let content = |form: &Form| {
+        html! {
+            h2 { "What do you need first?" }
+            div.row { @for label in ["First", "Second", "Third"] { (form.input(label, "first").of_shoots().optional()) } }
+            small {
+                "All other shoots follow, the latest first. Your folders come back as they last were, so your editing program finds its "
+                "photos. What lay in none of them gets a folder for each shoot."
+             }
+            (target(form, None))
+            button.button.main { "Bring everything back" }
+        }
     };
     let body = html! {
         div #survives .parts data-live {
@@ -116,7 +118,7 @@ async fn what_survives(page: Page) -> Shown {
             }))
         }
         (history::taken_over(&page))
-        section.card { (page.form("/recover/restore", form)) (shoots::suggestions(&glance)) }
+        section.card { (page.form("/recover/restore", &content)) (shoots::suggestions(&glance)) }
         section #look .stack data-live {
             div.row { h2 { "Look through them meanwhile" } a.end.soft href="/shoots" { "All shoots" } }
             (covers)
@@ -136,20 +138,20 @@ async fn cautions(page: &Page) -> Shown {
                 div.row { a.button.main href="/places" { "See your places" } a.button href="/trash" { "See the trash" } }
             }
         }
-        (list("Noted during the recovery", &setup::notes(&page.app().store), |note| html! { p { (sentence(note)) } }))
+        (list("Noted during the recovery", &notes::recent(page.app()), |note| paragraph(note)))
     })
 }
 
 /// The fields that say where photos go; read by [`everything`].
-pub fn target(shoot: Option<&str>) -> Markup {
+pub fn target(form: &Form, shoot: Option<&str>) -> Markup {
     let below = shoot.map(|name| format!("/{}", Folders::default().name(name))).unwrap_or_default();
     // In a container `~` is the data folder.
     let usual = if container::is_container() { String::new() } else { format!("~/Pictures/Restored{below}") };
     let hint = "On the studio computer. Every file is checked, and nothing there is written over.";
     html! {
-        (picker::folder(input("Into the folder", "folder").value(usual).hint(hint)))
-        (fold("names", "Other names than on the card", html! {
-            (input("Naming rule", "naming_rule").optional().hint(settings::NAMING_HINT))
+        (picker::folder(form.input("Into the folder", "folder").value(usual).hint(hint)))
+        (form.fold("names", "Other names than on the card", &|| html! {
+            (form.input("Naming rule", "naming_rule").optional().hint(settings::NAMING_HINT))
         }))
     }
 }
@@ -217,7 +219,7 @@ fn drilled(drill: &DrillDoc, _: &Page) -> Markup {
     html! {
         (answer(tone, "The drill", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
         (list("What went wrong", &drill.failed, |failed| {
-            item(failed.path.as_deref().or(failed.node.as_deref()).unwrap_or("A piece"), sentence(&failed.error))
+            noted(failed.path.as_deref().or(failed.node.as_deref()).unwrap_or("A piece"), &failed.error)
         }))
     }
 }

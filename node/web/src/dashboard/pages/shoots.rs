@@ -18,7 +18,7 @@ use super::shoot::{file_url, style};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
 use crate::fields::Fields;
-use crate::forms::{input, select};
+use crate::forms::Form;
 use crate::widgets::{badge, heading, verdict_words};
 
 const SHOOTS_ON_A_PAGE: usize = 48;
@@ -58,17 +58,23 @@ fn fits(shoot: &Shoot, query: &Fields) -> bool {
 }
 
 fn filters(query: &Fields, glance: &Glance) -> Markup {
+    let form = &Form::default();
     let choice = |label, name, values: BTreeSet<String>| {
         let values = values.iter().map(|value| (value.as_str(), value.as_str()));
-        select(label, name, &[("", "All")].into_iter().chain(values).collect::<Vec<_>>(), query.exact(name))
+        form.select(
+            label,
+            name,
+            &[("", "All")].into_iter().chain(values).collect::<Vec<_>>(),
+            query.exact(name),
+        )
     };
     html! {
         form.row.filters role="search" action="/shoots" {
-            (input("Shoot, file, keyword or date", "q").kind("search").value(query.exact("q")).optional())
-            (Search::of(query).stars_field())
+            (form.input("Shoot, file, keyword or date", "q").kind("search").value(query.exact("q")).optional())
+            (Search::of(query).stars_field(form))
             (choice("Year", "year", glance.shoots.iter().map(year).collect()))
             (choice("Camera", "camera", glance.shoots.iter().flat_map(cameras).cloned().collect()))
-            (select("Safety", "unsafe", &[("", "All"), ("yes", "Not safe yet")], query.exact("unsafe")))
+            (form.select("Safety", "unsafe", &[("", "All"), ("yes", "Not safe yet")], query.exact("unsafe")))
             button.button { "Search" }
         }
     }

@@ -7,15 +7,14 @@ use maud::{Markup, html};
 use safelight_commands::overview::document::{SilentDoc, SilentKind};
 use safelight_commands::watch::WatchLeaveOut;
 use safelight_common::units::{counted, moment, number, short};
-use safelight_common::{Advice, Verdict};
+use safelight_common::{Notice, Verdict};
 use safelight_library::backlog::BacklogDoc;
 
-use crate::advice::{advised, buttons, worded};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::Page;
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::Fields;
-use crate::text::{sentence, with_code};
+use crate::notice::{advised, details, paragraph, sentence};
 use crate::widgets::{item, list, verdict_words};
 
 /// Different remedies that are shown.
@@ -58,18 +57,16 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
                 @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
             }
         }
-        (list("Needs your attention", &status.warnings, |warning| html! {
-            p { (with_code(&worded(warning, page.may_decide()))) } (buttons(warning, page.may_decide(), false))
-        }))
+        (list("Needs your attention", &status.warnings, |warning| advised(warning, page.may_decide(), false)))
     }
 }
 
-pub fn unreadable(page: &Page, all: &[String]) -> Markup {
+pub fn unreadable(page: &Page, all: &[Notice]) -> Markup {
     html! {
         @if !all.is_empty() {
             section.card.stack.risk {
                 h2 { "Could not be read" }
-                ul.list { @for what in all { li { (sentence(what)) } } }
+                ul.list { @for what in all { li { (paragraph(what)) } } }
                 @if page.is_owner() { (page.button("I have checked the settings: go on", ACCEPT, &[("unreadable", "on")])) }
             }
         }
@@ -87,6 +84,7 @@ fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
                     @for gap in told {
                         li {
                             (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
+                            (details(&gap.reason, false))
                             @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
                         }
                     }
@@ -104,7 +102,7 @@ pub fn leave_out(fields: &Fields) -> Asked {
     Ok(Task::new("Leaving files out", "/", WatchLeaveOut { paths }))
 }
 
-pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Advice>) -> Markup {
+pub fn why_and_remedy(page: &Page, reason: &Option<String>, remedy: &Option<Notice>) -> Markup {
     html! {
         @if let Some(reason) = reason { p.soft { (sentence(reason)) } }
         @if let Some(remedy) = remedy { (advised(remedy, page.may_decide(), true)) }
@@ -134,7 +132,7 @@ fn silent(page: &Page, silent: &SilentDoc) -> Markup {
 mod tests {
     use safelight_common::Step;
 
-    use crate::advice::page_of;
+    use crate::steps::page_of;
 
     #[test]
     fn every_button_leads_to_a_page() {

@@ -26,7 +26,8 @@ use crate::error::WebError;
 use crate::fields::Fields;
 use crate::files;
 use crate::frame::Refusal;
-use crate::text::{in_url, sentence};
+use crate::notice::sentence;
+use crate::text::in_url;
 use crate::widgets::{Tone, answer, heading, item};
 
 const LINES_ON_A_PAGE: usize = 100;

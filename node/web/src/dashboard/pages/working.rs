@@ -7,18 +7,18 @@ use axum::response::Redirect;
 use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::config::ConfigSet;
+use safelight_commands::serving::facts;
 use safelight_commands::working::{Working, WorkingStep};
 use safelight_common::container;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
-use safelight_engine::settings::working_folder;
 
 use super::history;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::Task;
 use crate::fields::Fields;
-use crate::forms::{checkbox, hidden, input};
+use crate::forms::Form;
 use crate::frame::Refusal;
 use crate::picker;
 use crate::text::in_url;
@@ -39,21 +39,21 @@ pub fn proposed() -> Option<String> {
 
 /// Whether the visitor can be asked to choose a working folder.
 pub fn is_lacking(page: &Page) -> bool {
-    page.may_decide() && working_folder(&page.app().store).is_none()
+    page.may_decide() && facts::working_folder(page.app()).is_none()
 }
 
 /// For the form of a card while there is no working folder; read by [`set`].
-pub fn offer(page: &Page) -> Markup {
+pub fn offer(form: &Form, page: &Page) -> Markup {
     html! {
         @if let Some(folder) = proposed().filter(|_| is_lacking(page)) {
-            (checkbox(item("Also make plain files for editing", format!("For this card and later ones, in {folder}")), "working", &folder, true))
+            (form.checkbox(item("Also make plain files for editing", format!("For this card and later ones, in {folder}")), "working", &folder, true))
         }
     }
 }
 
 /// Offers to go on working in a restored copy of the working folder.
 pub fn adopt(page: &Page, folder: &str) -> Markup {
-    let is_working = working_folder(&page.app().store).is_some_and(|own| own == Path::new(folder));
+    let is_working = facts::working_folder(page.app()).is_some_and(|own| own == Path::new(folder));
     html! {
         @if !is_working {
             section.card.stack.hint {
@@ -78,18 +78,18 @@ pub async fn set(page: &Page, fields: &Fields) -> Result<(), Refusal> {
 /// Chooses the folder, and then puts `shoot` there if it names one.
 pub fn form(page: &Page, shoot: &str) -> Markup {
     let folder =
-        working_folder(&page.app().store).map(|folder| folder.display().to_string()).or_else(proposed);
-    let field = input("Working folder", "working").value(folder.unwrap_or_default());
-    page.form(HERE, html! {
-        (hidden("shoot", shoot))
-        (picker::folder(field.hint("Cards are also copied there. What you edit or add there is backed up.")))
+        facts::working_folder(page.app()).map(|folder| folder.display().to_string()).or_else(proposed);
+    let folder = folder.unwrap_or_default();
+    page.form(HERE, &|form| html! {
+        (form.hidden("shoot", shoot))
+        (picker::folder(form.input("Working folder", "working").value(&folder).hint("Cards are also copied there. What you edit or add there is backed up.")))
         button.button.main { "Save the working folder" }
     })
 }
 
 async fn working(page: Page) -> Shown {
     studio_only(page.app(), "keep a working folder")?;
-    let Some(folder) = working_folder(&page.app().store) else {
+    let Some(folder) = facts::working_folder(page.app()) else {
         let about = "It holds plain files for Lightroom or any other editor.";
         let body = html! { (heading("Choose a working folder", about)) section.card.narrow { (form(&page, page.query.exact("shoot"))) } };
         return page.show("Working folder", body);

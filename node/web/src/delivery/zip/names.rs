@@ -2,9 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use safelight_core::files::{split, with_mark};
-use safelight_core::shown::is_unseen;
+use safelight_common::units::is_unseen;
 use safelight_library::destination::names::SafePath;
+use safelight_library::spelling::marked_name;
 use unicode_normalization::UnicodeNormalization;
 
 /// A name for each of these paths, in their order. Of two that would be one, the second is `NAME (2).JPG`.
@@ -21,9 +21,7 @@ pub fn safe<'a>(paths: impl Iterator<Item = &'a str>) -> Vec<String> {
         let mut name = path.clone();
         while !taken.insert(folded(&name)) {
             let number = numbers.entry(folded(path)).and_modify(|number| *number += 1).or_insert(2);
-            let (stem, ending) = split(path.as_bytes());
-            name =
-                String::from_utf8_lossy(&[&with_mark(stem, &format!(" ({number})")), ending].concat()).into();
+            name = marked_name(path.as_bytes(), &format!(" ({number})"));
         }
         name
     };

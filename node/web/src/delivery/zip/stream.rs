@@ -9,10 +9,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use safelight_commands::App;
+use safelight_commands::serving::deliveries;
 use safelight_common::{Failure, NodeError};
 use safelight_library::browse::stream::{ByteStream, bytes, joined, slice};
 use safelight_library::cache::albums::AlbumFile;
-use safelight_library::store::with_store;
 use safelight_proto::id::Hash;
 
 use super::{Archive, Member, records};
@@ -106,7 +106,7 @@ impl Cursor {
             passed.finalize()
         } else if let Some((_, crc)) = self.unsaved.iter().find(|(of, _)| *of == hash) {
             return Ok(*crc);
-        } else if let Some(crc) = with_store(&self.app, move |store| store.crc(&hash)).await? {
+        } else if let Some(crc) = deliveries::known_crc(&self.app, hash).await? {
             return Ok(crc);
         } else {
             let (mut chunks, mut crc) =
@@ -128,7 +128,7 @@ impl Cursor {
         let crcs = std::mem::take(&mut self.unsaved);
         self.unsaved_bytes = 0;
         if !crcs.is_empty()
-            && let Err(failure) = with_store(&self.app, move |store| store.note_crcs(&crcs)).await
+            && let Err(failure) = deliveries::note_crcs(&self.app, crcs).await
         {
             tracing::debug!(%failure, "checksums for a ZIP have to be worked out again");
         }

@@ -3,8 +3,9 @@
 use std::collections::HashSet;
 use std::time::Instant;
 
+use safelight_common::notice::public;
 use safelight_common::units::about;
-use safelight_common::{Failure, blocking, timing};
+use safelight_common::{Failure, Notice, blocking, notice, timing};
 use safelight_core::files::split;
 use safelight_engine::settings::gather;
 use safelight_store::db::backlog::Gap;
@@ -20,7 +21,8 @@ use crate::tally::Fate;
 use crate::watches::WatchState;
 use crate::working::as_path;
 
-pub const ONLY_HERE: &str = "this edit is only on this computer so far";
+/// The code of the gap of an edit that waits here.
+pub const ONLY_HERE: &str = "only-here";
 
 /// Tells the files that a look at their own folder is enough for: edits, and new files beside their photos.
 pub fn simple(known: &[WorkingFile]) -> impl Fn(&Seen) -> bool {
@@ -146,7 +148,7 @@ impl Watcher<'_> {
             let released = self
                 .gathered
                 .release(saves.iter().filter(is_in).map(|save| save.source.path.clone()).collect());
-            released.await.map_err(|error| Failure::new(error.to_string()))?;
+            released.await.map_err(|error| Failure::new(Notice::of_error(&error)))?;
             if let Some(why) = failed.into_values().next() {
                 return Err(Failure::new(why));
             }
@@ -156,12 +158,13 @@ impl Watcher<'_> {
 
     pub(super) fn gathered_gaps(&self, account: &Account<'_>) -> Vec<(String, Gap)> {
         let reason = match &self.unsent {
-            Some(why) => format!("{ONLY_HERE}: {why}"),
-            None => format!(
-                "{ONLY_HERE}. It goes to your other places when you pause, and within {}",
-                about(gather(&self.library.store))
+            Some(why) => notice!("this edit is only on this computer so far: {}", why),
+            None => notice!(
+                "this edit is only on this computer so far. It goes to your other places when you pause, and within {}",
+                public(&about(gather(&self.library.store)))
             ),
         };
+        let reason = reason.coded(ONLY_HERE);
         let gap =
             |save: &Seen| account.gap(&account.folder().join(as_path(save.source.name_bytes())), &reason);
         self.gathered

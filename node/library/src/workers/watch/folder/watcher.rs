@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::plain;
-use safelight_common::{Failure, blocking, timing};
+use safelight_common::{Failure, Notice, blocking, notice, timing};
 use safelight_core::node::Node;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::Subject;
@@ -48,7 +48,7 @@ pub struct Watcher<'a> {
     pub settling: Settling,
     pub gathered: Gathered,
     /// Why the gathered edits were not taken in.
-    pub(super) unsent: Option<String>,
+    pub(super) unsent: Option<Notice>,
     guard: Guard<'a>,
     displaced: Vec<WorkingFile>,
     /// Contents of recorded files that the library no longer has.
@@ -217,7 +217,12 @@ impl<'a> Watcher<'a> {
             (course.missing, course.notes) = (whole.missing, whole.notes.clone());
         } else if look.skipped.contains(Path::new(SET_ASIDE)) {
             let folder = plain(&self.folder.join(SET_ASIDE).display().to_string());
-            course.notes.push(format!("going back has put files into {folder}, which is not backed up and may hold the only copy of your latest work. Take out what you need before you delete that folder"));
+            course.notes.push(notice!(
+                "set-aside",
+                "going back has put files into {}, which is not backed up and may hold the only copy of \
+                 your latest work. Take out what you need before you delete that folder",
+                folder
+            ));
         }
         let is_recorded = !is_at_rest || self.write_moment(look, known, &mut course).await;
         let is_done = is_recorded && self.is_done() && !account.is_paused;
@@ -242,7 +247,7 @@ impl<'a> Watcher<'a> {
         account: &Account<'_>,
         settled: Vec<Seen>,
         is_at_rest: bool,
-    ) -> Result<(HashMap<std::path::PathBuf, String>, WatchState), Failure> {
+    ) -> Result<(HashMap<std::path::PathBuf, Notice>, WatchState), Failure> {
         let (library, scratch, mut displaced) =
             (self.library, self.library.scratch.clone(), std::mem::take(&mut self.displaced));
         let (snapshots, ready, unsound) = blocking(move || Snapshots::take(&scratch, settled)).await;
@@ -277,7 +282,11 @@ impl<'a> Watcher<'a> {
         let mut failed: HashMap<_, _> =
             round.failed.into_iter().map(|(path, why)| (snapshots.original(path), why)).collect();
         for (file, error) in unsound {
-            let why = format!("{error}. {}", last_kept(record_of(known, file.source.name_bytes())));
+            let why = notice!(
+                "{}. {}",
+                Notice::of_error(&error),
+                last_kept(record_of(known, file.source.name_bytes()))
+            );
             failed.insert(file.source.path, why);
         }
         let course = round.course;
@@ -295,7 +304,8 @@ impl<'a> Watcher<'a> {
             self.guard.at_rest(look, self.records(look.within.clone()).await?, has_new_missing).await
         };
         let Err(failure) = written.await else { return true };
-        course.notes.push(format!(
+        course.notes.push(notice!(
+            "history-unwritten",
             "where files lie in {} is not backed up at present: {}",
             plain(&self.folder.display().to_string()),
             failure.message
@@ -340,7 +350,7 @@ impl<'a> Watcher<'a> {
 
     async fn report(&self, account: &Account<'_>, mut course: WatchState) {
         let mut before = self.library.backlog.gaps(&self.inlet);
-        before.retain(|_, gap| !gap.reason.starts_with(ONLY_HERE));
+        before.retain(|_, gap| gap.reason.code() != ONLY_HERE);
         let (mut gaps, tally) = account.with(&self.settling, before);
         gaps.extend(self.gathered_gaps(account));
         course.notes.extend(account.open_catalog.clone().filter(|note| !course.notes.contains(note)));
@@ -349,9 +359,9 @@ impl<'a> Watcher<'a> {
     }
 
     /// The folder as a whole cannot be dealt with, so what was missing before still is.
-    pub async fn report_trouble(&self, why: String) {
+    pub async fn report_trouble(&self, why: Notice) {
         let mut gaps = self.library.backlog.gaps(&self.inlet);
-        let reason = format!("nothing new in this folder is backed up: {why}");
+        let reason = notice!("nothing new in this folder is backed up: {}", why);
         gaps.insert(self.folder.display().to_string(), file_gap(reason, self.shoot()));
         self.library
             .watches

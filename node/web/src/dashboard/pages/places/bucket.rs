@@ -14,15 +14,15 @@ use safelight_drive::arg::parse_size;
 use safelight_engine::settings::parse_percent;
 
 use super::member::{case, retire};
-use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::error::WebError;
 use crate::fields::{Fields, wrong};
-use crate::forms::{bucket_access, bucket_keys, checkbox, hidden, input};
+use crate::forms::{Form, bucket_access, bucket_keys};
 use crate::frame::Refusal;
-use crate::widgets::{Tone, answer, fold, heading, item, list};
+use crate::notice::advised;
+use crate::widgets::{Tone, answer, heading, item, list};
 
 const DAY_SECONDS: u64 = 86_400;
 
@@ -48,7 +48,7 @@ pub fn offer() -> Markup {
     }
 }
 
-fn choices(bucket: &BucketDoc) -> Markup {
+fn choices(form: &Form, bucket: &BucketDoc) -> Markup {
     let seconds = if bucket.lock_seconds > 0 { bucket.lock_seconds } else { LOCK_DAYS * DAY_SECONDS };
     let days = counted(seconds.div_ceil(DAY_SECONDS), "day", "days");
     let lock = item(
@@ -61,20 +61,22 @@ fn choices(bucket: &BucketDoc) -> Markup {
         "Keep a whole copy there",
         "Then the bucket alone brings everything back, however many places you have. It takes as much room as your photos.",
     );
-    html! { (checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (checkbox(whole, "whole", "yes", bucket.whole)) }
+    html! { (form.checkbox(lock, "lock", &seconds.to_string(), bucket.lock_seconds > 0)) (form.checkbox(whole, "whole", "yes", bucket.whole)) }
 }
 
 async fn new(page: Page) -> Shown {
-    let fields = html! {
-        (bucket_access(&Fields::default(), false))
-        div.row { (input("Place", "place").value("cloud")) (input("The most to store, such as 2TB", "capacity")) }
-        @if page.is_vault() { (input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a vault”.")) }
-        (choices(&BucketDoc::default()))
-        (fold("more", "Name and region", html! { div.row { (input("Name", "name").optional()) (input("Region", "region").optional()) } }))
-        button.button.main { "Try it and add it" }
+    let fields = |form: &Form| {
+        html! {
+            (bucket_access(form, &Fields::default(), false))
+            div.row { (form.input("Place", "place").value("cloud")) (form.input("The most to store, such as 2TB", "capacity")) }
+            @if page.is_vault() { (form.input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a vault”.")) }
+            (choices(form, &BucketDoc::default()))
+            (form.fold("more", "Name and region", &|| html! { div.row { (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
+            button.button.main { "Try it and add it" }
+        }
     };
     let about = "At the provider, create a private bucket and keys for it. The provider keeps sealed pieces and cannot see your photos.";
-    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", fields)) } })
+    page.show("Add a bucket", html! { (heading("Add a bucket", about)) section.card.narrow { (page.form("/places/bucket", &fields)) } })
 }
 
 /// What is not ticked is left as it is.
@@ -130,12 +132,12 @@ async fn one(page: Page, Path(id): Path<String>) -> Shown {
         }
         (list("What the provider charges for", &bucket.figures(), |(label, figure)| item(figure, label)))
         @if bucket.tended_here && page.is_owner() {
-            section.card { (page.form("/places/bucket-terms", html! {
+            section.card { (page.form("/places/bucket-terms", &|form| html! {
                 h2 { "Change it" }
-                (hidden("bucket", &bucket.node))
-                (choices(bucket))
-                div.row { (input("The most to store, such as 2TB", "capacity").optional()) (input("Checked each month, such as 1%", "checks").optional()) }
-                (fold("keys", "New keys", bucket_keys(true)))
+                (form.hidden("bucket", &bucket.node))
+                (choices(form, bucket))
+                div.row { (form.input("The most to store, such as 2TB", "capacity").optional()) (form.input("Checked each month, such as 1%", "checks").optional()) }
+                (form.fold("keys", "New keys", &|| bucket_keys(form, true)))
                 button.button.main { "Save" }
             })) }
         }

@@ -7,20 +7,16 @@ use safelight_commands::invite::document::InviteDoc;
 use safelight_commands::invite::{InviteAnswer, MakeInvite, Newcomers};
 use safelight_commands::nodes::call::NodeCall;
 use safelight_commands::overview::newcomers::NewcomerDoc;
-use safelight_common::Failure;
-use safelight_proto::id::Hash;
-use safelight_proto::invite::Invite;
+use safelight_commands::serving::facts;
 use safelight_proto::limit::INVITE_MILLIS;
 use safelight_proto::vocabulary::Role;
-use serde::Deserialize;
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{input, phrase};
 use crate::text::qr;
-use crate::widgets::{Tone, answer, fold, heading, to_copy};
+use crate::widgets::{Tone, answer, heading, to_copy};
 
 pub fn routes() -> Routes {
     Router::new()
@@ -38,11 +34,11 @@ async fn add(mut page: Page) -> Shown {
     // The invite takes the place of the line that says "done".
     let made = std::mem::take(&mut page.query);
     let made = page.job(made.exact("done")).ok().and_then(|begun| begun.job.now().done);
-    let made = made.and_then(|done| InviteDoc::deserialize(done.document).ok());
+    let made = made.as_ref().and_then(|done| done.document.get::<InviteDoc>());
     let story = match (waiting.first(), &made) {
         (Some(newcomer), _) => question(&page, newcomer),
         (None, None) => choice(&page),
-        (None, Some(invite)) => match used_by(&page, invite).await? {
+        (None, Some(invite)) => match facts::joined_with(page.app(), &invite.code).await? {
             None => steps(&page, invite),
             Some(place) => html! {
                 (answer(Tone::Safe, &place, "has joined", "Photos are copied there by themselves, while both computers are on."))
@@ -53,30 +49,20 @@ async fn add(mut page: Page) -> Shown {
     page.show("Add a place", html! { div #invite .parts data-live[made.is_some()] { (story) } })
 }
 
-/// The place of whoever came in with it.
-async fn used_by(page: &Page, made: &InviteDoc) -> Result<Option<String>, Failure> {
-    let hash = made.code.parse::<Invite>().ok().map(|invite| Hash::of(&invite.secret));
-    let place = page.app().core.ask(move |node| {
-        let newcomer = node.invited(&hash?)?.used_by?;
-        Some(node.manifest().members().get(&newcomer)?.site.to_string())
-    });
-    Ok(place.await?)
-}
-
 fn choice(page: &Page) -> Markup {
     html! {
         (heading("Add a place", "A friend's NAS, a computer at home, a cloud server or a storage bucket: any will do."))
         section.cards {
-            div.card { (page.form("/places/add", html! {
+            div.card { (page.form("/places/add", &|_| html! {
                 h2 { "A vault" }
                 p.soft { "It keeps sealed pieces and cannot see your photos. The right choice for friends and the cloud." }
                 button.button.main { "Invite a vault" }
             })) }
             (super::bucket::offer())
-            div.card { (page.form("/places/add", html! {
+            div.card { (page.form("/places/add", &|form| html! {
                 h2 { "Another studio" }
                 p.soft { "It can see and restore every photo. Only for computers of your own." }
-                (phrase(""))
+                (form.phrase(""))
                 button.button { "Invite a studio" }
             })) }
         }
@@ -100,9 +86,9 @@ fn steps(page: &Page, invite: &InviteDoc) -> Markup {
             (to_copy(&code))
             small { "It lets in one computer, within 24 hours. Keep this computer on until then." }
             @if invite.only_near {
-                (fold("call", "If the other computer is outside this home or office", page.form("/places/call", html! {
+                (page.fold("call", "If the other computer is outside this home or office", &|| page.form("/places/call", &|form| html! {
                     p.soft { "From outside, nothing gets through to this one. A cloud server can be called while it tries to join." }
-                    (input("Its address", "address"))
+                    (form.input("Its address", "address"))
                     button.button { "Call it" }
                 })))
             }
@@ -116,7 +102,7 @@ fn question(page: &Page, newcomer: &NewcomerDoc) -> Markup {
     html! {
         (heading(format!("{} asks to become a studio", newcomer.name), format!("It says that it is at {}. It will see every photo.", newcomer.site)))
         section.card.stack.narrow {
-            (page.form("/places/answer", html! { (input("The six digits on its screen", "digits")) button.button.main { "Let it in" } }))
+            (page.form("/places/answer", &|form| html! { (form.input("The six digits on its screen", "digits")) button.button.main { "Let it in" } }))
             (page.button("Refuse it", "/places/answer", &who))
         }
     }

@@ -13,8 +13,8 @@ use safelight_commands::remove::Remove;
 use safelight_commands::remove::document::RemovalDoc;
 use safelight_commands::retire::Retire;
 use safelight_commands::volume::{VolumeLost, VolumeRetire};
-use safelight_common::Verdict;
 use safelight_common::units::{about, bytes, counted};
+use safelight_common::{Notice, Verdict};
 use safelight_engine::resolve::LostSubject;
 use safelight_engine::rights::studio_only;
 
@@ -24,8 +24,8 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{checkbox, hidden, phrase};
-use crate::text::sentence;
+use crate::forms::Form;
+use crate::notice::{paragraph, sentence};
 use crate::widgets::{badge, heading, item, list, verdict_words};
 
 pub fn routes() -> Routes {
@@ -49,13 +49,15 @@ async fn plan(page: Page) -> Shown {
         false => (format!("Is {name} gone for good?"), "Yes, it is gone", Supposed::Lose(target)),
     };
     let plan = page.ask(Plan { event }).await?;
-    let confirm = html! {
-        @if let Some(drive) = drive { div.card { (room(drive, html! { small { (about_drive(drive)) } })) } }
-        (hidden(field, query.exact(field))) (hidden("retire", query.exact("retire")))
-        @if query.has("retire") { p.soft { "Leave it on until Places lists it as retired." } }
-        div.row { button.button.risk { (label) } a.button href="/places" { "Cancel" } }
+    let confirm = |form: &Form| {
+        html! {
+            @if let Some(drive) = drive { div.card { (room(drive, html! { small { (about_drive(drive)) } })) } }
+            (form.hidden(field, query.exact(field))) (form.hidden("retire", query.exact("retire")))
+            @if query.has("retire") { p.soft { "Leave it on until Places lists it as retired." } }
+            div.row { button.button.risk { (label) } a.button href="/places" { "Cancel" } }
+        }
     };
-    page.show(&title, html! { (outlook(&title, &plan)) (page.form("/places/plan", confirm)) })
+    page.show(&title, html! { (outlook(&title, &plan)) (page.form("/places/plan", &confirm)) })
 }
 
 pub fn outlook(title: &str, plan: &PlanDoc) -> Markup {
@@ -77,7 +79,7 @@ pub fn outlook(title: &str, plan: &PlanDoc) -> Markup {
                 @if plan.bytes == 0 { "Nothing" } @else { (bytes(plan.bytes)) } " would be copied"
                 @if let Some(time) = time { ", in " (about(time)) } "."
             }
-            @if let Some(remedy) = short.iter().find_map(|shoot| shoot.remedy.as_ref()) { p { (sentence(remedy)) } }
+            @if let Some(remedy) = short.iter().find_map(|shoot| shoot.remedy.as_ref()) { (paragraph(remedy)) }
         }
         (list("What would be copied", &plan.links, |link| html! {
             p { @if link.from == link.to { "Within " } @else { "From " (link.from.name) " to " } (link.to.name) }
@@ -110,20 +112,22 @@ async fn stolen(page: Page) -> Shown {
     // A preview's verdict is that of the library with the computer.
     removal.verdict = page.ask(Plan { event: Supposed::Lose(Target::One(by_id(node.clone()))) }).await?.after;
     let title = format!("Shut out {}?", removal.removed.name);
-    let confirm = html! {
-        (hidden("computer", &node))
-        @for name in removal.let_in.iter().chain(&removal.back) {
-            (checkbox(format!("I do not know {name}. Shut it out, too"), "stranger", name, false))
+    let confirm = |form: &Form| {
+        html! {
+            (form.hidden("computer", &node))
+            @for name in removal.let_in.iter().chain(&removal.back) {
+                (form.checkbox(format!("I do not know {name}. Shut it out, too"), "stranger", name, false))
+            }
+            @if removal.undeleted > 0 { (form.checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
+            @if removal.needs_phrase { (form.phrase("")) }
+            div.row { button.button.risk { "Shut it out for good" } a.button href="/places" { "Cancel" } }
         }
-        @if removal.undeleted > 0 { (checkbox("I deleted photos there myself. Keep them deleted", "deleted", "yes", false)) }
-        @if removal.needs_phrase { (phrase("")) }
-        div.row { button.button.risk { "Shut it out for good" } a.button href="/places" { "Cancel" } }
     };
-    page.show(&title, html! { (consequences(&title, &removal)) (page.form("/places/stolen", confirm)) })
+    page.show(&title, html! { (consequences(&title, &removal)) (page.form("/places/stolen", &confirm)) })
 }
 
 fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
-    let line = |text: &String| html! { p { (sentence(text)) } };
+    let line = |text: &Notice| paragraph(text);
     html! {
         (heading(title, html! {
             "This cannot be undone. Without it" @if removal.preview { ", after repairs," } " your library is "

@@ -6,9 +6,10 @@ use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::moved::Moved;
 use safelight_commands::nodes::address::NodeAddress;
+use safelight_commands::serving::facts;
 use safelight_commands::volume::{VolumeEject, VolumeGoneDoc};
 use safelight_common::units::moment;
-use safelight_common::{Failure, Verdict, VolumeName};
+use safelight_common::{Verdict, VolumeName};
 
 use super::{about_computer, about_drive, computer_state, drive_name, drive_state, own, room};
 use crate::dashboard::Routes;
@@ -16,7 +17,6 @@ use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::error::WebError;
 use crate::fields::Fields;
-use crate::forms::{hidden, input};
 use crate::widgets::{Tone, answer, badge, heading};
 
 pub fn routes() -> Routes {
@@ -53,10 +53,9 @@ fn lose(query: &str) -> Markup {
 async fn computer(page: Page, Path(id): Path<String>) -> Shown {
     let status = &page.glance().await?.status;
     let node = status.nodes.iter().find(|node| node.id == id).ok_or(WebError::NoSuchPage)?;
-    let (asked, query, is_other) =
-        (id.parse().ok(), format!("computer={id}"), id != page.app().me.to_string());
-    let stands_at = page.app().core.ask(move |node| Some(node.manifest().seeding_at(&asked?)?.to_string()));
-    let stands_at = stands_at.await.map_err(Failure::from)?;
+    let query = format!("computer={id}");
+    let is_other = id != page.app().me.to_string();
+    let stands_at = facts::seeding_at(page.app(), id.parse().map_err(|_| WebError::NoSuchPage)?).await?;
     let body = html! {
         (heading(&node.name, html! { (badge(computer_state(node))) " At " (node.site) ". " (about_computer(&page, node)) }))
         @if page.may_decide() {
@@ -75,10 +74,10 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
             }
         }
         @if is_other && page.is_owner() {
-            section.card { (page.form("/places/address", html! {
+            section.card { (page.form("/places/address", &|form| html! {
                 h2 { "If it is on, but not found" }
-                (hidden("computer", &id))
-                div.row { (input("Its new address", "address")) button.button { "Try there" } }
+                (form.hidden("computer", &id))
+                div.row { (form.input("Its new address", "address")) button.button { "Try there" } }
             })) }
         }
     };

@@ -20,17 +20,16 @@ use safelight_commands::plan::{Plan, Supposed};
 use safelight_commands::verify::Verify;
 use safelight_commands::verify::document::VerifyDoc;
 use safelight_commands::volume::add::VolumeAdd;
-use safelight_common::Advice;
-use safelight_common::units::{age, bytes, counted, number, short};
+use safelight_common::units::{age, bytes, counted, number};
 
-use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{drive_options, input};
+use crate::forms::drive_options;
+use crate::notice::{advised, noted, paragraph};
 use crate::picker;
-use crate::text::{in_url, sentence};
+use crate::text::in_url;
 use crate::widgets::{Tone, answer, badge, bar, fold, heading, item, list};
 
 pub fn routes() -> Routes {
@@ -121,7 +120,7 @@ fn about_computer(page: &Page, node: &NodeDoc) -> String {
 
 fn about_drive(drive: &VolumeDoc) -> Markup {
     html! {
-        @if let Some(path) = &drive.path { (path) } @else { "Drive " (short(&drive.id)) } " · "
+        @if let Some(path) = &drive.path { (path) } @else { (drive.name) } " · "
         @match drive.age_days {
             Some(0) => { "Added today" }
             Some(days) => { "In use for " (age(days)) }
@@ -225,9 +224,9 @@ fn place(page: &Page, status: &StatusDoc, name: &str) -> Markup {
 fn tools(page: &Page, offered: Markup) -> Markup {
     html! {
         section.card {
-            (fold("drive", "Add a drive to this computer", html! { (offered) (page.form("/places/drives", html! {
-                (picker::folder(input("A folder on it", "folder").hint("For a drive that is not listed, or to set a limit. Safelight fills this folder and touches nothing else.")))
-                (drive_options(&Fields::default()))
+            (page.fold("drive", "Add a drive to this computer", &|| html! { (offered) (page.form("/places/drives", &|form| html! {
+                (picker::folder(form.input("A folder on it", "folder").hint("For a drive that is not listed, or to set a limit. Safelight fills this folder and touches nothing else.")))
+                (drive_options(form, &Fields::default()))
                 div.row {
                     button.button.main { "Add the drive" }
                     @if page.may_decide() { button.button name="plan" value="yes" { "What would it change?" } }
@@ -263,7 +262,7 @@ fn verified(done: &VerifyDoc, _: &Page) -> Markup {
     };
     html! {
         (answer(tone, "The drives", state, about))
-        (list("Not checked", &done.unverified, |drive| item(&drive.path, sentence(&drive.reason))))
+        (list("Not checked", &done.unverified, |drive| noted(&drive.path, &drive.reason)))
     }
 }
 
@@ -271,8 +270,7 @@ fn diagnosed(done: &DoctorDoc, page: &Page) -> Markup {
     html! {
         (heading("Connections", "The most important comes first."))
         (list("Findings", &done.findings, |finding| html! {
-            @let next = Advice { text: finding.next.clone().unwrap_or_default(), steps: finding.steps.clone() };
-            div.stack { p { (sentence(&finding.text)) } @if !next.is_empty() { (advised(&next, page.may_decide(), false)) } }
+            div.stack { (paragraph(&finding.text)) @if let Some(next) = &finding.next { (advised(next, page.may_decide(), false)) } }
             (badge(match finding.severity {
                 Severity::Problem => (Tone::Risk, "problem"),
                 Severity::Note => (Tone::Quiet, "note"),

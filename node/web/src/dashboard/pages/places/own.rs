@@ -13,7 +13,6 @@ use super::{drives_in_use, room};
 use crate::dashboard::page::Page;
 use crate::dashboard::task::{Asked, Task};
 use crate::fields::{Fields, wrong};
-use crate::forms::{hidden, input};
 use crate::setup::choices;
 use crate::widgets::item;
 
@@ -48,9 +47,9 @@ pub fn limit(page: &Page, drive: &VolumeDoc) -> Markup {
     let is_open = matches!(drive.state, VolumeState::Ok | VolumeState::Full) && drive.bucket.is_none();
     html! {
         @if let Some(path) = drive.path.as_ref().filter(|_| is_open && page.is_owner()) {
-            (page.form(LIMIT, html! {
-                (hidden("folder", path))
-                div.row { (input("New limit", "capacity")) button.button { "Change the limit" } }
+            (page.form(LIMIT, &|form| html! {
+                (form.hidden("folder", path))
+                div.row { (form.input("New limit", "capacity")) button.button { "Change the limit" } }
                 small { "Such as 2TB. A lower limit removes nothing that is there already." }
             }))
         }

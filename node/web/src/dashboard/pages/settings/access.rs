@@ -8,13 +8,12 @@ use safelight_commands::config::{ConfigDoc, ConfigGet};
 use safelight_commands::people::{MIN_PASSWORD_CHARS, PeopleAdd, PeopleList, PeopleRemove};
 
 use super::setting;
-use crate::advice::advised;
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::pages::links::way_in;
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::{input, select};
+use crate::notice::advised;
 use crate::text::qr;
 use crate::widgets::{fold, heading, item, list, to_copy};
 
@@ -45,11 +44,11 @@ async fn access(page: Page) -> Shown {
             @if person.name != page.visitor.name { (page.button("Remove", "/settings/access/remove", &[("name", &person.name)])) }
         }))
         section.cards {
-            div.card { (page.form(HERE, html! {
+            div.card { (page.form(HERE, &|form| html! {
                 h2 { "Add a person, or change a password" }
-                (input("Name", "name"))
-                (input("Password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
-                (select("Role", "role", &roles, ""))
+                (form.input("Name", "name"))
+                (form.input("Password", "password").kind("password").hint(&format!("{MIN_PASSWORD_CHARS} characters or more.")))
+                (form.select("Role", "role", &roles, ""))
                 button.button.main { "Save this person" }
             })) }
             div.card.stack { h2 { "Phones and other computers" } (devices(&page, &web)) }
@@ -98,12 +97,12 @@ fn beyond(page: &Page, config: &ConfigDoc, web: &WebDoc) -> Markup {
                 }
             }
         }))
-        (fold("gateway", "Make this computer a gateway", html! {
+        (page.fold("gateway", "Make this computer a gateway", &|| html! {
             (setting("gateway.listen", "Where it listens"))
             (setting("web.acme", "Get its certificate"))
             (setting("gateway.room", "Room for deliveries left here"))
         }))
-        (fold("name", "A domain or a reverse proxy", html! {
+        (page.fold("name", "A domain or a reverse proxy", &|| html! {
             (setting("web.name", "Domain name"))
             (setting("web.acme", "Get the domain's certificate"))
             (setting("web.proxy", "Reverse proxy in front of this computer"))

@@ -5,14 +5,15 @@ use axum::routing::get;
 use maud::{Markup, html};
 use safelight_commands::alerts::ways::{Encryption, How, Secret};
 use safelight_commands::notify::{NotifyAdd, NotifyList, NotifyRemove, NotifyTest, NotifyTestDoc};
+use safelight_common::Notice;
 
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::{Fields, wrong};
-use crate::forms::{hidden, input};
-use crate::text::sentence;
-use crate::widgets::{Tone, answer, fold, heading, item, list};
+use crate::forms::Form;
+use crate::notice::{details, sentence};
+use crate::widgets::{Tone, answer, heading, item, list, setback};
 
 const HERE: &str = "/settings/alerts";
 
@@ -47,9 +48,15 @@ pub fn no_alerts(page: &Page) -> Markup {
 
 async fn alerts(page: Page) -> Shown {
     let ways = page.ask(NotifyList {}).await?.ways;
-    let way = |kind, title, fields: Markup| {
-        let form = html! { (hidden("kind", kind)) (fields) @if kind != "desktop" { (own_certificate(kind)) } button.button.main { "Add this alert" } };
-        fold(kind, title, page.form(HERE, form))
+    let way = |kind, title, fields: &dyn Fn(&Form) -> Markup| {
+        let content = |form: &Form| {
+            html! {
+                (form.hidden("kind", kind)) (fields(form))
+                @if kind != "desktop" { (own_certificate(form, kind))}
+                button.button.main { "Add this alert"}
+            }
+        };
+        page.fold(kind, title, &|| page.form(HERE, &content))
     };
     let about = lack(&page)
         .unwrap_or("Safelight tells you when a shoot is at risk, a drive fails, or a card may be formatted.");
@@ -57,42 +64,42 @@ async fn alerts(page: Page) -> Shown {
         (heading("Alerts", about))
         (list("Your alerts", &ways, |way| html! {
             (item(&way.name, html! { (way.to) @if let Some(reason) = &way.reason { ". Nothing arrives. " (sentence(reason)) } }))
+            @if let Some(reason) = &way.reason { (details(reason, false)) }
             (page.button("Send a test", "/settings/alerts/test", &[("name", &way.name)]))
             (page.button("Remove", "/settings/alerts/remove", &[("name", &way.name)]))
         }))
         section.card {
-            (way("desktop", "On this computer's screen", html! {}))
-            (way("ntfy", "On your phone, with the app ntfy", html! {
-                (input("Server", "server").value("https://ntfy.sh"))
-                (input("Topic", "secret").hint("Long and hard to guess: whoever knows it can read along."))
-                (input("Token, if the server asks for one", "token").kind("password").optional())
+            (way("desktop", "On this computer's screen", &|_| html! {}))
+            (way("ntfy", "On your phone, with the app ntfy", &|form| html! {
+                (form.input("Server", "server").value("https://ntfy.sh"))
+                (form.input("Topic", "secret").hint("Long and hard to guess: whoever knows it can read along."))
+                (form.input("Token, if the server asks for one", "token").kind("password").optional())
             }))
-            (way("mail", "By e-mail", html! {
-                div.row { (input("To", "to").kind("email")) (input("From", "from").kind("email")) }
-                div.row { (input("Mail server", "server")) (input("Port", "port").kind("number").value(587)) }
-                div.row { (input("User name", "user")) (input("Password", "secret").kind("password")) }
+            (way("mail", "By e-mail", &|form| html! {
+                div.row { (form.input("To", "to").kind("email")) (form.input("From", "from").kind("email")) }
+                div.row { (form.input("Mail server", "server")) (form.input("Port", "port").kind("number").value(587)) }
+                div.row { (form.input("User name", "user")) (form.input("Password", "secret").kind("password")) }
             }))
-            (way("ping", "By a service that notices silence", html! {
-                (input("Its address", "secret").kind("url").hint("It is called while all is safe, and raises the alarm when that stops."))
-                (input("Minutes between calls", "minutes").kind("number").value(60))
+            (way("ping", "By a service that notices silence", &|form| html! {
+                (form.input("Its address", "secret").kind("url").hint("It is called while all is safe, and raises the alarm when that stops."))
+                (form.input("Minutes between calls", "minutes").kind("number").value(60))
             }))
-            (way("webhook", "To a program of your own", html! {
-                (input("Its address", "address").kind("url")) (input("Key that signs the messages", "secret").kind("password"))
+            (way("webhook", "To a program of your own", &|form| html! {
+                (form.input("Its address", "address").kind("url")) (form.input("Key that signs the messages", "secret").kind("password"))
             }))
         }
     };
     page.show("Alerts", body)
 }
 
-fn own_certificate(kind: &str) -> Markup {
-    let field = html! {
-        label.field {
-            "Its certificate"
-            textarea name="certificate" rows="4" spellcheck="false" {}
-            small { "Paste the text that begins with BEGIN CERTIFICATE. Only a server that signed it itself needs this." }
-        }
-    };
-    fold(&format!("{kind}-certificate"), "The server is my own", field)
+fn own_certificate(form: &Form, kind: &str) -> Markup {
+    let hint =
+        "Paste the text that begins with BEGIN CERTIFICATE. Only a server that signed it itself needs this.";
+    form.fold(
+        &format!("{kind}-certificate"),
+        "The server is my own",
+        &|| html! { (form.input("Its certificate", "certificate").rows(4).optional().hint(hint)) },
+    )
 }
 
 fn add(fields: &Fields) -> Asked {
@@ -126,9 +133,10 @@ fn add(fields: &Fields) -> Asked {
 fn tested(done: &NotifyTestDoc, _: &Page) -> Markup {
     match done.tests.iter().find(|test| !test.arrived) {
         None => answer(Tone::Safe, "The test was", "sent", "Check that it has reached you."),
-        Some(test) => {
-            let why = sentence(test.reason.as_deref().unwrap_or(&test.to));
-            answer(Tone::Risk, "The test", "did not arrive", why)
-        }
+        Some(test) => setback(
+            "The test",
+            "did not arrive",
+            &test.reason.clone().unwrap_or_else(|| Notice::from(&test.to)),
+        ),
     }
 }

@@ -1,12 +1,11 @@
 //! The field for one setting: a choice where the values are few.
 
+use crate::forms::Form;
 use maud::{Markup, Render};
 use safelight_commands::config::SettingDoc;
 use safelight_commands::overview::nodes::NodeDoc;
 use safelight_engine::settings::list::{GATHER, KEEP_LOCAL, Kind, NONE, SETTINGS};
 use safelight_engine::settings::parse_span;
-
-use crate::forms::{input, select};
 
 type Options = Vec<(String, String)>;
 
@@ -30,7 +29,7 @@ const SPANS: [(&str, &str); 14] = [
 const SPAN_RANGE: u32 = 15;
 
 /// `members` are the computers to choose from; without them a name is typed.
-pub fn control(setting: &SettingDoc, label: &str, members: &[&NodeDoc]) -> Markup {
+pub fn control(form: &Form, setting: &SettingDoc, label: &str, members: &[&NodeDoc]) -> Markup {
     let mut options =
         match SETTINGS.iter().find(|known| known.key == setting.key).map(|known| (known.kind, known.default))
         {
@@ -40,13 +39,13 @@ pub fn control(setting: &SettingDoc, label: &str, members: &[&NodeDoc]) -> Marku
                 let members = members.iter().map(|member| option(&member.id, &member.name));
                 std::iter::once(option(NONE, "None")).chain(members).collect()
             }
-            _ => return input(label, "value").value(&setting.value).render(),
+            _ => return form.input(label, "value").value(&setting.value).render(),
         };
     // The command line takes any value.
     if options.iter().all(|(value, _)| *value != setting.value) {
         options.push(option(&setting.value, setting.meaning.as_ref().unwrap_or(&setting.value)));
     }
-    select(label, "value", &options, &setting.value)
+    form.select(label, "value", &options, &setting.value)
 }
 
 fn option(value: &str, words: &str) -> (String, String) {

@@ -18,10 +18,11 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::input;
+use crate::forms::Form;
+use crate::notice::{details, paragraph, sentence};
 use crate::picker;
-use crate::text::{in_url, sentence};
-use crate::widgets::{fold, heading, item};
+use crate::text::in_url;
+use crate::widgets::{heading, item};
 
 const HERE: &str = "/settings/folders";
 
@@ -48,8 +49,8 @@ async fn folders(page: Page) -> Shown {
     page.show("Folders, cards and phones", body)
 }
 
-fn shoot_and_naming() -> Markup {
-    html! { (input("Shoot", "shoot")) (input("Naming rule", "naming_rule").optional().hint(NAMING_HINT)) }
+fn shoot_and_naming(form: &Form) -> Markup {
+    html! { (form.input("Shoot", "shoot")) (form.input("Naming rule", "naming_rule").optional().hint(NAMING_HINT)) }
 }
 
 fn phones(page: &Page, all: &LandingsDoc) -> Markup {
@@ -61,7 +62,7 @@ fn phones(page: &Page, all: &LandingsDoc) -> Markup {
             "Give an app like PhotoSync or FolderSync the WebDAV address of a landing folder, and the password of an "
             a href="/settings/access" { "assistant" } ". Finder and Explorer show all shoots at " code { (base) "/dav/library" } "."
         }
-        @if let Some(trouble) = &all.trouble { p { (sentence(trouble)) } }
+        @if let Some(trouble) = &all.trouble { (paragraph(trouble)) }
         ul.list {
             @for landing in &all.landings {
                 li {
@@ -70,8 +71,8 @@ fn phones(page: &Page, all: &LandingsDoc) -> Markup {
                 }
             }
         }
-        (fold("landing", "New landing folder", page.form(action, html! {
-            (input("Its name", "name")) (shoot_and_naming()) button.button.main { "Make the folder" }
+        (page.fold("landing", "New landing folder", &|| page.form(action, &|form| html! {
+            (form.input("Its name", "name")) (shoot_and_naming(form)) button.button.main { "Make the folder" }
         })))
     }
 }
@@ -99,12 +100,13 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
                 @let path = one.folder.path.as_path().display().to_string();
                 li {
                     (item(&path, html! { "Goes to " (one.folder.shoot) @if let Some(problem) = &one.problem { ". " (sentence(problem)) } }))
+                    @if let Some(problem) = &one.problem { (details(problem, false)) }
                     (page.button("Stop watching", action, &[("remove", &path)]))
                 }
             }
         }
-        (fold("watch", "Watch a folder", page.form(action, html! {
-            (picker::folder(input("Folder", "folder"))) (shoot_and_naming()) button.button.main { "Watch it" }
+        (page.fold("watch", "Watch a folder", &|| page.form(action, &|form| html! {
+            (picker::folder(form.input("Folder", "folder"))) (shoot_and_naming(form)) button.button.main { "Watch it" }
         })))
     }
 }
@@ -134,12 +136,12 @@ fn working(page: &Page, rules: &Rules, state: Option<&WorkingDoc>) -> Markup {
             div.row { (step("Put them back", "restore-missing")) (step("I meant that", "forget-missing")) }
         }
         @if state.is_some() { div.row { a.button href=(working::HERE) { "Put shoots there" } a.button href="/recover/history" { "Go back to…" } } }
-        (fold("naming", "How files are named there", page.form("/settings/folders/naming", html! {
+        (page.fold("naming", "How files are named there", &|| page.form("/settings/folders/naming", &|form| html! {
             @for (camera, template) in &rules.cameras { (item(camera, template.to_string())) }
-            (input("Naming rule", "naming_rule").value(&rules.template).optional()
+            (form.input("Naming rule", "naming_rule").value(&rules.template).optional()
                 .hint(&format!("In braces: {TOKENS}. Empty brings back the usual rule.")))
             small { (rules.template.explained()) }
-            (input("For this camera alone", "camera").optional())
+            (form.input("For this camera alone", "camera").optional())
             button.button.main { "Save the naming rule" }
         })))
     }

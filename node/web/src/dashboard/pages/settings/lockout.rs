@@ -12,7 +12,8 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::text::sentence;
+use crate::forms::Form;
+use crate::notice::paragraph;
 use crate::widgets::{heading, list};
 
 const HERE: &str = "/settings/lockout";
@@ -26,17 +27,19 @@ async fn ask(page: Page) -> Shown {
     page.visitor.must_be(Role::Owner)?;
     studio_only(page.app(), "end links and sessions")?;
     let title = "End all links and sign-ins?";
-    let confirm = html! {
-        p { "Each studio knows the client links and sign-ins of all your studios, and so does whoever steals one." }
-        p {
-            "This ends them on every studio. Clients need new links, everybody signs in again, and phones need a new "
-            "certificate. Afterwards, change the passwords of people and alerts."
+    let confirm = |_: &Form| {
+        html! {
+            p { "Each studio knows the client links and sign-ins of all your studios, and so does whoever steals one." }
+            p {
+                "This ends them on every studio. Clients need new links, everybody signs in again, and phones need a new "
+                "certificate. Afterwards, change the passwords of people and alerts."
+            }
+            p { "Report the computer stolen in " a href="/places" { "Places" } " first, or it can learn the new links, too." }
+            div.row { button.button.risk { "End them all" } a.button href=(BACK) { "Cancel" } }
         }
-        p { "Report the computer stolen in " a href="/places" { "Places" } " first, or it can learn the new links, too." }
-        div.row { button.button.risk { "End them all" } a.button href=(BACK) { "Cancel" } }
     };
     let about = "This cannot be undone. Your photos are not touched.";
-    page.show(title, html! { (heading(title, about)) section.card.narrow { (page.form(HERE, confirm)) } })
+    page.show(title, html! { (heading(title, about)) section.card.narrow { (page.form(HERE, &confirm)) } })
 }
 
 fn lock_out(_: &Fields) -> Asked {
@@ -47,7 +50,7 @@ fn lock_out(_: &Fields) -> Asked {
                 "Ended " (counted(done.links, "client link", "client links")) " and signed out "
                 (counted(done.sessions, "browser", "browsers")) ". Your photos are not touched."
             }))
-            (list("Left for you", &done.to_do, |advice| html! { p { (sentence(advice)) } }))
+            (list("Left for you", &done.to_do, |advice| paragraph(advice)))
         }
     }))
 }

@@ -27,10 +27,11 @@ use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::{Fields, wrong};
 use crate::files::attachment;
-use crate::forms::{checkbox, hidden, input, select};
+use crate::forms::Form;
 use crate::frame::Refusal;
 use crate::labels;
-use crate::text::{in_url, sentence};
+use crate::notice::sentence;
+use crate::text::in_url;
 use crate::widgets::heading;
 
 pub const NAMING_HINT: &str = "Such as {date:%Y-%m-%d} {shoot}/{stem}{ext}";
@@ -102,16 +103,18 @@ fn setting(page: &Page, config: &ConfigDoc, subject: &str, key: &str, label: &st
 }
 
 fn setting_form(page: &Page, one: &SettingDoc, subject: &str, label: &str, members: &[&NodeDoc]) -> Markup {
-    let body = html! {
-        (hidden("subject", subject)) (hidden("key", &one.key))
-        div.row { (control(one, label, members)) button.button aria-label={ "Save " (label) } { "Save" } }
-        small {
-            (sentence(labels::hint(&one.key).unwrap_or(&one.about)))
-            @if let Some(meaning) = one.meaning.as_ref().filter(|_| !one.default) { " Now: " (meaning) "." }
+    let body = |form: &Form| {
+        html! {
+            (form.hidden("subject", subject)) (form.hidden("key", &one.key))
+            div.row { (control(form, one, label, members)) button.button aria-label={ "Save " (label) } { "Save" } }
+            small {
+                (sentence(labels::hint(&one.key).unwrap_or(&one.about)))
+                @if let Some(meaning) = one.meaning.as_ref().filter(|_| !one.default) { " Now: " (meaning) "." }
+            }
+            @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
         }
-        @if let Some(warning) = &one.warning { p { strong { "Warning: " } (warning) } }
     };
-    page.form("/settings", body)
+    page.form("/settings", &body)
 }
 
 fn set(fields: &Fields) -> Asked {
@@ -146,22 +149,24 @@ async fn rule(page: Page) -> Shown {
 /// For one shoot, or without a name for the library.
 pub fn rule_form(page: &Page, rule: &Rule, shoot: &str) -> Markup {
     // A rule counts copies and kinds; one less of them may be lost.
-    let choice = |label, name, least: u8, now: u8| {
+    let choice = |form: &Form, label, name, least: u8, now: u8| {
         let options: Vec<_> = (least..=Rule::MAX).map(|count| (count.to_string(), count - least)).collect();
-        select(label, name, &options, &now.to_string())
+        form.select(label, name, &options, &now.to_string())
     };
     let spend = rule.spend.map(|percent| percent.to_string()).unwrap_or_default();
-    let body = html! {
-        (hidden("shoot", shoot))
-        (choice("Drives that may fail at once", "copies", 1, rule.copies))
-        (choice("Kinds of drives that may fail", "media", 1, rule.media))
-        (choice("Places that may be lost", "offsite", 0, rule.offsite))
-        (input("Most room to use, in percent of the photos", "room").kind("number").value(spend).optional()
-            .hint("Empty uses as little as the rule allows."))
-        (checkbox("Keep whole copies, not only pieces", "full", " full", rule.full))
-        button.button.main { "Save the rule" }
+    let body = |form: &Form| {
+        html! {
+            (form.hidden("shoot", shoot))
+            (choice(form, "Drives that may fail at once", "copies", 1, rule.copies))
+            (choice(form, "Kinds of drives that may fail", "media", 1, rule.media))
+            (choice(form, "Places that may be lost", "offsite", 0, rule.offsite))
+            (form.input("Most room to use, in percent of the photos", "room").kind("number").value(&spend).optional()
+                .hint("Empty uses as little as the rule allows."))
+            (form.checkbox("Keep whole copies, not only pieces", "full", " full", rule.full))
+            button.button.main { "Save the rule" }
+        }
     };
-    page.form("/settings/rule", body)
+    page.form("/settings/rule", &body)
 }
 
 fn set_rule(fields: &Fields) -> Asked {

@@ -15,7 +15,6 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Task, act};
 use crate::fields::Fields;
-use crate::forms::{self, input};
 use crate::widgets::{fold, heading, item, list, words};
 
 const HERE: &str = "/settings/phrase";
@@ -32,15 +31,15 @@ async fn phrase(page: Page) -> Shown {
     let body = html! {
         (heading("Recovery phrase", "Your 24 words unlock your photos after a loss. Safelight does not keep them, and nothing can replace them."))
         section.cards {
-            div.card { (page.form(HERE, html! {
+            div.card { (page.form(HERE, &|form| html! {
                 h2 { "Do you still have the sheet?" }
-                @if places.is_empty() { (forms::phrase("")) } @else {
-                    (input(&format!("Words {}", places.join(", ")), "phrase").hint("With spaces between them."))
+                @if places.is_empty() { (form.phrase("")) } @else {
+                    (form.input(&format!("Words {}", places.join(", ")), "phrase").hint("With spaces between them."))
                 }
                 button.button.main { "Check the words" }
             })) }
-            div #kit .card { (page.form("/settings/kit", html! {
-                h2 { "One page for the drawer" } (forms::phrase("")) button.button { "Make the recovery kit" }
+            div #kit .card { (page.form("/settings/kit", &|form| html! {
+                h2 { "One page for the drawer" } (form.phrase("")) button.button { "Make the recovery kit" }
             })) }
         }
     };

@@ -23,7 +23,7 @@ use crate::dashboard::pages::{recover, settings, shoots};
 use crate::dashboard::task::{Asked, Task};
 use crate::dashboard::{Dashboard, Routes};
 use crate::fields::{Fields, RETRY, wrong};
-use crate::forms::{hidden, input};
+use crate::forms::Form;
 use crate::frame::Refusal;
 use crate::text::in_url;
 use crate::widgets::{files_and_bytes, fold, heading};
@@ -86,9 +86,9 @@ impl Choice {
         format!("{doing} {}{}", if self.is_all() { "" } else { "photos of " }, self.shoot.name)
     }
 
-    pub fn form(&self, page: &Page, action: &str, body: Markup) -> Markup {
-        let photos = html! { @for at in &self.photos { (hidden("photo", &in_url(&self.shoot.album.files[*at].name))) } };
-        page.form(&format!("{}/do/{action}", self.shoot.url()), html! { (photos) (body) })
+    pub fn form(&self, page: &Page, action: &str, body: &dyn Fn(&Form) -> Markup) -> Markup {
+        let photos = |form: &Form| html! { @for at in &self.photos { (form.hidden("photo", &in_url(&self.shoot.album.files[*at].name))) } };
+        page.form(&format!("{}/do/{action}", self.shoot.url()), &|form| html! { (photos(form)) (body(form)) })
     }
 }
 
@@ -126,8 +126,8 @@ fn doing(read: fn(&Choice) -> Asked) -> MethodRouter<Arc<Dashboard>> {
 }
 
 fn restore_form(page: &Page, choice: &Choice) -> Markup {
-    let body = html! { (recover::target(Some(&choice.shoot.name))) button.button.main { "Restore" } };
-    choice.form(page, "restore", body)
+    let body = |form: &Form| html! { (recover::target(form, Some(&choice.shoot.name))) button.button.main { "Restore" } };
+    choice.form(page, "restore", &body)
 }
 
 fn restore(choice: &Choice) -> Asked {
@@ -144,23 +144,27 @@ fn restore(choice: &Choice) -> Asked {
 
 fn change_forms(page: &Page, choice: &Choice) -> Markup {
     let Opened { name, album, .. } = &choice.shoot;
-    let moving = |how, field: Markup, label| {
-        choice.form(page, "move", html! { (hidden("how", how)) (field) button.button { (label) } })
+    let moving = |how, field: &dyn Fn(&Form) -> Markup, label| {
+        choice.form(
+            page,
+            "move",
+            &|form| html! { (form.hidden("how", how)) (field(form)) button.button { (label) } },
+        )
     };
-    let other = || html! { (input("The other shoot", "name").of_shoots()) };
+    let other = |form: &Form| html! { (form.input("The other shoot", "name").of_shoots()) };
     html! {
         @if choice.is_all() {
-            (fold("rename", "Rename", moving("rename", html! { (input("New name", "name").value(name)) }, "Save the name")))
-            (fold("merge", "Merge into another shoot", moving("merge", other(), "Merge")))
-            (fold("rule", "Give it a rule of its own", settings::rule_form(page, &album.shoot.rule, name)))
+            (page.fold("rename", "Rename", &|| moving("rename", &|form| html! { (form.input("New name", "name").value(name)) }, "Save the name")))
+            (page.fold("merge", "Merge into another shoot", &|| moving("merge", &other, "Merge")))
+            (page.fold("rule", "Give it a rule of its own", &|| settings::rule_form(page, &album.shoot.rule, name)))
             (fold("export", "Export", html! {
                 (page.button("Put it into the working folder", "/settings/folders/working", &[("shoot", name)]))
                 a.button href={ (choice.shoot.url()) "/files.csv" } { "Download the list of files" }
             }))
         } @else {
-            (fold("split", "Move to another shoot, new or known", moving("split", other(), "Move")))
+            (page.fold("split", "Move to another shoot, new or known", &|| moving("split", &other, "Move")))
         }
-        (fold("delete", "Delete", choice.form(page, "delete", html! {
+        (page.fold("delete", "Delete", &|| choice.form(page, "delete", &|_| html! {
             p.soft { "This deletes at every place. The trash says how long you can take it back." }
             button.button.risk { "Move to the trash" }
         })))

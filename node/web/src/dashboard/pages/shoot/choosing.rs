@@ -15,7 +15,7 @@ use super::sheet::{PHOTOS_ON_A_PAGE, sheet};
 use super::{Group, Opened, file_url};
 use crate::dashboard::page::Page;
 use crate::fields::Fields;
-use crate::forms::hidden;
+use crate::forms::Form;
 use crate::frame::Refusal;
 use crate::text::in_url;
 
@@ -90,36 +90,38 @@ pub(super) fn form(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &S
             }
         }
     };
-    let body = html! {
-        (hidden("chosen", "yes"))
-        @for at in &unseen { input type="hidden" name="photo" value=(in_url(&groups[*at].photo.name)) data-at=(at); }
-        div.row.search role="search" { (search.fields()) }
-        @if pick.is_outdated { p.card.hint { "Photos were added to this shoot or removed from it. Please choose again." } }
-        div.row {
-            @if found.is_empty() { p.soft { "No photo fits that." } } @else {
-                button.button name="select" value="all" { "Select all " (number(found.len() as u64)) }
+    let body = |form: &Form| {
+        html! {
+            (form.hidden("chosen", "yes"))
+            @for at in &unseen { input type="hidden" name="photo" value=(in_url(&groups[*at].photo.name)) data-at=(at); }
+            div.row.search role="search" { (search.fields(form)) }
+            @if pick.is_outdated { p.card.hint { "Photos were added to this shoot or removed from it. Please choose again." } }
+            div.row {
+                @if found.is_empty() { p.soft { "No photo fits that." } } @else {
+                    button.button name="select" value="all" { "Select all " (number(found.len() as u64)) }
+                }
+                button.button name="select" value="none" { "Select none" }
+                small.range-hint { "Hold Shift to tick a range." }
             }
-            button.button name="select" value="none" { "Select none" }
-            small.range-hint { "Hold Shift to tick a range." }
-        }
-        (sheet(shoot, shown, tile))
-        @if pages > 1 {
-            nav.row aria-label="Pages" {
-                @if page_at > 1 { button.button name="page" value=(page_at - 1) { "Previous" } }
-                small { "Page " (page_at) " of " (pages) }
-                @if page_at < pages { button.button name="page" value=(page_at + 1) { "Next" } }
+            (sheet(shoot, shown, tile))
+            @if pages > 1 {
+                nav.row aria-label="Pages" {
+                    @if page_at > 1 { button.button name="page" value=(page_at - 1) { "Previous" } }
+                    small { "Page " (page_at) " of " (pages) }
+                    @if page_at < pages { button.button name="page" value=(page_at + 1) { "Next" } }
+                }
             }
-        }
-        div.card.row.chosen {
-            p role="status" {
-                strong { span data-pick=(pick.tag) { (pick.chosen.len()) } " chosen" }
-                @if !unseen.is_empty() { small { ", " (unseen.len()) " not shown here" } }
+            div.card.row.chosen {
+                p role="status" {
+                    strong { span data-pick=(pick.tag) { (pick.chosen.len()) } " chosen" }
+                    @if !unseen.is_empty() { small { ", " (unseen.len()) " not shown here" } }
+                }
+                button.button.main formaction={ (url) "/send" } { "Send these" }
+                button.button formaction={ (url) "/restore" } { "Restore these" }
+                button.button formaction={ (url) "/change" } { "Move or delete" }
+                a.end href=(url) { "Cancel" }
             }
-            button.button.main formaction={ (url) "/send" } { "Send these" }
-            button.button formaction={ (url) "/restore" } { "Restore these" }
-            button.button formaction={ (url) "/change" } { "Move or delete" }
-            a.end href=(url) { "Cancel" }
         }
     };
-    page.form(&format!("{url}/choose"), body)
+    page.form(&format!("{url}/choose"), &body)
 }

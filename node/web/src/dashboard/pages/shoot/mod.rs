@@ -34,6 +34,7 @@ use crate::assets::{CSS, SCRIPT, asset};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::error::WebError;
+use crate::forms::Form;
 use crate::frame::Refusal;
 use crate::text::in_url;
 use crate::widgets::{badge, files_and_bytes, fold, verdict_words};
@@ -171,7 +172,7 @@ fn looking(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &Search) -
         html! { a id={ "p" (group.at) } href=(photo::url(shoot, group, &query)) { (picture) } }
     };
     html! {
-        form.row.search role="search" action=(shoot.url()) { (search.fields()) }
+        form.row.search role="search" action=(shoot.url()) { (search.fields(&Form::default())) }
         @if found.is_empty() { p.soft { "No photo fits that." } } @else if !search.is_empty() {
             div.row {
                 p { "Found " (number(found.len() as u64)) " of " (counted(groups.len() as u64, "photo", "photos")) "." }

@@ -10,7 +10,7 @@ use safelight_proto::catalog::Marks;
 
 use super::Group;
 use crate::fields::Fields;
-use crate::forms::{input, select};
+use crate::forms::Form;
 use crate::text::in_url;
 
 pub struct Search {
@@ -60,15 +60,15 @@ impl Search {
         marks.map_or(0, |marks| marks.stars) >= self.stars && self.words.iter().enumerate().all(fits)
     }
 
-    pub(super) fn fields(&self) -> Markup {
+    pub(super) fn fields(&self, form: &Form) -> Markup {
         html! {
-            (input("Name, keyword, date or camera", "q").kind("search").value(self.words.join(" ")).optional())
-            (self.stars_field())
+            (form.input("Name, keyword, date or camera", "q").kind("search").value(self.words.join(" ")).optional())
+            (self.stars_field(form))
             button.button { "Search" }
         }
     }
 
-    pub fn stars_field(&self) -> Markup {
+    pub fn stars_field(&self, form: &Form) -> Markup {
         let options = [
             ("", "Any"),
             ("1", "1 star and more"),
@@ -77,6 +77,6 @@ impl Search {
             ("4", "4 stars and more"),
             ("5", "5 stars"),
         ];
-        select("Stars", "stars", &options, &self.stars.to_string())
+        form.select("Stars", "stars", &options, &self.stars.to_string())
     }
 }

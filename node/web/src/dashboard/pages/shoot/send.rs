@@ -15,9 +15,8 @@ use crate::dashboard::page::Page;
 use crate::dashboard::pages::links;
 use crate::dashboard::task::Asked;
 use crate::fields::wrong;
-use crate::forms::{checkbox, hidden};
+use crate::forms::Form;
 use crate::text::in_url;
-use crate::widgets::fold;
 
 const MAX_COVERS: usize = 24;
 /// Files of one ending that the form lists by name. The rest is counted.
@@ -85,19 +84,21 @@ pub(super) fn form(page: &Page, choice: &Choice) -> Markup {
         .collect();
     covers.sort_by_key(|(stars, _)| Reverse(*stars));
     covers.truncate(MAX_COVERS);
-    let body = html! {
-        (hidden("named", &(fingerprint(&kept) + &fingerprint(&all))))
-        p { "Your client gets " (named(if kept.is_empty() { &all } else { &kept })) "." }
-        @if !kept.is_empty() && !rest.is_empty() {
-            (checkbox(html! { "Leave out the working files" small { (named(&rest)) "." } }, "finished", "yes", true))
+    let body = |form: &Form| {
+        html! {
+            (form.hidden("named", &(fingerprint(&kept) + &fingerprint(&all))))
+            p { "Your client gets " (named(if kept.is_empty() { &all } else { &kept })) "." }
+            @if !kept.is_empty() && !rest.is_empty() {
+                (form.checkbox(html! { "Leave out the working files" small { (named(&rest)) "." } }, "finished", "yes", true))
+            }
+            @if raws > 0 {
+                p.soft { (counted(raws as u64, "photo exists", "photos exist")) " only as RAW. Your client gets the RAW file." }
+            }
+            @if !covers.is_empty() { (form.fold("cover", "Cover picture", &|| cover_field(form, choice, &covers))) }
+            (links::terms_fields(form, page))
         }
-        @if raws > 0 {
-            p.soft { (counted(raws as u64, "photo exists", "photos exist")) " only as RAW. Your client gets the RAW file." }
-        }
-        @if !covers.is_empty() { (fold("cover", "Cover picture", cover_field(choice, &covers))) }
-        (links::terms_fields(page))
     };
-    choice.form(page, "send", body)
+    choice.form(page, "send", &body)
 }
 
 /// Every ending with its count, so that no kind of file hides among many others.
@@ -123,14 +124,14 @@ fn fingerprint(files: &[&AlbumFile]) -> String {
     blake3::hash(Vec::from_iter(names).join("\0").as_bytes()).to_hex()[..16].to_owned()
 }
 
-fn cover_field(choice: &Choice, covers: &[(u8, &AlbumFile)]) -> Markup {
+fn cover_field(form: &Form, choice: &Choice, covers: &[(u8, &AlbumFile)]) -> Markup {
     html! {
         div.sheet role="radiogroup" aria-label="Cover picture" {
             @for (at, (rating, file)) in covers.iter().enumerate() {
                 label {
                     img loading="lazy" src=(file_url(&choice.shoot.id, "thumbnail", &file.name)) alt=(file.short_name());
                     (stars(*rating))
-                    input type="radio" name="cover" value=(in_url(&file.name)) checked[at == 0];
+                    input type="radio" name="cover" value=(in_url(&file.name)) checked[form.is_ticked("cover", &in_url(&file.name), at == 0)];
                 }
             }
         }

@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::fmt::Display;
-use std::ops::Deref;
 
 use safelight_core::shown::{last_word, option, quoted};
 use schemars::JsonSchema;
@@ -31,6 +30,14 @@ macro_rules! steps {
         }
 
         impl Step {
+            /// The same step with `text` for each argument.
+            pub(crate) fn with_arguments(&self, text: &str) -> Self {
+                match self {
+                    $(Self::$name { .. } => Self::$name $({ $($field: text.to_owned()),+ })?,)+
+                    Self::Remote { there } => there.with_arguments(text).there(),
+                }
+            }
+
             /// Lists every step, with `text` in each field, for the tests of whoever shows them.
             pub fn examples(text: &str) -> Vec<Self> {
                 vec![$(Self::$name $({ $($field: text.to_owned()),+ })?),+]
@@ -139,11 +146,6 @@ impl Step {
     pub fn there(self) -> Self {
         Self::Remote { there: Box::new(self) }
     }
-
-    /// Attaches the step to a text that does not name its command.
-    pub fn after(self, text: String) -> Advice {
-        Advice { text, steps: vec![self] }
-    }
 }
 
 /// Deserializes steps, without those that only another version knows.
@@ -152,67 +154,11 @@ pub fn known_steps<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Step>, D::E
     Ok(all.iter().filter_map(|step| Step::deserialize(step).ok()).collect())
 }
 
-/// Text for a person, and the steps in it. Its JSON is the text alone.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(transparent)]
-pub struct Advice {
-    /// The wording for a terminal, with command lines.
-    pub text: String,
-    /// The steps, in the order in which the text names them.
-    #[serde(skip)]
-    pub steps: Vec<Step>,
-}
-
-/// Formats an [`Advice`] as `format!` does, and keeps the steps among the positional arguments.
-#[macro_export]
-macro_rules! advice {
-    ($text:literal $(, $part:expr)+ $(,)?) => {{
-        let mut steps = Vec::new();
-        let text = format!($text $(, { let part = $crate::advice::Advice::from($part); steps.extend(part.steps); part.text })+);
-        $crate::advice::Advice { text, steps }
-    }};
-}
-
-impl From<Step> for Advice {
-    fn from(step: Step) -> Self {
-        Self { text: step.to_string(), steps: vec![step] }
-    }
-}
-
-impl From<String> for Advice {
-    fn from(text: String) -> Self {
-        Self { text, steps: Vec::new() }
-    }
-}
-
-impl From<&str> for Advice {
-    fn from(text: &str) -> Self {
-        text.to_owned().into()
-    }
-}
-
-impl Deref for Advice {
-    type Target = str;
-    fn deref(&self) -> &str {
-        &self.text
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn advice_keeps_its_steps_and_is_text_in_json() {
-        let (lost, days) = (Step::LostNode { node: "-tom's".into() }, 3);
-        let advice = advice!("{} is away for {days} days: {}", "tom", advice!("say {}", lost.clone()));
-        assert_eq!(advice.steps, [lost]);
-        let text = &*format!("tom is away for 3 days: say safelight lost -- {}", quoted("-tom's"));
-        assert_eq!(json!(advice), json!(text));
-        assert_eq!(Advice::deserialize(json!(text)).unwrap(), Advice::from(text));
-    }
 
     #[test]
     fn steps_of_other_versions_are_skipped() {
