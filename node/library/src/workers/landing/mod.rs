@@ -179,11 +179,7 @@ impl Landing {
                 }
                 (_, why) => self.postpone(
                     *id,
-                    &notice!(
-                        "{}: {}",
-                        name,
-                        why.map_or_else(|| notice!("it was left out"), |why| Notice::clone(why))
-                    ),
+                    &notice!("{}: {}", name, why.map_or_else(|| notice!("it was left out"), Notice::clone)),
                     again,
                 ),
             }
