@@ -48,18 +48,19 @@ macro_rules! id {
 
             /// The first eight hex digits: enough for a person, never for a program.
             pub fn short(&self) -> String {
-                self.to_string()[..8].to_owned()
+                HEXLOWER_PERMISSIVE.encode(&self.0[..4])
             }
         }
 
         impl Ord for $name {
-            /// The order of the bytes, eight at a time: records are looked up by identifiers all day long.
+            /// The order of the bytes. The first eight mostly decide, and records are looked up by identifiers all day long.
             #[inline]
             fn cmp(&self, other: &Self) -> Ordering {
-                let (ours, theirs) = (self.0.as_chunks::<8>().0, other.0.as_chunks::<8>().0);
-                let number = |word: &[u8; 8]| u64::from_be_bytes(*word);
-                let order = ours.iter().zip(theirs).map(|(a, b)| number(a).cmp(&number(b)));
-                order.into_iter().find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+                let head = |&[a, b, c, d, e, f, g, h, ..]: &[u8; $len]| u64::from_be_bytes([a, b, c, d, e, f, g, h]);
+                match head(&self.0).cmp(&head(&other.0)) {
+                    Ordering::Equal if self.0 != other.0 => self.0.cmp(&other.0),
+                    order => order,
+                }
             }
         }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use safelight_proto::id::{NodeId, RollId, ShootId, VolumeId};
-use safelight_proto::record::{Body, Hlc, Key, Roll};
+use safelight_proto::record::{Body, Hlc, Key, Leaver, Roll};
 
 use super::view::{HIGH_NODE, HIGH_ROLL, LOW_NODE, LOW_ROLL};
 use super::{Entry, Manifest};
@@ -21,6 +21,8 @@ pub(super) struct Index {
     /// What somebody has declared, by the first key under which it may be said: of most nodes, volumes and rolls nothing,
     /// and that is asked about all of them at every tick.
     pub(super) declared: BTreeSet<Key>,
+    /// Nodes and volumes of which anybody ever said whether they leave: asked most of all, and mostly empty.
+    pub(super) leavers: BTreeSet<Leaver>,
     /// Rolls of which several authors speak: forgeries, so almost always none.
     pub(super) contested: BTreeSet<RollId>,
     /// Each shoot's rolls, by author.
@@ -74,6 +76,9 @@ impl Manifest {
         }
         self.index.volumes_version += u64::from(bears_on_volumes(key));
         self.note_tombstones(key, old);
+        if let Key::Retired(what, _) = key {
+            self.index.leavers.insert(*what);
+        }
         match key {
             Key::Volume(volume, _) => self.note_host(*volume),
             Key::Roll(roll, _) => {

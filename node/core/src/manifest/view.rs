@@ -101,6 +101,9 @@ impl Manifest {
 
     /// When that was said.
     pub fn retired_at(&self, what: &Leaver) -> Option<Hlc> {
+        if !self.index.leavers.contains(what) {
+            return None;
+        }
         let own = match what {
             Leaver::Node(node) => Some(*node),
             Leaver::Volume(volume) => self.host_of(volume),

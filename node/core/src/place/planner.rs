@@ -1,13 +1,14 @@
 //! The planner: from a topology and a rule to a code and a volume for every shard.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Rule, Site};
 
 use super::bind::{Budget, Ground, Spot, bind, by_room, told_apart};
 use super::copies::{OnUnits, Search, Sets, Whole};
-use super::loss::{Hazards, LossRates, yearly_loss};
+use super::loss::{LossRates, yearly_loss};
 use super::shape::{Clauses, Code, Kind, Pattern, Shape, patterns, shapes};
 use super::{MAX_K, MAX_N, Plan, PlanError, Reached, Topology, shard_room};
 
@@ -20,7 +21,7 @@ pub struct Planner {
     topology: Topology,
     rule: Rule,
     rates: LossRates,
-    patterns: Vec<Pattern>,
+    patterns: Arc<[Pattern]>,
     kinds: Vec<Kind>,
     /// The place's kind, by place.
     kind_of: Vec<usize>,
@@ -89,7 +90,7 @@ impl Planner {
         Self {
             rule,
             rates: *rates,
-            patterns: patterns(&Hazards::new(rates)),
+            patterns: patterns(rates),
             kinds,
             kind_of,
             free: roomiest.iter().map(|volume| volume.free).collect(),
@@ -241,14 +242,14 @@ impl Planner {
     fn is_possible(&self, code: Code, clauses: Clauses, sealed_len: u64) -> bool {
         let (shard, units) = (shard_room(sealed_len, code.k), self.topology.units());
         let roomy = || (0..units.len()).filter(|unit| self.free[*unit] >= shard);
-        let media = roomy().map(|unit| units[unit].media).collect::<BTreeSet<_>>().len();
-        let places = roomy().map(|unit| units[unit].place).collect::<BTreeSet<_>>().len();
+        let media = || roomy().map(|unit| units[unit].media).collect::<BTreeSet<_>>().len();
+        let places = || roomy().map(|unit| units[unit].place).collect::<BTreeSet<_>>().len();
         let most = if clauses.copies > 1 { code.spare() } else { code.n };
         let fit: u64 = roomy().map(|unit| (self.free[unit] / shard).min(u64::from(most))).sum();
         fit >= u64::from(code.n)
             && code.can_lose(clauses.copies.saturating_sub(1), roomy().count())
-            && code.can_lose(clauses.media.saturating_sub(1), media)
-            && code.can_lose(clauses.offsite, places)
+            && code.can_lose(clauses.media.saturating_sub(1), media())
+            && code.can_lose(clauses.offsite, places())
     }
 
     /// The codes to look at, group after group.

@@ -5,7 +5,9 @@
 //! thousand shapes however many volumes there are, and an exhaustive search stays exact and fast. Media and room
 //! are looked at when a shape is bound to real volumes (`bind`).
 
-use super::loss::{Alive, Hazards, quantised};
+use std::sync::{Arc, LazyLock};
+
+use super::loss::{Alive, Hazards, LossRates, quantised};
 use super::{MAX_K, MAX_N};
 
 /// The coded clauses, each as what must survive.
@@ -99,11 +101,17 @@ pub(super) struct Pattern {
 }
 
 /// Every pattern of up to [`MAX_N`] shards, larger totals first.
-pub(super) fn patterns(hazards: &Hazards) -> Vec<Pattern> {
+pub(super) fn patterns(rates: &LossRates) -> Arc<[Pattern]> {
+    // Every planner needs them, and nodes plan with no other rates.
+    static DEFAULT: LazyLock<Arc<[Pattern]>> = LazyLock::new(|| all_patterns(&LossRates::default()));
+    if *rates == LossRates::default() { Arc::clone(&DEFAULT) } else { all_patterns(rates) }
+}
+
+fn all_patterns(rates: &LossRates) -> Arc<[Pattern]> {
     let mut all = Vec::new();
-    add_patterns(hazards, MAX_N, &mut Vec::new(), &Alive::nothing(), &mut all);
+    add_patterns(&Hazards::new(rates), MAX_N, &mut Vec::new(), &Alive::nothing(), &mut all);
     all.sort_by_key(|pattern| std::cmp::Reverse(pattern.total));
-    all
+    all.into()
 }
 
 /// Every pattern that begins with `counts` and has at most `left` more shards.
@@ -177,6 +185,9 @@ impl Search<'_> {
         if used < places.drives.len() {
             let fitting = self.patterns.partition_point(|pattern| pattern.total > partial.left);
             for (at, pattern) in self.patterns.iter().enumerate().skip(from.max(fitting)) {
+                if pattern.counts.len() > places.drives[0] {
+                    continue;
+                }
                 let Some(next) = self.with(partial, places, pattern) else { continue };
                 chosen.push((kind as u8, at as u16));
                 if self.enough_drives(kind, chosen) {

@@ -3,7 +3,7 @@
 use safelight_proto::id::VolumeId;
 use safelight_proto::vocabulary::{Media, Site};
 
-use super::{RollView, Topology};
+use super::{CodingView, RollView, Topology};
 
 /// Steps of one search; past them only what is proven is claimed. A real roll takes a few hundred.
 const MAX_STEPS: u32 = 200_000;
@@ -44,22 +44,27 @@ pub(super) struct Weakest {
 impl Spread {
     /// Only holdings on known volumes count, and one shard counts once however often it is held.
     pub fn new(topology: &Topology, roll: &RollView) -> Self {
-        let held = roll.codings.iter().flat_map(|coding| &coding.holdings);
-        let mut units: Vec<usize> = held.filter_map(|holding| topology.unit_of(holding.volume)).collect();
+        // Coding, index and unit of each holding.
+        let mut held = Vec::with_capacity(roll.codings.iter().map(|coding| coding.holdings.len()).sum());
+        for (coding, view) in roll.codings.iter().enumerate() {
+            for holding in &view.holdings {
+                held.extend(topology.unit_of(holding.volume).map(|unit| (coding, holding.index, unit)));
+            }
+        }
+        let mut units: Vec<usize> = held.iter().map(|(.., unit)| *unit).collect();
         units.sort_unstable();
         units.dedup();
         units.truncate(MAX_DRIVES);
-        let bit = |volume| topology.unit_of(volume).and_then(|unit| units.binary_search(&unit).ok());
-        let holders = |coding: &super::CodingView| {
-            let mut by_index = std::collections::BTreeMap::new();
-            for holding in &coding.holdings {
-                if let Some(bit) = bit(holding.volume) {
-                    *by_index.entry(holding.index).or_insert(0u128) |= 1 << bit;
-                }
+        held.sort_unstable();
+        let empty = |view: &CodingView| (usize::from(view.k.max(1)), Vec::with_capacity(view.holdings.len()));
+        let mut codings: Vec<_> = roll.codings.iter().map(empty).collect();
+        for shard in held.chunk_by(|a, b| a.0 == b.0 && a.1 == b.1) {
+            let bits = shard.iter().filter_map(|(.., unit)| units.binary_search(unit).ok());
+            let holders = bits.fold(0u128, |holders, bit| holders | 1 << bit);
+            if holders != 0 {
+                codings[shard[0].0].1.push(holders);
             }
-            by_index.into_values().collect()
-        };
-        let codings = roll.codings.iter().map(|c| (usize::from(c.k.max(1)), holders(c))).collect();
+        }
         Self { units, codings }
     }
 
@@ -123,7 +128,7 @@ impl Spread {
             self.codings.iter().map(|(_, h)| h.iter().filter(|h| **h & group != 0).count()).sum()
         };
         let mut order: Vec<usize> = (0..groups.len()).collect();
-        order.sort_by_key(|at| std::cmp::Reverse(touched(groups[*at])));
+        order.sort_by_cached_key(|at| std::cmp::Reverse(touched(groups[*at])));
         let groups: Vec<u128> = order.iter().map(|at| groups[*at]).collect();
         let mut search = Search { spread: self, groups: &groups, steps: 0, chosen: Vec::new() };
         for size in 1..=groups.len() {
@@ -169,14 +174,14 @@ impl Search<'_> {
     /// Necessary: for every coding, the `left` groups that touch most of its shards touch enough of them.
     fn within_reach(&self, lost: u128, from: usize, left: usize) -> bool {
         self.spread.codings.iter().all(|(k, holders)| {
-            let alive: Vec<u128> = holders.iter().map(|h| h & !lost).filter(|h| *h != 0).collect();
-            if alive.len() < *k {
-                return true;
+            let touch = |group: &u128| holders.iter().filter(|h| **h & !lost & group != 0).count();
+            let Some(spare) = touch(&u128::MAX).checked_sub(*k) else { return true };
+            if left == 1 {
+                return self.groups[from..].iter().any(|group| touch(group) > spare);
             }
-            let touch = |group: &u128| alive.iter().filter(|h| **h & group != 0).count();
             let mut touched: Vec<usize> = self.groups[from..].iter().map(touch).collect();
             touched.sort_unstable_by(|a, b| b.cmp(a));
-            touched.iter().take(left).sum::<usize>() > alive.len() - k
+            touched.iter().take(left).sum::<usize>() > spare
         })
     }
 }

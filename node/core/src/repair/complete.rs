@@ -69,7 +69,7 @@ type Rank = (u64, Reverse<u64>);
 
 /// What drives have in common that are alike to a search: place, medium, shards of this roll, and whether more are
 /// wanted there already.
-type DriveClass = (String, Media, usize, bool);
+type DriveClass<'a> = (&'a str, Media, usize, bool);
 
 #[derive(Clone)]
 struct Search<'a> {
@@ -124,7 +124,7 @@ impl Search<'_> {
         let mut alike: BTreeMap<DriveClass, Vec<(u64, VolumeId)>> = BTreeMap::new();
         for volume in self.topology.volumes().iter().filter(|volume| volume.free >= self.shard()) {
             let wanted = self.stock.wanted.contains(&volume.id);
-            let key = (volume.site.key().to_owned(), volume.media, held(volume.id), wanted);
+            let key = (volume.site.key(), volume.media, held(volume.id), wanted);
             alike.entry(key).or_default().push((volume.free, volume.id));
         }
         let mut drives = Vec::new();

@@ -122,13 +122,13 @@ impl Exchange {
 
     /// Takes in what another node says to all, and whether it is passed on.
     pub(crate) fn gossip(&mut self, cx: &mut Context<Self>, bytes: &[u8], token: Token) {
-        let merged = match is_news_of_removal(cx, bytes) {
-            true => {
+        let merged = Record::parse(cx.library(), bytes).map(|record| {
+            if is_news_of_removal(cx, &record) {
                 self.sync_all_now(cx.now());
-                Ok(Merged::New)
+                return Merged::New;
             }
-            false => Record::parse(cx.library(), bytes).map(|record| cx.receive(record)),
-        };
+            cx.receive(record)
+        });
         let judgement = match merged {
             Ok(Merged::New) => Judgement::Accept,
             // Who passes on the words of a removed node may not know yet.
@@ -327,8 +327,7 @@ impl Exchange {
 /// Whether this is a removal that is new here. One that comes by gossip is passed on, and fetched with all that its author
 /// adopted: alone it would make members that the removed node had let in strangers for a while, perhaps the very ones that
 /// could tell the rest.
-fn is_news_of_removal(state: &State, bytes: &[u8]) -> bool {
-    let Ok(record) = Record::parse(state.library(), bytes) else { return false };
+fn is_news_of_removal(state: &State, record: &Record) -> bool {
     let Body::Remove(remove) = &record.body else { return false };
     remove.node != state.id()
         && state.manifest().get(&record.key()).is_none()

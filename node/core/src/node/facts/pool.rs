@@ -2,6 +2,7 @@
 //!
 //! Repair works on the real pool. A what-if query builds a pool of its own and runs the same functions on it.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{RollId, ShootId, VolumeId};
@@ -40,6 +41,28 @@ pub(crate) struct Pool {
     copied: BTreeMap<Joined, bool>,
     /// Plans, shared by all rolls of one case.
     plans: BTreeMap<Case, Known>,
+    /// Cases and roll sizes for which a search found nothing, on these very volumes with this very room.
+    fruitless: RefCell<BTreeSet<(Case, u64)>>,
+    /// What the volumes were computed from; `None` once room was taken from them.
+    inputs: Option<Inputs>,
+}
+
+/// All that a node's pool follows from. Far cheaper to find than the pool, and the same at most ticks.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Inputs {
+    pub(crate) volumes_version: u64,
+    /// In the order of the volumes' ids.
+    pub(crate) volumes: Vec<VolumeStatus>,
+    pub(crate) reserved: BTreeMap<VolumeId, u64>,
+}
+
+/// What can change about a volume while the records of volumes and members stay the same.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct VolumeStatus {
+    pub(crate) counts: bool,
+    pub(crate) is_failing: bool,
+    pub(crate) is_near: bool,
+    pub(crate) is_silent: bool,
 }
 
 /// The extent of a change to the volumes.
@@ -111,10 +134,21 @@ impl Pool {
         Self { leaving, ..self }
     }
 
-    /// Takes over the volumes of `new`, keeping the cached results that still hold.
-    pub(crate) fn refresh(&mut self, new: Self) -> Changed {
+    pub(crate) fn follows_from(&self, inputs: &Inputs) -> bool {
+        self.inputs.as_ref() == Some(inputs)
+    }
+
+    /// Takes over the volumes of `new`, which follow from `inputs`, keeping the cached results that still hold.
+    pub(crate) fn refresh(&mut self, mut new: Self, inputs: Inputs) -> Changed {
+        new.inputs = Some(inputs);
         if self.is_like(&new) {
-            (self.all, self.near, self.answering) = (new.all, new.near, new.answering);
+            if self.all.volumes() != new.all.volumes() {
+                self.fruitless.get_mut().clear();
+            }
+            self.all = new.all;
+            self.near = new.near;
+            self.answering = new.answering;
+            self.inputs = new.inputs;
             Changed::Room
         } else if self.has_what_stays_in(&new) {
             *self = Self { fine: std::mem::take(&mut self.fine), ..new };
@@ -224,6 +258,21 @@ impl Pool {
         })
     }
 
+    /// Runs `search` for a roll of `bytes`, unless it found nothing before and nothing has changed. Such searches are the
+    /// dearest, and rolls that cannot be helped are retried for as long as a drive is missing.
+    pub(crate) fn search_once(&self, case: &Case, bytes: u64, search: impl FnOnce() -> Repair) -> Repair {
+        let key = (case.clone(), bytes);
+        if self.fruitless.borrow().contains(&key) {
+            return Repair::Stays;
+        }
+        let repair = search();
+        let mut fruitless = self.fruitless.borrow_mut();
+        if repair == Repair::Stays && fruitless.len() < MAX_CACHED_PLANS {
+            fruitless.insert(key);
+        }
+        repair
+    }
+
     /// Drops the cached plans, which miss room that came back gradually.
     pub(crate) fn forget_plans(&mut self) {
         self.plans.clear();
@@ -231,6 +280,8 @@ impl Pool {
 
     /// Uses room for one shard of `bytes` on each of `volumes`.
     pub(crate) fn take_room(&mut self, volumes: &[VolumeId], bytes: u64) {
+        self.inputs = None;
+        self.fruitless.get_mut().clear();
         for volume in volumes {
             self.all.use_room(*volume, bytes);
             self.near.use_room(*volume, bytes);

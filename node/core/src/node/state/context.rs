@@ -170,7 +170,11 @@ impl<Duty: grant::Planning> Context<'_, Duty> {
     /// Recomputes the volumes to plan with, and marks the affected rolls dirty. Returns whether earlier plans are void.
     pub(crate) fn refresh_volumes(&mut self) -> bool {
         let state = &mut *self.0.state;
-        let changed = state.pool.refresh(state.new_pool());
+        let inputs = state.pool_inputs();
+        let changed = match state.pool.follows_from(&inputs) {
+            true => Changed::Room,
+            false => state.pool.refresh(state.new_pool(), inputs),
+        };
         match changed {
             Changed::Room => {}
             Changed::Reach => state.dirty.mark_unsettled(),

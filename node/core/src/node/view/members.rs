@@ -154,17 +154,24 @@ impl State {
 
     /// Whether all that some member knew at a moment since the start has been taken in here.
     pub(crate) fn has_heard_anybody(&self) -> bool {
-        !self.informants(self.presence().synced() | self.connected()).is_disjoint(self.presence().synced())
+        let synced = self.presence().synced();
+        // The usual case, and asked at every tick: whoever the informants are, they were heard.
+        if self.connected().is_subset(synced) {
+            return !synced.is_empty();
+        }
+        !self.informants(synced | self.connected()).is_disjoint(synced)
     }
 
     /// Whether an undelete that was said while this node was off would be known by now: some member that counts has
     /// told all it knows, or there is nobody to tell anything, or nobody came for as long as a deletion takes.
     pub fn has_heard_enough(&self) -> bool {
+        if self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS) {
+            return true;
+        }
         let others = self.manifest().members().iter().map(|(id, _)| id).filter(|id| **id != self.id());
-        let waited = self.persisted().uptime() >= self.settings().quarantine.min(DAY_MS);
         let asked = others.filter(|id| self.counts(id) || self.has_synced_with(id));
         let asked = self.informants(asked.copied().collect());
-        waited || asked.is_empty() || !asked.is_disjoint(self.presence().synced())
+        asked.is_empty() || !asked.is_disjoint(self.presence().synced())
     }
 
     /// Whether this node is in touch again and has not heard yet what happened meanwhile.

@@ -140,17 +140,19 @@ impl State {
         // What lies here lies here, whatever others have found.
         let there =
             |volume: &VolumeId| self.shards().is_open(volume) || !self.manifest().is_disproved(roll, volume);
-        let somewhere = |index: u8| {
-            held.into_iter().flatten().any(|(volume, indexes)| {
-                indexes.contains(&index)
-                    && self.volume_counts(volume)
-                    && !pool.is_gone(volume)
-                    && there(volume)
-            })
-        };
+        let mut is_somewhere = [false; 256];
+        for (volume, indexes) in held.into_iter().flatten() {
+            if self.volume_counts(volume) && !pool.is_gone(volume) && there(volume) {
+                indexes.iter().for_each(|index| is_somewhere[usize::from(*index)] = true);
+            }
+        }
         let made = usize::from(u8::MAX).min(coding.shards.len());
         let wanted = (0u8..).zip(layout.volumes.iter().copied()).take(made);
-        wanted.filter(|(index, volume)| pool.all().volume(*volume).is_some() && !somewhere(*index)).collect()
+        wanted
+            .filter(|(index, volume)| {
+                !is_somewhere[usize::from(*index)] && pool.all().volume(*volume).is_some()
+            })
+            .collect()
     }
 
     /// `roll` as the planner of repairs sees it, when `by` sees to it.
@@ -245,15 +247,18 @@ impl State {
         if let Some(repair) = pool.known(&case, &condition) {
             return Some(Planned { condition, repair, case: Some(case), no_help_from: None, anew: false });
         }
-        let (volumes, rates) = (pool.of(among), LossRates::default());
-        let mut planner = Planner::new(volumes, rule, &rates, case.from.as_ref());
-        let repair = match among {
-            // Less than the rule is no reason to give up a node that will be back.
-            Among::Answering => {
-                plan_whole(volumes, &mut planner, &rule, &rates, &condition).unwrap_or(Repair::Stays)
+        let repair = pool.search_once(&case, condition.sealed_len, || {
+            let volumes = pool.of(among);
+            let rates = LossRates::default();
+            let mut planner = Planner::new(volumes, rule, &rates, case.from.as_ref());
+            match among {
+                // Less than the rule is no reason to give up a node that will be back.
+                Among::Answering => {
+                    plan_whole(volumes, &mut planner, &rule, &rates, &condition).unwrap_or(Repair::Stays)
+                }
+                Among::All | Among::Near => plan(volumes, &mut planner, &rule, &rates, &condition),
             }
-            Among::All | Among::Near => plan(volumes, &mut planner, &rule, &rates, &condition),
-        };
+        });
         Some(Planned { condition, repair, case: Some(case), no_help_from: None, anew: true })
     }
 }

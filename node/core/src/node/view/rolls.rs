@@ -55,12 +55,6 @@ impl State {
         RollView { roll: roll.roll, sealed_len: sealed_len(roll), files, needs: Vec::new(), codings }
     }
 
-    /// Every roll that is to be kept, as the evaluator sees it.
-    pub fn standing_rolls(&self) -> Vec<RollView> {
-        let rolls = self.manifest().rolls().map(|(roll, _)| roll).filter(|roll| !self.is_dead(&roll.roll));
-        rolls.map(|roll| self.roll_view(roll)).collect()
-    }
-
     /// The yearly risks of a library of `rolls`, cared for as this node's settings say.
     pub fn risks<'a>(&self, topology: &'a Topology, rolls: &[RollView]) -> Risks<'a> {
         Risks::new(topology, self.care(), rolls)

@@ -6,7 +6,7 @@ use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::{BucketInfo, Grace, Leaver, Roll, VolumeInfo};
 use safelight_proto::vocabulary::{Media, Role, Site};
 
-use crate::node::facts::pool::Pool;
+use crate::node::facts::pool::{Inputs, Pool, VolumeStatus};
 use crate::node::state::State;
 use crate::node::view::departure::GIVEN_UP;
 use crate::place::{RollView, Topology, VolumeView, evaluate_roll, meets};
@@ -32,8 +32,8 @@ impl State {
 
     /// Whether `host` finds the volume, or it is trusted while it is away.
     pub(crate) fn is_there_or_trusted(&self, grace: Grace, host: &NodeId, info: &VolumeInfo) -> bool {
-        let is_awaited = info.absent != GIVEN_UP && !self.is_leaving(&info.volume);
-        info.absent == 0 || is_awaited && self.now().wall < self.trusted_until(grace, host, info)
+        let is_awaited = || info.absent != GIVEN_UP && !self.is_leaving(&info.volume);
+        info.absent == 0 || is_awaited() && self.now().wall < self.trusted_until(grace, host, info)
     }
 
     /// Until when the shards of a volume that `host` does not find count, milliseconds since 1970. A time to come is a
@@ -173,7 +173,7 @@ impl State {
         let views = chosen.filter_map(|(host, info)| {
             let view = self.volume_view(host, info)?;
             let is_one_of_many = of_host.get(&host).is_some_and(|volumes| *volumes > 1);
-            let name = is_one_of_many.then(|| format!("{}'s {} drive", view.name, info.media));
+            let name = is_one_of_many.then(|| [&view.name, "'s ", info.media.word(), " drive"].concat());
             Some(VolumeView { name: name.unwrap_or(view.name), ..view })
         });
         Topology::new(views)
@@ -236,8 +236,7 @@ impl State {
     /// Whether `volume` has failed to prove what it says it holds of some roll for as long as a node is waited for. Who
     /// only lost a shard finds that out by the first question, and says so.
     pub fn is_failing(&self, volume: &VolumeId) -> bool {
-        let grace = self.care_grace().node;
-        let long_ago = |since: &u64| since.saturating_add(grace) <= self.now().steady;
+        let long_ago = |since: &u64| since.saturating_add(self.care_grace().node) <= self.now().steady;
         self.trouble().failing().get(volume).is_some_and(|rolls| rolls.values().any(long_ago))
     }
 
@@ -248,10 +247,26 @@ impl State {
 
     /// The volumes of `topology` whose nodes have been out of reach for a while.
     pub(crate) fn silent_volumes(&self, topology: &Topology) -> BTreeSet<VolumeId> {
-        let is_silent = |view: &&VolumeView| {
-            !self.is_near(&view.node) && self.presence().away_for(&view.node, self.now()) >= SILENT_AFTER_MS
+        topology.volumes().iter().filter(|view| self.is_silent(&view.node)).map(|view| view.id).collect()
+    }
+
+    fn is_silent(&self, node: &NodeId) -> bool {
+        !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
+    }
+
+    /// Must cover all that [`Self::new_pool`] reads: the pool is kept for as long as this stays the same.
+    pub(crate) fn pool_inputs(&self) -> Inputs {
+        let status = |(host, info): (NodeId, &VolumeInfo)| VolumeStatus {
+            counts: self.shards_count(&host, info),
+            is_failing: self.is_failing(&info.volume),
+            is_near: self.is_near(&host),
+            is_silent: self.is_silent(&host),
         };
-        topology.volumes().iter().filter(is_silent).map(|view| view.id).collect()
+        Inputs {
+            volumes_version: self.manifest().volumes_version(),
+            volumes: self.manifest().each_volume().map(status).collect(),
+            reserved: self.reserved_bytes().clone(),
+        }
     }
 
     /// The current volumes, less the room that is reserved, with empty caches.
