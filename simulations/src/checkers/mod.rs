@@ -162,7 +162,7 @@ impl Checkers {
 
     fn uptime(&self, number: usize, machine: &Machine, now: u64) -> u64 {
         let before = self.ran.get(&number).copied().unwrap_or(0);
-        before + machine.running().map_or(0, |running| now - running.booted)
+        before + machine.running().map_or(0, |running| running.uptime(now))
     }
 
     /// A machine stops: what it ran counts.

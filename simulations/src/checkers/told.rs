@@ -83,6 +83,7 @@ impl Simulation {
     pub fn ask_after_tick(&mut self, number: usize) {
         let now = self.now;
         self.observer.told.ticked.insert(number, now);
+        self.ask_on_waking(number);
         if !self.can_be_asked(number) {
             return self.observer.told.wrong.retain(|(of, ..), _| *of != number);
         }
@@ -104,6 +105,27 @@ impl Simulation {
             let what =
                 format!("since {since} machine {number} says of roll {}: {what}{because}", roll.short());
             self.observer.report("told", now, what);
+        }
+    }
+
+    /// A laptop is opened and asked at once whether the last card may be formatted. It needs no news to know that all answers
+    /// are old, so a wrong word is reported the first time.
+    fn ask_on_waking(&mut self, number: usize) {
+        let machine = &self.machines[number];
+        let Some(running) = machine.running() else { return };
+        let has_woken = running.sleep.end == self.now && machine.paused_until == self.now;
+        // A clock that was set back hides the sleep.
+        let can_know = !machine.skewed && !machine.stolen && !self.observer.is_misled();
+        if !has_woken || !can_know || running.sleep.start + RECENT >= self.now {
+            return;
+        }
+        let rolls = self.book.newest.into_iter().collect();
+        let wrong = Mutant::awake(self.observer.mutant, || self.wrong_words(number, &running.node, &rolls));
+        for (roll, what) in wrong.into_iter().filter(|(_, what)| *what == Wrong::Card) {
+            self.report(
+                "told",
+                format!("machine {number} wakes up and says of roll {}: {what}", roll.short()),
+            );
         }
     }
 
@@ -268,8 +290,9 @@ impl Simulation {
     /// for only time in which a node runs counts.
     fn are_alike(&self, a: usize, b: usize) -> bool {
         let ticked = self.observer.told.ticked.get(&b).is_some_and(|ticked| ticked + NEWS > self.now);
-        let booted = |machine: usize| self.machines[machine].running().map_or(0, |running| running.booted);
-        let both = booted(a).max(booted(b));
+        let awake =
+            |machine: usize| self.machines[machine].running().map_or(0, |running| running.awake_since());
+        let both = awake(a).max(awake(b));
         let same = |other: usize| {
             let last = |machine| self.network.last_line(machine, other, self.now);
             match (last(a), last(b)) {

@@ -35,7 +35,7 @@ impl Simulation {
     /// its home may have been restored from an old backup.
     fn is_settled(&self, number: usize, running: &Running) -> bool {
         let machine = &self.machines[number];
-        let runs = |other: usize| self.machines[other].running().is_some();
+        let runs = |other: usize| self.machines[other].is_awake(self.now);
         let talks = |other: usize| other == number || !runs(other) || running.near.get(&other) == Some(&None);
         let calm = self.last_trouble + LAG < self.now;
         let others = || running.node.manifest().members().iter().filter(|(id, _)| **id != machine.id);
@@ -44,7 +44,7 @@ impl Simulation {
             && !machine.lies
             && calm
             && heard
-            && running.booted + LAG < self.now
+            && running.awake_since() + LAG < self.now
             && (0..self.machines.len()).all(talks)
     }
 
@@ -82,7 +82,8 @@ impl Simulation {
             Missing::Never => true,
             Missing::Dropped(at) => at + LAG < self.now,
             Missing::Taken(at) => {
-                at.max(running.booted).max(self.last_trouble) + tolerance(&self.machines[number].settings)
+                at.max(running.awake_since()).max(self.last_trouble)
+                    + tolerance(&self.machines[number].settings)
                     < self.now
             }
         }

@@ -1,12 +1,13 @@
-//! Storage buckets: what a thief at their tender does to them, and how a library comes back from one.
+//! Storage buckets: who takes them over, what a thief at their tender does to them, and how a library comes back from one.
 
 use std::collections::BTreeSet;
 
+use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::world::bucket::Bucket;
 use safelight_core::world::dice::Dice;
 use safelight_core::world::machine::EPOCH;
-use safelight_core::world::{SECOND, World};
+use safelight_core::world::{DAY, HOUR, SECOND, World};
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::record::{Admit, Body, Hlc, Holding, Record, Tombstone, Trash, VolumeInfo};
 use safelight_proto::vocabulary::Role;
@@ -20,11 +21,64 @@ use crate::checkers::simulation::Simulation;
 impl Simulation {
     /// Makes a bucket of a machine that was just set up.
     pub(super) fn make_bucket(&mut self, machine: usize, Tended { tender, lock, whole }: Tended) {
-        // Its tender always reaches it.
-        (self.machines[machine].tender, self.machines[machine].public) = (Some(tender), true);
+        self.machines[machine].tender = Some(tender);
         for drive in self.drives.values_mut().filter(|drive| drive.at == Some(machine)) {
             drive.bucket = Some(Bucket::new(lock, whole));
         }
+    }
+
+    /// These machines and the nodes of the buckets that they tend.
+    pub(super) fn with_buckets(&self, machines: &BTreeSet<usize>) -> BTreeSet<usize> {
+        machines.iter().flat_map(|machine| self.tended_by(*machine)).chain(machines.iter().copied()).collect()
+    }
+
+    /// Buckets whose node is gone, each with that node's machine.
+    fn untended_buckets(&self) -> Vec<(VolumeId, usize)> {
+        let buckets = self.drives.values().filter(|drive| drive.bucket.is_some() && !drive.dead);
+        buckets.filter(|drive| drive.at.is_none()).map(|drive| (drive.id, drive.home)).collect()
+    }
+
+    /// When people see to the buckets whose tender is gone, if there are any.
+    pub(super) fn plan_adoption(&self, dice: &mut Dice) -> Option<(u64, What)> {
+        (!self.untended_buckets().is_empty()).then(|| (dice.spread(HOUR, 10 * DAY), What::AdoptBuckets))
+    }
+
+    /// A studio takes over each bucket whose tender is gone. Whether one could.
+    pub(super) fn adopt_buckets(&mut self, dice: &mut Dice) -> bool {
+        self.untended_buckets().into_iter().all(|(volume, former)| self.adopt(volume, former, dice).is_some())
+    }
+
+    fn adopt(&mut self, volume: VolumeId, former: usize, dice: &mut Dice) -> Option<()> {
+        let mut studios = self.studios();
+        // The model has no half-done takeover.
+        studios.retain(|studio| !self.power_cuts.contains_key(studio));
+        let studio = dice.pick(&studios).copied()?;
+        let bucket = self.bucket_mut(&volume)?;
+        let catalogs = bucket.catalogs.clone();
+        let mut records = Vec::from_iter(bucket.records_before(u64::MAX));
+        let (machine, admission) = self.successor(former, studio, dice);
+        let authority = Box::new(self.authority.clone());
+        self.tell(studio, Event::SayAs(authority, vec![admission]));
+        records.extend(self.machines[studio].home.records());
+        let World { machines, shared_records, .. } = &mut self.world;
+        machines[machine].home.take_in(records, shared_records);
+        machines[machine].home.catalogs = catalogs;
+        self.boot(machine);
+        self.take_over(machine, volume)
+    }
+
+    /// A new node in the process of `tender` for the bucket that `former` ran, and the admission that it needs.
+    fn successor(&mut self, former: usize, tender: usize, dice: &mut Dice) -> (usize, Body) {
+        let site = self.machines[former].site.clone();
+        let uplink = self.machines[former].uplink;
+        let role = Role::Vault;
+        let place =
+            Place { site: site.name().into(), role, drives: Vec::new(), uplink, public: false, bucket: None };
+        let machine = self.set_up(&place, self.machines[tender].settings, dice);
+        self.machines[machine].tender = Some(tender);
+        self.machines[machine].skew = self.machines[tender].skew;
+        self.machines[machine].skewed = self.machines[tender].skewed;
+        (machine, Body::Admit(Admit { node: self.machines[machine].id, role, site }))
     }
 
     /// Whether `machines` tend a bucket, and enough shards are left without them. Then no computer has to survive.
@@ -76,14 +130,9 @@ impl Simulation {
         self.log(|| {
             format!("machine {studio} recovers by the phrase and {} records of a bucket", records.len())
         });
-        let (site, uplink) = (self.machines[former].site.clone(), self.machines[former].uplink);
-        let role = Role::Vault;
-        let place =
-            Place { site: site.name().into(), role, drives: Vec::new(), uplink, public: true, bucket: None };
-        let machine = self.set_up(&place, self.machines[studio].settings, dice);
-        self.machines[machine].tender = Some(studio);
+        let (machine, admission) = self.successor(former, studio, dice);
         records.extend(own);
-        records.push(self.by_phrase(Body::Admit(Admit { node: self.machines[machine].id, role, site })));
+        records.push(self.by_phrase(admission));
         let World { machines, shared_records, .. } = &mut self.world;
         for new in [studio, machine] {
             machines[new].home.take_in(records.iter().cloned(), shared_records);

@@ -5,7 +5,7 @@ use safelight_core::world::dice::Dice;
 use safelight_core::world::{DAY, HOUR, MAX_TICK_GAP_MS, SECOND};
 use safelight_proto::vocabulary::{Media, Role};
 
-use super::{Act, FAULTS, Fault, Load, Place, Story, What};
+use super::{Act, FAULTS, Fault, Load, Place, Story, Tended, What};
 use crate::checkers::expect::Expect;
 
 /// Fewest faults that strike in a story.
@@ -14,11 +14,47 @@ const FAULTS_LEAST: u64 = 26;
 const KINDS_LEAST: u64 = 7;
 const GIB: u64 = 1 << 30;
 
+/// The story of a seed. Buckets and sleep have dice of their own, so that `scenarios/plain.toml` tells the same story
+/// without them.
 pub fn draw(seed: u64) -> Story {
-    draw_with(seed, None, None)
+    let mut story = draw_with(seed, None, None);
+    add_bucket(&mut story);
+    add_sleep(&mut story);
+    story.acts.sort_by_key(|act| (act.at, act.salt));
+    story
 }
 
-/// The story of a seed, but with these places, or over this time.
+/// One library in three has a bucket, which one of its studios tends.
+fn add_bucket(story: &mut Story) {
+    let mut dice = Dice::new(story.seed, "bucket");
+    let studios = (0..story.places.len()).filter(|at| story.places[*at].role == Role::Studio);
+    let tender = dice.pick(&Vec::from_iter(studios)).copied();
+    let Some(tender) = tender.filter(|_| dice.below(3) == 0) else { return };
+    let joined = story.acts.iter().find(|act| act.what == What::Join(tender)).map_or(0, |act| act.at);
+    let at = joined + dice.spread(60 * SECOND, story.end / 3);
+    story.acts.push(act(&mut dice, at, What::Join(story.places.len())));
+    story.places.push(Place {
+        site: "bucket".into(),
+        role: Role::Vault,
+        drives: vec![(Media::Cloud, dice.spread(200, 4_000) * GIB)],
+        uplink: story.places[tender].uplink,
+        public: false,
+        bucket: Some(Tended { tender, lock: dice.chance(0.5), whole: dice.chance(0.5) }),
+    });
+}
+
+/// Laptops sleep in every other story, often just after something has happened.
+fn add_sleep(story: &mut Story) {
+    let mut dice = Dice::new(story.seed, "sleep");
+    let many = if dice.chance(0.5) { dice.between(2, 8) } else { 0 };
+    for _ in 0..many {
+        let after = dice.pick(&story.acts).map_or(0, |act| act.at);
+        let at = after + dice.spread(SECOND, HOUR);
+        story.acts.push(act(&mut dice, at, What::Fault(Fault::Sleep)));
+    }
+}
+
+/// The story of a seed without buckets and sleep, and with these places or over this time if they are given.
 pub fn draw_with(seed: u64, places: Option<Vec<Place>>, span: Option<u64>) -> Story {
     let mut dice = Dice::new(seed, "story");
     let settings = settings(&mut dice);
@@ -81,7 +117,7 @@ fn deeds(dice: &mut Dice, machines: usize, span: u64) -> Vec<Act> {
 /// What befalls them: some kinds of faults, and of each some. What comes together hurts more: some come in storms.
 fn blows(dice: &mut Dice, span: u64) -> Vec<Act> {
     let mut kinds = FAULTS.to_vec();
-    kinds.retain(|kind| *kind != Fault::SilentDrive);
+    kinds.retain(|kind| !matches!(kind, Fault::SilentDrive | Fault::Sleep));
     let all = kinds.len();
     dice.shuffle(&mut kinds);
     kinds.truncate(dice.between(KINDS_LEAST, all as u64) as usize);

@@ -15,7 +15,7 @@ use crate::checkers::simulation::Simulation;
 
 impl Simulation {
     pub(super) fn lose_drive(&mut self, silently: bool, dice: &mut Dice) -> Option<Sequel> {
-        let volume = self.some_drive(dice)?;
+        let volume = self.some_disk(dice)?;
         self.drive_dies(volume, silently, Aftermath::default(), dice)
     }
 
@@ -44,7 +44,7 @@ impl Simulation {
     /// Bits of a few shards rot, or are written over: of no roll more than it can bear.
     pub(super) fn rot(&mut self, dice: &mut Dice, most: u64) -> Option<()> {
         let now = self.now;
-        let volume = self.some_drive(dice)?;
+        let volume = self.some_disk(dice)?;
         let files: Vec<(Hash, RollId)> =
             self.drives.get(&volume)?.files().iter().map(|(hash, file)| (*hash, file.roll)).collect();
         for _ in 0..dice.between(1, most) {

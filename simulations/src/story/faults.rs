@@ -37,11 +37,19 @@ impl Simulation {
                 let span = dice.spread(SECOND, 8 * HOUR);
                 self.pause(machine, span);
             }
+            Fault::Sleep => {
+                let machine = dice.pick(&self.studios()).copied()?;
+                let span = dice.spread(180 * SECOND, 14 * DAY);
+                self.log(|| format!("machine {machine} sleeps for {} minutes", span / (60 * SECOND)));
+                self.sleep(machine, span);
+            }
             Fault::ClockJump => {
                 let machine = self.someone(dice)?;
                 let years = dice.below(21) as i64 - 10;
-                let host = &mut self.machines[machine];
-                (host.skew, host.skewed) = (years * YEAR, true);
+                for machine in self.with_buckets(&[machine].into()) {
+                    self.machines[machine].skew = years * YEAR;
+                    self.machines[machine].skewed = true;
+                }
             }
             Fault::Partition => self.partition(dice)?,
             Fault::OneWay => {
@@ -79,7 +87,7 @@ impl Simulation {
             Fault::BitRot => self.rot(dice, 3)?,
             Fault::Misdirect => self.rot(dice, 1)?,
             Fault::Unplug => {
-                let volume = self.some_drive(dice)?;
+                let volume = self.some_disk(dice)?;
                 return self.unplug(volume, dice);
             }
         }
@@ -87,17 +95,28 @@ impl Simulation {
         Some(Vec::new())
     }
 
-    /// A machine that runs.
+    /// A computer that runs. The node of a bucket is struck with its tender.
     fn someone(&self, dice: &mut Dice) -> Option<usize> {
-        let runs = |m: &usize| self.machines[*m].running().is_some() && !self.machines[*m].stolen;
+        let runs = |m: &usize| {
+            let machine = &self.machines[*m];
+            machine.running().is_some() && !machine.stolen && machine.tender.is_none()
+        };
         let all: Vec<usize> = (0..self.machines.len()).filter(runs).collect();
         dice.pick(&all).copied()
     }
 
-    pub(super) fn some_drive(&self, dice: &mut Dice) -> Option<VolumeId> {
-        let there: Vec<VolumeId> =
-            self.drives.values().filter(|d| !d.dead && d.at.is_some()).map(|drive| drive.id).collect();
-        dice.pick(&there).copied()
+    fn some_drive(&self, dice: &mut Dice) -> Option<VolumeId> {
+        self.pick_drive(dice, |_| true)
+    }
+
+    /// A drive that is no bucket: one that can die, rot or be unplugged.
+    pub(super) fn some_disk(&self, dice: &mut Dice) -> Option<VolumeId> {
+        self.pick_drive(dice, |drive| drive.bucket.is_none())
+    }
+
+    fn pick_drive(&self, dice: &mut Dice, fits: impl Fn(&Drive) -> bool) -> Option<VolumeId> {
+        let there = self.drives.values().filter(|drive| !drive.dead && drive.at.is_some() && fits(drive));
+        dice.pick(&Vec::from_iter(there.map(|drive| drive.id))).copied()
     }
 
     /// Whether all that people want can still be rebuilt without these drives, wherever it can be with them.
@@ -114,6 +133,7 @@ impl Simulation {
 
     /// What the machines hold on their drives, and what they alone know.
     fn spared(&self, machines: &BTreeSet<usize>) -> bool {
+        let machines = &self.with_buckets(machines);
         // Drives that are unplugged will be back there.
         let hangs_there = |drive: &&Drive| {
             drive.at.or(self.unplugged.get(&drive.id).copied()).is_some_and(|at| machines.contains(&at))
@@ -212,16 +232,27 @@ impl Simulation {
     fn lose_site(&mut self, dice: &mut Dice) -> Option<Sequel> {
         let one = self.someone(dice)?;
         let site = self.machines[one].site.clone();
-        self.burn(&site, Aftermath::default(), dice)
+        let machines = self.machines_at(&site);
+        // Only a scenario recovers a library from its bucket alone.
+        if !self.spared(&machines) {
+            return None;
+        }
+        let mut sequel = self.burn(&site, Aftermath::default(), dice)?;
+        sequel.extend(self.plan_adoption(dice));
+        Some(sequel)
     }
 
-    /// A site burns down.
-    pub(super) fn burn(&mut self, site: &Site, after: Aftermath, dice: &mut Dice) -> Option<Sequel> {
+    fn machines_at(&self, site: &Site) -> BTreeSet<usize> {
         let there = |m: &usize| {
             let machine = &self.machines[*m];
             machine.site == *site && !machine.stolen && !matches!(machine.power, Power::Gone)
         };
-        let machines: BTreeSet<usize> = (0..self.machines.len()).filter(there).collect();
+        (0..self.machines.len()).filter(there).collect()
+    }
+
+    /// A site burns down.
+    pub(super) fn burn(&mut self, site: &Site, after: Aftermath, dice: &mut Dice) -> Option<Sequel> {
+        let machines = self.machines_at(site);
         if !self.spared(&machines) && !self.is_outlived_by_a_bucket(&machines) {
             return None;
         }
@@ -262,6 +293,9 @@ impl Simulation {
             sequel.push((dice.between(DAY, DAY + HOUR), What::UndeleteAll));
         }
         sequel.push((dice.spread(HOUR, 10 * DAY), What::Replace(one)));
+        // The owner revokes the keys of its buckets.
+        self.tended_by(one).into_iter().for_each(|bucket| self.destroy(bucket, false));
+        sequel.extend(self.plan_adoption(dice));
         self.last_trouble = self.last_trouble.max(self.now);
         Some(sequel)
     }
@@ -306,8 +340,12 @@ impl Simulation {
 
     /// A home is put back to the copy that was made of it. Only where nothing is known there alone.
     fn roll_back(&mut self, dice: &mut Dice) -> Option<()> {
-        let copied: Vec<usize> =
-            self.backups.keys().copied().filter(|m| self.machines[*m].running().is_some()).collect();
+        let copied: Vec<usize> = self
+            .backups
+            .keys()
+            .copied()
+            .filter(|m| self.machines[*m].running().is_some() && self.machines[*m].tender.is_none())
+            .collect();
         let one = dice.pick(&copied).copied()?;
         // A thief's machine is asked nothing.
         let helps = |m: &usize| *m != one && self.node(*m).is_some() && !self.machines[*m].stolen;

@@ -83,8 +83,11 @@ impl Simulation {
     fn open_a_port(&mut self) {
         let gone = |machine: &Machine| matches!(machine.power, Power::Gone) || machine.stolen;
         let joined = |machine: &Machine| machine.home.records().next().is_some();
-        let mut there: Vec<&mut Machine> =
-            self.machines.iter_mut().filter(|machine| joined(machine) && !gone(machine)).collect();
+        let mut there: Vec<&mut Machine> = self
+            .machines
+            .iter_mut()
+            .filter(|machine| joined(machine) && !gone(machine) && machine.tender.is_none())
+            .collect();
         if !there.iter().any(|machine| machine.public)
             && let Some(first) = there.first_mut()
         {
@@ -113,6 +116,7 @@ impl Simulation {
         // Until everybody has woken up, for what was told to sleepers meanwhile comes first, and has found everybody.
         let awake = self.machines.iter().map(|machine| machine.paused_until).fold(self.now, u64::max);
         self.pass(awake + 60 * SECOND);
+        self.adopt_buckets(dice);
         self.undelete_all(dice);
         for machine in 0..self.machines.len() {
             if matches!(self.machines[machine].power, Power::Gone) {

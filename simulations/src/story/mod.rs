@@ -125,6 +125,8 @@ pub enum What {
     DeclareLost(usize),
     /// A machine takes the place of one that is gone.
     Replace(usize),
+    /// A studio takes over the buckets whose tender is gone.
+    AdoptBuckets,
     /// A node is removed.
     Remove(usize),
     /// Everything that a thief deleted is taken back.
@@ -198,9 +200,11 @@ pub enum Fault {
     Misdirect,
     /// A drive is unplugged for a while.
     Unplug,
+    /// A studio is a laptop, and sleeps for minutes or weeks.
+    Sleep,
 }
 
-pub const FAULTS: [Fault; 22] = [
+pub const FAULTS: [Fault; 23] = [
     Fault::Crash,
     Fault::PowerCut,
     Fault::Pause,
@@ -223,6 +227,7 @@ pub const FAULTS: [Fault; 22] = [
     Fault::Misdirect,
     Fault::Unplug,
     Fault::SilentDrive,
+    Fault::Sleep,
 ];
 
 impl Fault {
@@ -251,6 +256,7 @@ impl Fault {
             Self::BitRot => "bit-rot",
             Self::Misdirect => "misdirect",
             Self::Unplug => "unplug",
+            Self::Sleep => "sleep",
         }
     }
 }

@@ -69,10 +69,14 @@ impl Simulation {
 
     /// A machine that stands ready joins by a running studio, or another member. Whether somebody could be asked.
     pub(super) fn join(&mut self, newcomer: usize, dice: &mut Dice) -> bool {
-        let studios = self.studios();
+        let mut studios = self.studios();
+        // A bucket is added at its tender, if that is a studio.
+        let tender =
+            self.machines[newcomer].tender.filter(|tender| self.machines[*tender].role == Role::Studio);
+        studios.retain(|studio| tender.is_none_or(|tender| tender == *studio));
         let Some(inviter) = dice.pick(&studios).copied() else { return false };
         // An invite is of use where one of the two can be dialled: else people open a port.
-        self.machines[inviter].public |= !self.machines[newcomer].public;
+        self.machines[inviter].public |= tender.is_none() && !self.machines[newcomer].public;
         let (id, name) = (self.machines[newcomer].id, self.machines[newcomer].name.clone());
         let (site, role) = (self.machines[newcomer].site.clone(), self.machines[newcomer].role);
         let wall = self.machines[inviter].clocks(self.now).wall;

@@ -145,6 +145,7 @@ impl<'a> Play<'a> {
             What::RetireDrive => world.retire_drive(&mut dice),
             What::DeclareLost(machine) => world.declare_lost(machine, &mut dice),
             What::Remove(machine) => world.remove(machine, &mut dice),
+            What::AdoptBuckets => world.adopt_buckets(&mut dice),
             What::UndeleteAll => world.undelete_all(&mut dice),
             What::Backup => {
                 if let Some(machine) = dice.pick(&(0..world.machines.len()).collect::<Vec<_>>()).copied() {
@@ -210,8 +211,11 @@ impl<'a> Play<'a> {
         if self.world.studios().is_empty() {
             return false;
         }
-        let place = self.story.places[machine % self.story.places.len()].clone();
-        let newcomer = self.world.set_up(&place, self.story.settings, dice);
+        let places = &self.story.places;
+        let place = &places[machine % places.len()];
+        // A computer takes the place of a computer.
+        let place = place.bucket.map_or(place, |bucket| &places[bucket.tender]);
+        let newcomer = self.world.set_up(place, self.story.settings, dice);
         self.world.join(newcomer, dice)
     }
 

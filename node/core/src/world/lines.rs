@@ -60,12 +60,14 @@ impl Message {
 impl<O: Observer> World<O> {
     /// Two machines, of which one wants the other, try to connect.
     pub(super) fn dial(&mut self, a: usize, b: usize) {
-        let both = [a, b].iter().all(|m| self.machines[*m].running().is_some());
+        let both = [a, b].iter().all(|m| self.machines[*m].is_awake(self.now));
         let may = self.network.may_connect(a, b, self.machines.len());
         if !both || !may || self.network.line(a, b).is_some() || self.network.is_parted(a, b, self.now) {
             return;
         }
-        if !self.machines[a].public && !self.machines[b].public && !self.can_be_relayed(a, b) {
+        let is_loopback = self.machines[a].tender == Some(b) || self.machines[b].tender == Some(a);
+        if !is_loopback && !self.machines[a].public && !self.machines[b].public && !self.can_be_relayed(a, b)
+        {
             return;
         }
         let knows =
@@ -129,9 +131,11 @@ impl<O: Observer> World<O> {
         if self.is_calm || !self.network.disconnect(a, b, self.now) {
             return;
         }
-        let slow = if self.network.is_parted(a, b, self.now) { 20 * SECOND } else { SECOND };
+        let one_sleeps = [a, b].iter().any(|machine| self.machines[*machine].is_asleep(self.now));
+        let slow = if one_sleeps || self.network.is_parted(a, b, self.now) { 20 * SECOND } else { SECOND };
         for (machine, peer) in [(a, b), (b, a)] {
-            let at = self.now + self.dice.below(slow);
+            let wakes = self.machines[machine].running().map_or(0, |running| running.sleep.end);
+            let at = self.now.max(wakes) + self.dice.below(slow);
             let life = self.machines[machine].life;
             if let Some(running) = self.machines[machine].running_mut()
                 && let Some(noticed) = running.near.get_mut(&peer)

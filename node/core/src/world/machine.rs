@@ -1,6 +1,7 @@
 //! One machine: a node's key and home, its clock, its power and its line to the world.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use ed25519_dalek::SigningKey;
 use safelight_proto::id::{NodeId, VolumeId};
@@ -74,6 +75,10 @@ pub struct Running {
     pub node: Node,
     /// When it was started, in virtual time.
     pub booted: u64,
+    /// Its latest sleep, which may not be over yet.
+    pub sleep: Range<u64>,
+    /// How long all its sleeps last together.
+    pub(super) slept: u64,
     /// The members that it knows: machines that it talks to.
     pub gate: BTreeSet<usize>,
     pub open: BTreeSet<VolumeId>,
@@ -156,8 +161,17 @@ impl Machine {
 
     /// What its clocks say at a moment of virtual time.
     pub fn clocks(&self, now: u64) -> Now {
-        let booted = self.running().map_or(now, |running| running.booted);
-        Now { wall: EPOCH.saturating_add(now).saturating_add_signed(self.skew), steady: now - booted }
+        let steady = self.running().map_or(0, |running| running.uptime(now));
+        Now { wall: EPOCH.saturating_add(now).saturating_add_signed(self.skew), steady }
+    }
+
+    pub fn is_asleep(&self, now: u64) -> bool {
+        self.running().is_some_and(|running| running.sleep.contains(&now))
+    }
+
+    /// Whether it runs and does not sleep.
+    pub fn is_awake(&self, now: u64) -> bool {
+        self.running().is_some() && !self.is_asleep(now)
     }
 }
 
@@ -167,6 +181,8 @@ impl Running {
         Self {
             node,
             booted: now,
+            sleep: 0..0,
+            slept: 0,
             gate: BTreeSet::new(),
             open: BTreeSet::new(),
             waiting: BTreeMap::new(),
@@ -175,6 +191,16 @@ impl Running {
             tick_at: now,
             tokens: 0,
         }
+    }
+
+    /// How long it has been awake since it was started: its steady clock.
+    pub fn uptime(&self, now: u64) -> u64 {
+        now.max(self.sleep.end) - self.booted - self.slept
+    }
+
+    /// When it was started or last woke up; while it sleeps, when it will wake.
+    pub fn awake_since(&self) -> u64 {
+        self.booted.max(self.sleep.end)
     }
 
     /// A token for someone who waits.

@@ -350,6 +350,7 @@ impl<O: Observer> World<O> {
 
     fn schedule_tick(&mut self, machine: usize, at: u64) {
         let Some(running) = self.machines[machine].running_mut().filter(|_| !self.is_calm) else { return };
+        let at = at.max(running.sleep.end);
         running.turn += 1;
         running.tick_at = at;
         let turn = running.turn;
@@ -360,6 +361,9 @@ impl<O: Observer> World<O> {
     fn tick(&mut self, machine: usize, turn: u64) -> bool {
         if self.machines[machine].running().is_none_or(|running| running.turn != turn) {
             return false;
+        }
+        if self.machines[machine].running().is_some_and(|running| running.sleep.end == self.now) {
+            self.stir();
         }
         let gap = ((self.now - self.stirred) / QUIET_TIME_PER_GAP).clamp(MIN_TICK_GAP_MS, MAX_TICK_GAP_MS);
         let at = self.now + gap + self.dice.below(gap / 8);

@@ -1,4 +1,4 @@
-//! Machines start and stop, drives die.
+//! Machines start, sleep and stop, drives die.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::node::{Identity, Node};
 
 impl<O: Observer> World<O> {
     /// A node starts from its home.
-    pub(super) fn boot(&mut self, machine: usize) {
+    pub fn boot(&mut self, machine: usize) {
         if !matches!(self.machines[machine].power, Power::Off) {
             return;
         }
@@ -54,6 +54,29 @@ impl<O: Observer> World<O> {
         self.queue.push(self.now + millis, Happening::Boot(machine));
     }
 
+    /// A machine that is awake sleeps, and so do the nodes of its buckets. Their steady clocks stand still while the wall
+    /// clocks go on, and they wake up taking their lines to others for alive.
+    pub fn sleep(&mut self, machine: usize, span: u64) {
+        let mut sleepers = self.tended_by(machine);
+        sleepers.push(machine);
+        // Ticks are rare here while nothing happens. A real node has had one a moment ago.
+        sleepers.iter().for_each(|sleeper| self.hear(*sleeper, Event::Tick));
+        sleepers.retain(|sleeper| self.machines[*sleeper].is_awake(self.now));
+        let wakes = self.now + span;
+        for &sleeper in &sleepers {
+            let host = &mut self.machines[sleeper];
+            host.paused_until = host.paused_until.max(wakes);
+            let running = host.running_mut().expect("it is awake");
+            running.sleep = self.now..wakes;
+            // A millisecond passes, as on the engine's clock.
+            running.slept += span.saturating_sub(1);
+            self.schedule_tick(sleeper, wakes);
+            for peer in self.network.of(sleeper).into_iter().filter(|peer| !sleepers.contains(peer)) {
+                self.hang_up(sleeper, peer);
+            }
+        }
+    }
+
     /// A machine stops. With the power goes what was not synced; others take longer to notice.
     pub fn power_off(&mut self, machine: usize, power_cut: bool) {
         if self.machines[machine].running().is_none() {
@@ -72,6 +95,9 @@ impl<O: Observer> World<O> {
         }
         O::stops(self, machine, &lost);
         let host = &mut self.machines[machine];
+        if host.is_asleep(self.now) {
+            host.paused_until = self.now;
+        }
         host.power = Power::Off;
         host.life = 0;
         host.home.unsynced.clear();
