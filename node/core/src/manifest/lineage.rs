@@ -14,6 +14,7 @@ use safelight_proto::id::{Hash, NodeId, RollId};
 use safelight_proto::record::{Body, Hlc, Key, Packed, Replaced};
 use safelight_proto::vocabulary::Role;
 
+use super::places::Places;
 use super::view::{HIGH_NODE, LOW_NODE};
 use super::{Entry, Manifest};
 
@@ -41,9 +42,9 @@ pub struct Relative {
     /// Owners of the files that it carries and that are not deleted.
     pub owners: BTreeSet<RollId>,
     /// Places whose file it owns, and that file is deleted.
-    pub deleted: BTreeSet<u32>,
+    pub deleted: Places,
     /// Places whose file another owns.
-    pub elsewhere: BTreeSet<u32>,
+    pub elsewhere: Places,
     /// Some file that it carries and that is not deleted has no owner yet.
     in_need: bool,
     /// Changes with what it shows.
@@ -288,8 +289,8 @@ impl Manifest {
             ancestors,
             stage: Stage::Gone,
             owners: BTreeSet::new(),
-            deleted: BTreeSet::new(),
-            elsewhere: BTreeSet::new(),
+            deleted: Places::default(),
+            elsewhere: Places::default(),
             in_need: false,
             mark: Hash([0; 32]),
             files,
@@ -300,26 +301,37 @@ impl Manifest {
 
     /// Finds the owner of each file, and what that makes of each roll.
     fn assign(&self, family: &mut BTreeMap<RollId, Relative>) {
-        let (mut deleted, mut owners) = (BTreeSet::new(), BTreeMap::new());
+        // By file number: the owner's position in `turns`, and whether the file is deleted.
+        let last = family.values().filter_map(|relative| relative.files.last()).max();
+        let mut fates = vec![(None, false); last.map_or(0, |last| *last as usize + 1)];
+        let mut turns =
+            Vec::from_iter(family.iter().filter_map(|(id, relative)| Some((relative.turn?, *id))));
+        turns.sort_unstable();
+        for (position, (_, id)) in (0u32..).zip(&turns) {
+            family[id].files.iter().for_each(|file| fates[*file as usize].0 = Some(position));
+        }
         for (id, relative) in family.iter() {
-            let said = self.roll(id).map(|(roll, _)| self.said_deleted(roll)).unwrap_or_default();
-            deleted.extend(said.iter().filter_map(|place| relative.files.get(*place as usize).copied()));
-            let Some(turn) = relative.turn else { continue };
-            for file in &relative.files {
-                let owner = owners.entry(*file).or_insert((turn, *id));
-                *owner = (*owner).max((turn, *id));
+            let Some(trash) = self.deletion(id).map(|deletion| deletion.trash) else { continue };
+            let delete = |file: &u32| fates[*file as usize].1 = true;
+            match trash.all {
+                true => relative.files.iter().for_each(delete),
+                false => {
+                    trash.hidden.iter().filter_map(|at| relative.files.get(*at as usize)).for_each(delete)
+                }
             }
         }
         let above: BTreeMap<RollId, Vec<RollId>> =
             family.iter().map(|(id, relative)| (*id, relative.ancestors.clone())).collect();
         for (id, relative) in family {
             let mut shows = false;
-            for (place, file) in (0u32..).zip(&relative.files) {
-                let owner = owners.get(file).map(|(_, owner)| *owner);
-                let gone = deleted.contains(file);
+            let mut places = 0..0;
+            for alike in relative.files.chunk_by(|a, b| fates[*a as usize] == fates[*b as usize]) {
+                places = places.end..places.end + alike.len() as u32;
+                let (owner, gone) = fates[alike[0] as usize];
+                let owner = owner.map(|position| turns[position as usize].1);
                 match owner == Some(*id) {
-                    false => drop(relative.elsewhere.insert(place)),
-                    true if gone => drop(relative.deleted.insert(place)),
+                    false => relative.elsewhere.push(places.clone()),
+                    true if gone => relative.deleted.push(places.clone()),
                     true => shows = true,
                 }
                 relative.owners.extend(owner.filter(|_| !gone));
@@ -345,9 +357,9 @@ impl Relative {
         let mut hasher = blake3::Hasher::new();
         for places in [&self.deleted, &self.elsewhere] {
             hasher.update(&(places.len() as u64).to_le_bytes());
-            for place in places {
-                hasher.update(&place.to_le_bytes());
-            }
+            let mut bytes = Vec::with_capacity(places.len());
+            places.iter().for_each(|place| bytes.push(place.to_le_bytes()));
+            hasher.update(bytes.as_flattened());
         }
         hasher.finalize().into()
     }
@@ -369,6 +381,7 @@ fn carried(of: Option<&[u32]>, replaced: &Replaced, files: u64) -> Option<Vec<u3
     let files = usize::try_from(files).ok().filter(|files| *files > 0)?;
     let carried: Vec<u32> = match of {
         None => (0..).filter(kept).take(files).collect(),
+        Some(of) if replaced.left_out.is_empty() => of.to_vec(),
         Some(of) => (0..).zip(of).filter(|(place, _)| kept(place)).map(|(_, file)| *file).collect(),
     };
     (carried.len() == files).then_some(carried)

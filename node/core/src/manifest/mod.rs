@@ -34,6 +34,7 @@ mod index;
 mod joins;
 mod legacy;
 mod lineage;
+mod places;
 mod trash;
 mod view;
 

@@ -59,7 +59,7 @@ impl Manifest {
     /// Places in the catalog of `roll` whose files are deleted, and that it would bring back.
     pub fn deleted(&self, roll: &Roll) -> BTreeSet<u32> {
         match self.relative(&roll.roll) {
-            Some(relative) => relative.deleted.clone(),
+            Some(relative) => relative.deleted.iter().collect(),
             None => self.said_deleted(roll),
         }
     }
@@ -67,7 +67,7 @@ impl Manifest {
     /// Places in the catalog of `roll` that it does not show: their files are deleted, or another roll shows them.
     pub fn hidden(&self, roll: &Roll) -> BTreeSet<u32> {
         match self.relative(&roll.roll) {
-            Some(relative) => relative.deleted.union(&relative.elsewhere).copied().collect(),
+            Some(relative) => relative.deleted.iter().chain(relative.elsewhere.iter()).collect(),
             None if self.awaits_turn(roll) => (0..u32::try_from(roll.files).unwrap_or(u32::MAX)).collect(),
             None => self.said_deleted(roll),
         }

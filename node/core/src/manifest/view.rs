@@ -305,7 +305,10 @@ impl Manifest {
 
     /// Whether the latest audit of what `volume` says it holds of `roll` has failed.
     pub fn is_disproved(&self, roll: &RollId, volume: &VolumeId) -> bool {
-        self.audited(roll, volume).is_some_and(|audit| !audit.passed)
+        // Hardly any audit fails, and it takes longer to find the one that stands.
+        let mut audits = self.of_roll(roll, |key| matches!(key, Key::Audit(_, of, _) if of == volume));
+        audits.any(|entry| matches!(&entry.body, Body::Audit(audit) if !audit.passed))
+            && self.audited(roll, volume).is_some_and(|audit| !audit.passed)
     }
 
     /// The rule that holds for a shoot: its own, else the library's, else the default.
