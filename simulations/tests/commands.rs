@@ -207,7 +207,7 @@ fn durability_is_a_command() {
 
 #[test]
 fn kept_seeds_are_played_alone() {
-    let output = simulations(&["run", "--kept", "--hours", "0.0001", "--json"]);
+    let output = simulations(&["run", "--kept", "--hours", "0.0001", "--threads", "1", "--json"]);
     assert!(matches!(output.status.code(), Some(0 | 1)), "{output:?}");
     assert_eq!(json(&output)["from"], Value::Null);
 }

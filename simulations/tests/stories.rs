@@ -8,7 +8,7 @@ use simulations::batch::{Job, cores, play_all};
 use simulations::mutant::Mutant;
 use simulations::scenario::Scenario;
 use simulations::shrink::shrink;
-use simulations::story::{Act, What, play};
+use simulations::story::{Act, Fault, What, play};
 use simulations::{kept, story};
 
 /// Stories that are short enough for a build that is not optimized.
@@ -172,6 +172,34 @@ fn the_same_seed_has_the_same_trace() {
     assert_eq!(hash(5), hash(5));
     assert_ne!(hash(5), hash(6));
     assert_eq!(format!("{:?}", story::draw(5)), format!("{:?}", story::draw(5)));
+}
+
+#[test]
+fn seeds_add_buckets_and_sleep_to_the_stories_that_were_kept() {
+    let (_, plain) = load("plain");
+    let mut buckets = 0;
+    let mut sleepers = 0;
+    for seed in 1..=60 {
+        let mut drawn = story::draw(seed);
+        buckets += usize::from(drawn.places.pop_if(|place| place.bucket.is_some()).is_some());
+        let sleep = What::Fault(Fault::Sleep);
+        sleepers += usize::from(drawn.acts.iter().any(|act| act.what == sleep));
+        drawn.acts.retain(|act| act.what != sleep && act.what != What::Join(drawn.places.len()));
+        assert_eq!(format!("{drawn:?}"), format!("{:?}", plain.story(seed)));
+    }
+    assert!((10..30).contains(&buckets) && (20..40).contains(&sleepers), "{buckets}, {sleepers}");
+}
+
+#[test]
+fn a_laptop_that_trusts_answers_from_before_its_sleep_is_found() {
+    let text = format!("{QUICK}[workload]\ningests = 6\n[faults]\nsleep = {{ count = 4 }}\n");
+    let scenario = parse(&text);
+    let planted = Mutant::all().find(|mutant| mutant.name() == "sleep-unnoticed");
+    let is_found = |story: &story::Story| {
+        play(story, planted, false).violations.iter().any(|v| v.what.contains("wakes up"))
+    };
+    let story = (1..10).map(|seed| scenario.story(seed)).find(is_found).expect("the checkers find it");
+    assert_eq!(play(&story, None, false).violations, []);
 }
 
 const QUICK: &str = "

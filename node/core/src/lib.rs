@@ -55,3 +55,6 @@ pub mod node;
 /// A simulated cluster in virtual time, for tests, benchmarks and simulations.
 #[cfg(any(test, feature = "testing"))]
 pub mod world;
+
+#[cfg(test)]
+mod testing;

@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
-use ed25519_dalek::SigningKey;
 use proptest::prelude::*;
 use safelight_proto::id::{CodingId, Hash};
 use safelight_proto::id::{RollId, VolumeId};
@@ -11,15 +11,8 @@ use safelight_proto::record::{
 use safelight_proto::vocabulary::{Role, Rule, Site};
 
 use super::*;
+use crate::testing::{id, key, many_draws};
 use crate::time::Now;
-
-fn key(n: u8) -> SigningKey {
-    SigningKey::from_bytes(&[n; 32])
-}
-
-fn id(n: u8) -> NodeId {
-    NodeId(key(n).verifying_key().to_bytes())
-}
 
 const AUTHORITY: u8 = 100;
 
@@ -37,15 +30,18 @@ fn site(name: &str) -> Site {
 
 /// Studio 1 (delegate), vault 2 admitted by it, studio 3 by the authority; 4 is a stranger.
 fn membership() -> Vec<Record> {
-    let admit = |node, role, place: &str| Body::Admit(Admit { node: id(node), role, site: site(place) });
-    vec![
-        say(AUTHORITY, 1, Body::Founding(Founding { reading_public: [1; 32] })),
-        say(AUTHORITY, 1, admit(1, Role::Studio, "studio")),
-        say(AUTHORITY, 1, Body::Delegate(Delegate { node: id(1) })),
-        say(1, 2, admit(2, Role::Vault, "friend")),
-        say(AUTHORITY, 3, admit(3, Role::Studio, "home")),
-        say(2, 4, admit(4, Role::Vault, "nowhere")),
-    ]
+    static SIGNED: LazyLock<Vec<Record>> = LazyLock::new(|| {
+        let admit = |node, role, place: &str| Body::Admit(Admit { node: id(node), role, site: site(place) });
+        vec![
+            say(AUTHORITY, 1, Body::Founding(Founding { reading_public: [1; 32] })),
+            say(AUTHORITY, 1, admit(1, Role::Studio, "studio")),
+            say(AUTHORITY, 1, Body::Delegate(Delegate { node: id(1) })),
+            say(1, 2, admit(2, Role::Vault, "friend")),
+            say(AUTHORITY, 3, admit(3, Role::Studio, "home")),
+            say(2, 4, admit(4, Role::Vault, "nowhere")),
+        ]
+    });
+    SIGNED.clone()
 }
 
 fn merged(records: impl IntoIterator<Item = Record>) -> Manifest {
@@ -437,7 +433,7 @@ fn any_records(most: usize) -> impl Strategy<Value = Vec<Record>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1024))]
+    #![proptest_config(many_draws(1024))]
 
     /// Commutative and idempotent: any order, with repeats, comes to the same set.
     #[test]
@@ -652,7 +648,7 @@ fn rolls_that_replace_each_other_in_a_ring_stand_alone() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1024))]
+    #![proptest_config(many_draws(1024))]
 
     /// Whatever is said by whom: of every lineage whose first roll is known each file is in exactly one place, shown or in
     /// the trash; and a roll that may go has nothing that is not shown by another.

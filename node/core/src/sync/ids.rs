@@ -218,6 +218,7 @@ impl NegentropyStorageBase for Since<'_> {
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::sync::LazyLock;
 
     use proptest::prelude::*;
 
@@ -229,9 +230,13 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::testing::many_draws(256))]
+
         #[test]
         fn it_is_the_set_that_it_should_be(steps in prop::collection::vec((any::<bool>(), 0u32..4_000), 0..4_000)) {
-            let (mut ids, mut set) = ((0..3_000).map(id).collect::<Ids>(), (0..3_000).map(id).collect::<BTreeSet<_>>());
+            static FIRST: LazyLock<Ids> = LazyLock::new(|| (0..3_000).map(id).collect());
+            let mut ids = FIRST.clone();
+            let mut set: BTreeSet<_> = (0..3_000).map(id).collect();
             for (comes, number) in steps {
                 if comes {
                     ids.insert(id(number));

@@ -100,9 +100,8 @@ impl<O: Observer> World<O> {
         let Some(volume) = self.bucket_of(machine).filter(|it| self.is_writable(machine, it)) else { return };
         let Some(bucket) = self.drives.get_mut(&volume).and_then(|it| it.bucket.as_mut()) else { return };
         let home = &self.machines[machine].home;
-        if home.record_ids().any(|id| !bucket.records.contains_key(&id)) {
-            bucket.write(home.records(), self.now);
-        }
+        let new = Vec::from_iter(home.chosen_records(|id| !bucket.records.contains_key(id)));
+        bucket.write(new, self.now);
         bucket.catalogs.extend(&home.catalogs);
         let shards =
             home.shards(&volume).into_iter().map(|shard| shard.hash).chain(pulled).map(Object::Shard);

@@ -103,8 +103,13 @@ impl Home {
     }
 
     pub fn records(&self) -> impl Iterator<Item = Record> {
+        self.chosen_records(|_| true)
+    }
+
+    pub(super) fn chosen_records(&self, chosen: impl Fn(&RecordId) -> bool) -> impl Iterator<Item = Record> {
+        let records = self.records.iter().filter(move |(id, _)| chosen(id));
         // What this node wrote itself is as it was, or the simulator is wrong.
-        self.records.values().map(|bytes| Record::trusted(bytes).expect("a home keeps what was put into it"))
+        records.map(|(_, bytes)| Record::trusted(bytes).expect("a home keeps what was put into it"))
     }
 
     pub(super) fn record_ids(&self) -> impl Iterator<Item = RecordId> {

@@ -1,7 +1,6 @@
 //! A state without a node around it, to drive one duty alone.
 
-use ed25519_dalek::SigningKey;
-use safelight_proto::id::{CodingId, Hash, LibraryId, NodeId, RollId, ShootId, VolumeId};
+use safelight_proto::id::{CodingId, Hash, LibraryId, RollId, ShootId, VolumeId};
 use safelight_proto::record::{
     Admit, Body, Coding, Founding, Hlc, Holding, Layout, Record, Roll, VolumeInfo,
 };
@@ -10,6 +9,7 @@ use safelight_proto::vocabulary::{Media, Role, Site};
 use super::{Context, Identity, State, Writer};
 use crate::event::{Effect, Shard, Step};
 use crate::settings::Settings;
+pub(crate) use crate::testing::{id, key};
 use crate::time::Now;
 
 /// The node under test. Each member has the key and the volume of its number.
@@ -20,14 +20,6 @@ pub(crate) const AUTHORITY: u8 = 200;
 pub(crate) const ROLL: RollId = RollId([7; 32]);
 pub(crate) const CODING: CodingId = CodingId([7; 16]);
 pub(crate) const CATALOG: Hash = Hash([7; 32]);
-
-pub(crate) fn key(member: u8) -> SigningKey {
-    SigningKey::from_bytes(&[member; 32])
-}
-
-pub(crate) fn id(member: u8) -> NodeId {
-    NodeId(key(member).verifying_key().to_bytes())
-}
 
 pub(crate) fn library() -> LibraryId {
     LibraryId(*blake3::hash(&id(AUTHORITY).0).as_bytes())
