@@ -231,6 +231,9 @@ impl Router {
         state.revoke_losses();
         self.catalogs.tick(&mut state.context());
         self.trash.tick(&mut state.context(), &mut |state, freed| self.catalogs.drop_gone(state, freed));
+        self.surplus.finish_drops(&mut state.context(), |state, volume, hash| {
+            self.transfer.is_wanted(state, volume, hash)
+        });
         self.surplus.tick(&mut state.context());
         self.transfer.tell_refusals(&mut state.context());
         self.repairs.tick(&mut state.context());
@@ -317,8 +320,7 @@ impl Router {
     }
 
     fn unrecorded(&mut self, state: &mut Writer, volume: VolumeId, hashes: Vec<Hash>) {
-        let is_wanted = |state: &State, hash: &Hash| self.transfer.is_wanted(state, &volume, hash);
-        self.surplus.finish_drops(&mut state.context(), volume, &hashes, is_wanted);
+        self.surplus.unrecorded(&mut state.context(), volume, &hashes);
         self.trash.unrecorded(volume, hashes);
     }
 

@@ -40,6 +40,8 @@ pub(crate) struct Surplus {
     later: BTreeMap<RollId, u64>,
     /// Rolls of which something is surplus here, or was, and something changed.
     unjudged: BTreeSet<RollId>,
+    /// Shards that were given up, and whose files were still there when their volume was opened.
+    left_behind: BTreeSet<(VolumeId, Hash)>,
     look_due: u64,
 }
 
@@ -81,19 +83,35 @@ impl Surplus {
         }
     }
 
-    /// After a crash: what was given up and whose file is still there goes now, unless it is wanted again. Of what else
-    /// was given up the file is gone.
-    pub(crate) fn finish_drops(
-        &self,
-        cx: &mut Context<Self>,
-        volume: VolumeId,
-        strays: &[Hash],
-        is_wanted: impl Fn(&State, &Hash) -> bool,
-    ) {
+    /// Notes which of the shards that were given up on `volume` are among its `strays`, and forgets the others.
+    pub(crate) fn unrecorded(&mut self, cx: &mut Context<Self>, volume: VolumeId, strays: &[Hash]) {
         let rows = cx.memory().surplus.range((volume, Hash([0; 32]))..=(volume, Hash([0xff; 32])));
         let given_up = rows.map(|(place, _)| *place).filter(|(on, hash)| cx.shards().get(on, hash).is_none());
         for (volume, hash) in given_up.collect::<Vec<_>>() {
-            if strays.contains(&hash) && !is_wanted(cx, &hash) {
+            if strays.contains(&hash) {
+                self.left_behind.insert((volume, hash));
+            } else {
+                cx.set_surplus((volume, hash), false);
+            }
+        }
+    }
+
+    /// Unlinks what a crash left behind, unless it is wanted again. Waits for the others' news: this home may have been
+    /// restored from a backup that is older than the shard's return.
+    pub(crate) fn finish_drops(
+        &mut self,
+        cx: &mut Context<Self>,
+        is_wanted: impl Fn(&State, &VolumeId, &Hash) -> bool,
+    ) {
+        // What is wanted is known only when all rolls are reviewed.
+        if self.left_behind.is_empty() || cx.unsettled().is_none() || !cx.has_heard_enough() {
+            return;
+        }
+        for (volume, hash) in std::mem::take(&mut self.left_behind) {
+            if !cx.shards().is_open(&volume) || cx.shards().get(&volume, &hash).is_some() {
+                continue;
+            }
+            if !is_wanted(cx, &volume, &hash) {
                 cx.emit(Effect::Unlink(volume, hash));
             }
             cx.set_surplus((volume, hash), false);

@@ -152,8 +152,31 @@ fn a_file_that_a_crash_left_goes_when_the_volume_is_opened_again() {
     world.leave_file(left);
     world.restart(2);
     world.tell(2, Event::Unrecorded { volume: left.0, hashes: vec![left.1, Hash([1; 32])] });
+    world.meet_all(2);
+    world.pass(5 * SECOND);
     assert!(world.disk(2).is_empty());
     assert!(world.memory(2).surplus.is_empty(), "and is forgotten");
+}
+
+#[test]
+fn a_home_from_a_backup_does_not_unlink_a_shard_that_came_back_since() {
+    let (mut world, _) = moved(30 * SECOND);
+    let (volume, hash) = *world.disk(2).first().expect("one");
+    world.pass(60 * SECOND);
+    assert!(world.disk(2).is_empty());
+    let backup = world.machines[2].home.clone();
+    lay_out(&mut world, 1, 90, &[1, 2, 3, 4]);
+    world.pass(5 * SECOND);
+    world.part_from_all(2);
+    world.machines[2].home = backup;
+    world.restart(2);
+    world.tell(2, Event::Unrecorded { volume, hashes: vec![hash] });
+    world.pass(5 * SECOND);
+    assert_eq!(world.disk(2), [(volume, hash)].into(), "nobody has told it anything yet");
+    world.meet_all(2);
+    world.pass(10 * SECOND);
+    assert_eq!(world.disk(2), [(volume, hash)].into());
+    assert!(world.memory(2).surplus.is_empty());
 }
 
 /// Whether the roll meets the default rule by what really lies on the disks, whoever is within whose reach.
