@@ -214,12 +214,12 @@ fn kept_seeds_are_played_alone() {
 
 #[test]
 fn planted_bugs_are_looked_for_by_name() {
-    let found = simulations(&["mutants", "--only", "no-reconciliation", "--within", "3", "--json"]);
+    let found = simulations(&["mutants", "--only", "orphans-left-outside", "--within", "3", "--json"]);
     let document = json(&found);
     let [mutant] = &document["mutants"].as_array().expect("a list")[..] else { panic!("{document:#}") };
     assert_eq!(
         (&mutant["name"], &mutant["found"]),
-        (&"no-reconciliation".into(), &true.into()),
+        (&"orphans-left-outside".into(), &true.into()),
         "{document:#}"
     );
     assert!(mutant["seeds_needed"].as_u64().is_some_and(|seeds| (1..=3).contains(&seeds)), "{document:#}");
