@@ -17,7 +17,7 @@ fresh_seeds() {
   local first
   first=$(date +%s)
   echo "seeds from $first on"
-  timeout 400 target/release/simulations run --from "$first" --seeds 1000 --hours 0.025 || {
+  timeout 900 target/release/simulations run --from "$first" --seeds 200 --hours 0.15 || {
     echo "A fresh seed failed. The bug may be older than this change: fix it, and add the seed to simulations/seeds.toml."
     return 1
   }
