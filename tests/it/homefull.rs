@@ -145,6 +145,10 @@ fn a_vault_whose_home_has_no_room_left_still_gives_everything_back() {
 
 /// Has a node on a full disk remember more and more, until it has no room for another word.
 fn until_held_up(cluster: &Cluster, disk: &SmallDisk) {
+    // Of its reserve only that is left by which it can start. The disk is full before, or it would be taken again.
+    disk.fill(0);
+    let reserve = File::options().write(true).open(disk.0.join(RESERVE)).expect("some room is kept");
+    reserve.set_len(reserve.metadata().expect("a length").len().min(2 << 20)).expect("cut");
     disk.fill(0);
     let mut replies = (0..1000).map(|_| cluster.ask("studio", &words!["invite"]));
     let refused =
@@ -163,9 +167,6 @@ fn a_node_that_can_write_nothing_down_answers_and_goes_on_when_there_is_room() {
     cluster.ingest("studio", &card, "Smith");
     cluster.until("studio", "Smith is safe", |status| status["verdict"] == "safe");
 
-    // Of what it keeps for a full disk only that is left by which it can start.
-    let reserve = File::options().write(true).open(disk.0.join(RESERVE)).expect("some room is kept");
-    reserve.set_len(2 << 20).expect("cut");
     for _ in 0..2 {
         until_held_up(&cluster, &disk);
         let status = until_disk_is(&cluster, "studio", "held-up");

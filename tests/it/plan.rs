@@ -16,8 +16,10 @@ fn list<'a>(document: &'a Value, key: &str) -> &'a [Value] {
 /// What must not change by asking.
 fn picture(cluster: &Cluster, node: &str) -> Value {
     let mut status = cluster.status(node);
-    // Others write to this disk, too.
-    (status["transfers"], status["home"]) = (Value::Null, Value::Null);
+    // Others write to this disk, too, and workers wake by the clock.
+    for key in ["transfers", "home", "workers"] {
+        status[key] = Value::Null;
+    }
     status["volumes"]
         .as_array_mut()
         .expect("a list")

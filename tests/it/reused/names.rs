@@ -303,8 +303,8 @@ fn an_old_copy_in_the_new_working_folder_is_named_and_hides_no_work() {
     write(&new, "Job/IMG_1.xmp", b"first look");
     work_in(&cluster, "new", &new);
     eventually(|| {
-        let folder = cluster.ask("new", &words!["working"]).exit(3);
-        if folder["files"] == 1 { Ok(()) } else { Err(folder.to_string()) }
+        let folder = cluster.ask("new", &words!["working"]);
+        if folder.code == Some(3) && folder.json()["files"] == 1 { Ok(()) } else { Err(folder.out) }
     });
     let said = cluster.ask("new", &words!["working", "restore"]);
     assert!(said.err.contains("under these names: 'Job/IMG_1.xmp'."), "{said:#?}");

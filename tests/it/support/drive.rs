@@ -49,10 +49,13 @@ impl MortalDrive {
 
     /// No sector of it can be read or written any more.
     pub fn die(&self) {
-        File::options().write(true).open(&self.image).and_then(|file| file.set_len(0)).expect("an image");
-        // Where there is no room no sector comes back by being written to.
+        let image = File::options().write(true).open(&self.image).expect("an image");
         let mut rest = File::create(self.image.with_extension("rest")).expect("a file");
-        while rest.write_all(&[1; 64 << 10]).is_ok() {}
+        // Where there is no room no sector comes back by being written to. Until then one may.
+        while image.metadata().expect("a length").len() > 0 {
+            image.set_len(0).expect("cut");
+            while rest.write_all(&[1; 64 << 10]).is_ok() {}
+        }
     }
 }
 
