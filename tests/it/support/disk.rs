@@ -1,6 +1,6 @@
 //! A look at what really lies on the disks, and damage done to it.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -63,13 +63,14 @@ pub fn find(roots: &[PathBuf], needles: &[(String, Vec<u8>)]) -> Vec<String> {
         let head = needle.first_chunk::<HEAD>().unwrap_or_else(|| panic!("{name} is too short to look for"));
         heads.entry(u64::from_le_bytes(*head)).or_default().push(at);
     }
-    let firsts: HashSet<u8> = needles.iter().map(|(_, needle)| needle[0]).collect();
+    let mut is_first = [false; 256];
+    needles.iter().for_each(|(_, needle)| is_first[usize::from(needle[0])] = true);
     let mut found = Vec::new();
     for file in roots.iter().flat_map(|root| files(root)) {
         let mut content = fs::read(&file).unwrap_or_default();
         content.extend(file.as_os_str().as_encoded_bytes());
         for (offset, window) in content.windows(HEAD).enumerate() {
-            if !firsts.contains(&window[0]) {
+            if !is_first[window[0] as usize] {
                 continue;
             }
             let head = u64::from_le_bytes(window.try_into().expect("eight bytes"));
