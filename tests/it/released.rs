@@ -154,6 +154,8 @@ fn a_release_and_this_version_answer_alike() {
 }
 
 fn answers_like(release: &Path) {
+    // The answers were recorded with them.
+    crate::support::process::use_real_delays();
     let kept = answers_of(release);
     let server = LazyCell::new(Server::start);
     let mut cluster = Cluster::new();

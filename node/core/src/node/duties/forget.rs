@@ -52,8 +52,10 @@ impl Forgetting {
         if self.done.replace(state.clone()) == Some(state) {
             return BTreeSet::new();
         }
-        // Only a roll's records tell which of the files that a power cut has left are its shards.
-        if cx.manifest().entombed().any(|(roll, _)| cx.is_dead(&roll) && has_strays(cx, &roll)) {
+        // Only a roll's records tell which of the files that a power cut has left are its shards. The brake may keep them for good.
+        if cx.memory().brake.held.is_none()
+            && cx.manifest().entombed().any(|(roll, _)| cx.is_dead(&roll) && has_strays(cx, &roll))
+        {
             self.done = None;
             return BTreeSet::new();
         }
