@@ -109,6 +109,15 @@ fn the_core_is_pure() {
 }
 
 #[test]
+fn the_web_server_reaches_no_part_of_the_engine() {
+    let parts = ["core", "store", "net", "volumes", "catalogs", "home", "workers", "reading_key"];
+    let words = parts.map(|part| [format!("engine.{part}"), format!("engine().{part}")]);
+    let words: Vec<_> = words.iter().flatten().map(String::as_str).collect();
+    let web = |name: &str| name.starts_with("node/web/");
+    assert_none(lines_with(&sources(), &web, &words), "add an operation to commands/serving for these");
+}
+
+#[test]
 fn only_the_platform_crate_names_the_operating_system() {
     let words = [
         "rustix",

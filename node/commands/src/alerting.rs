@@ -45,7 +45,7 @@ impl Worker for Alerts {
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let app = Arc::clone(&self.app);
-        let pace = pace::pace(&app.store);
+        let pace = pace::pace(&app.engine.store);
         while self.sending.try_join_next().is_some() {}
         app.notifier.stay_awake(wall_millis(), &pace);
         // Others are told first what was told, so that they do not tell it again.
@@ -55,7 +55,7 @@ impl Worker for Alerts {
                 self.sending.spawn(deliver(Arc::clone(&app), parcel));
             }
         }
-        let saved = blocking(move || save_notes(&app.notifier, &app.store)).await;
+        let saved = blocking(move || save_notes(&app.notifier, &app.engine.store)).await;
         saved.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
         Ok(Next::Within(pace.look()))
     }
@@ -67,7 +67,7 @@ async fn deliver(app: Arc<App>, parcel: Parcel) {
     if let Err(reason) = &result {
         tracing::warn!("a message by {} did not arrive: {reason}", parcel.way.name);
     }
-    app.notifier.note(&parcel, result, wall_millis(), &pace::pace(&app.store));
+    app.notifier.note(&parcel, result, wall_millis(), &pace::pace(&app.engine.store));
     app.notifier.changed.raise();
 }
 
@@ -88,24 +88,32 @@ fn save_notes(notifier: &Notifier, store: &Store) -> std::io::Result<()> {
 
 /// What is to be sent now.
 async fn look(app: &Arc<App>) -> Result<Vec<Parcel>, Failure> {
-    let (now, pace) = (wall_millis(), pace::pace(&app.store));
+    let now = wall_millis();
+    let pace = pace::pace(&app.engine.store);
     let cards = cards(app, now).await?;
     // First what fails, then what that means: else a message would call photos safe that were so a moment ago.
-    let (peers, mut failing) = app.core.ask(|node| (peers(node), failing(node))).await?;
-    failing.extend(app.volumes.ids().iter().filter(|id| app.volumes.has_failed(id)).map(ToString::to_string));
+    let (peers, mut failing) = app.engine.core.ask(|node| (peers(node), failing(node))).await?;
+    failing.extend(
+        app.engine
+            .volumes
+            .ids()
+            .iter()
+            .filter(|id| app.engine.volumes.has_failed(id))
+            .map(ToString::to_string),
+    );
     let status = status::snapshot(app, status::Shoots::All).await?;
-    let Some(me) = peers.iter().find(|peer| peer.node == app.me) else { return Ok(Vec::new()) };
+    let Some(me) = peers.iter().find(|peer| peer.node == app.engine.me) else { return Ok(Vec::new()) };
     let picture = Picture {
         status: &status,
         marker: &app.notifier.marker,
-        me: &app.me.to_string(),
-        is_studio: app.reading_key.is_some(),
+        me: &app.engine.me.to_string(),
+        is_studio: app.engine.has_reading_key(),
         failing: &failing,
         cards: &cards,
         phrase_is_due: status.phrase.as_ref().is_some_and(|phrase| phrase.due),
         now,
     };
-    Ok(app.notifier.decide(&picture, me, &app.name, &peers, &pace))
+    Ok(app.notifier.decide(&picture, me, &app.engine.name, &peers, &pace))
 }
 
 /// Cards that may be formatted, and are news.
@@ -114,7 +122,7 @@ async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
     for card in app.notifier.waiting_cards() {
         let mut files = match card.places {
             Some(files) => files,
-            None => files_of(app, card.shoot_ids(), card.taken_in).await?,
+            None => files_of(&app.engine, card.shoot_ids(), card.taken_in).await?,
         };
         if judge(&app.engine, &mut files).await?.may_format {
             safe.push(card.number);

@@ -1,12 +1,13 @@
 //! The list of all requests that a running node takes. The HTTP API follows from it.
 
-use safelight_engine::workers::drives;
-use safelight_library::folders::{everything, export};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use safelight_common::{DEFAULT_TIMEOUT, Document, Failure, Outcome, Reporter};
 use safelight_engine::rights;
+use safelight_engine::workers::drives;
+use safelight_library::folders::{everything, export};
 use safelight_library::ingest::{self, preview};
 use safelight_library::{drill, restore};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -39,7 +40,16 @@ macro_rules! commands {
                 vec![$((kebab(stringify!($name)), schemas.subschema_for::<<$request as Action>::Document>()),)*]
             }
 
-            pub async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Document>, Failure> {
+            /// Boxed, since an `async fn` is compiled in each crate that awaits it, and this one contains all commands.
+            pub fn perform<'a>(
+                self,
+                app: &'a Arc<App>,
+                reporter: &'a Reporter,
+            ) -> BoxFuture<'a, Result<Outcome<Document>, Failure>> {
+                Box::pin(self.dispatch(app, reporter))
+            }
+
+            async fn dispatch(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Document>, Failure> {
                 drives::refresh(&app.engine).await;
                 match self {
                     $(Self::$name(request) => {
@@ -99,7 +109,8 @@ commands! {
     Drill(drill::Drill),
     Delete(trash::delete::Delete),
     Trash(trash::ListTrash),
-    Thin(thin::Thin), Inbox(inbox::Inbox),
+    Thin(thin::Thin),
+    Inbox(inbox::Inbox),
     Undelete(trash::undelete::Undelete),
     Lost(lost::DeclareLost),
     VolumeAdd(volume::add::VolumeAdd),

@@ -61,11 +61,11 @@ impl Action for ConfigSet {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ConfigDoc>, Failure> {
-        let gateway = || WebSettings::of(&app.store).gateway;
+        let gateway = || WebSettings::of(&app.engine.store).gateway;
         let before = gateway();
         let done = set(app, &self.key, &self.value).await?;
         if let Some(former) = before.filter(|_| gateway() != before) {
-            with_store(app, move |store| recall::record_all(store, former)).await?;
+            with_store(&app.engine, move |store| recall::record_all(store, former)).await?;
             recall::follow_change(app, reporter).await?;
         }
         explained(&self.key, &self.value).into_iter().for_each(|text| reporter.notice(text));
@@ -128,13 +128,13 @@ impl Explain for SettingError {
 
 /// All settings, or one.
 pub async fn get(app: &App, key: Option<&str>) -> Result<Outcome<ConfigDoc>, Failure> {
-    let grace = app.core.ask(|node| node.care_grace()).await?;
+    let grace = app.engine.core.ask(|node| node.care_grace()).await?;
     let mut settings = Vec::new();
     for setting in SETTINGS.iter().filter(|setting| key.is_none_or(|key| key == setting.key)) {
         let set = match setting.key {
             GRACE_NODE => Some(written(grace.node)),
             GRACE_SITE => Some(written(grace.site)),
-            key => app.store.setting(key),
+            key => app.engine.store.setting(key),
         };
         let set = set.filter(|value| value != setting.default);
         let understood = understand(setting, set.as_deref().unwrap_or(setting.default));
@@ -191,32 +191,36 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     // An empty text clears hours, too.
     let value = if setting.kind == Kind::Hours && value.trim().is_empty() { NONE } else { value };
     if key == WORKING_FOLDER && value != NONE {
-        studio_only(app, "keep a working folder: it cannot read photos")?;
+        studio_only(&app.engine, "keep a working folder: it cannot read photos")?;
         let folder = PathBuf::from(value);
         blocking(move || staging::mark(&folder)).await.map_err(fill::unwritable)?;
     }
     if key == KEYRING {
-        let (store, sealed) = (Arc::clone(&app.store), value == ON);
+        let store = Arc::clone(&app.engine.store);
+        let sealed = value == ON;
         blocking(move || store.settle_as(&store.identity()?.keys(), sealed)).await?;
     }
-    if key == KEEP_LOCAL && parse_span(value) != Ok(Duration::ZERO) && working_folder(&app.store).is_none() {
+    if key == KEEP_LOCAL
+        && parse_span(value) != Ok(Duration::ZERO)
+        && working_folder(&app.engine.store).is_none()
+    {
         return Err(WorkingError::NoWorkingFolder.into());
     }
     if key != BRAKE || value != RELEASE {
         let is_gateway = key == web::GATEWAY && value != NONE;
         let text = if is_gateway { gateway_id(&app.engine, value).await? } else { value.to_owned() };
-        let store = Arc::clone(&app.store);
+        let store = Arc::clone(&app.engine.store);
         blocking(move || store.set(setting.key, &text)).await?;
-        apply(app).await;
-        if matches!(key, GRACE_NODE | GRACE_SITE) && app.reading_key.is_some() {
-            let grace = app.core.ask(|node| node.grace()).await?;
+        apply(&app.engine).await;
+        if matches!(key, GRACE_NODE | GRACE_SITE) && app.engine.has_reading_key() {
+            let grace = app.engine.core.ask(|node| node.grace()).await?;
             let millis =
                 parse_span(value).map_err(|reason| SettingError::NotAValue { reason })?.as_millis() as u64;
             let grace = match key {
                 GRACE_NODE => Grace { node: millis, ..grace },
                 _ => Grace { site: millis, ..grace },
             };
-            app.core.settle(Event::Say(vec![Body::Grace(grace)])).await?;
+            app.engine.core.settle(Event::Say(vec![Body::Grace(grace)])).await?;
         }
     }
     if web::has(key) {
@@ -228,10 +232,10 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     }
     // Whoever waits for the old span learns of the new one.
     app.notifier.changed.raise();
-    app.watches.changed.raise();
+    app.library.watches.changed.raise();
     if key == BRAKE {
-        app.core.settle(Event::ReleaseBrake).await?;
-        for (node, _) in app.buckets() {
+        app.engine.core.settle(Event::ReleaseBrake).await?;
+        for (node, _) in app.engine.buckets() {
             node.core.settle(Event::ReleaseBrake).await?;
         }
     }

@@ -45,7 +45,7 @@ impl Action for Files {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<FilesDoc>, Failure> {
         let (shoot, listing) = listing_of(&app.engine, &self.shoot, self.as_of, reporter).await?;
         let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
-        let takers = app.core.ask(move |node| {
+        let takers = app.engine.core.ask(move |node| {
             let taker = |roll| Some((roll, node.name_of(&node.manifest().taken_in_by(&roll)?)));
             rolls.into_iter().filter_map(taker).collect::<BTreeMap<RollId, String>>()
         });
@@ -182,7 +182,7 @@ pub(crate) async fn listing_of(
     as_of: Option<AsOf>,
     reporter: &Reporter,
 ) -> Result<(ShootView, Listing), Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
     }
     let shoot = guess_shoot(&list_shoots(engine).await?, text)?;

@@ -108,7 +108,7 @@ impl Action for Find {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(mut self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<FindDoc>, Failure> {
-        if app.reading_key.is_none() {
+        if !app.engine.has_reading_key() {
             return Err(RightsError::VaultCannotRead.into());
         }
         self.words = self.words.iter().flat_map(|word| split_date(word)).map(str::to_owned).collect();

@@ -158,7 +158,7 @@ impl Action for FolderFiles {
         let (all, studios) = folders::all(&app.engine).await?;
         let at = self.choice.among(&all, &studios)?.swap_remove(0);
         at.announce(&studios, reporter);
-        let tree = at.tree(app).await?;
+        let tree = at.tree(&app.engine).await?;
         let line = |(path, file): (&Vec<u8>, &FileItem)| FolderFileDoc {
             path: String::from_utf8_lossy(path).into_owned(),
             bytes: file.bytes,

@@ -83,7 +83,7 @@ pub enum Decision {
 
 async fn list(engine: &Arc<Engine>, accepted: Vec<ParcelDoc>) -> Result<Outcome<InboxDoc>, Failure> {
     let inbox = ask(engine, |node, all| lines(node, &all)).await?;
-    Ok(Outcome::done(InboxDoc { inbox, accepted, may_decide: engine.reading_key.is_some() }))
+    Ok(Outcome::done(InboxDoc { inbox, accepted, may_decide: engine.has_reading_key() }))
 }
 
 /// Asks something about all that is in the inbox.

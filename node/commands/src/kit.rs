@@ -45,7 +45,8 @@ impl Action for KitMade {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<KitMadeDoc>, Failure> {
-        let (status, store) = (snapshot(app, Shoots::None).await?, Arc::clone(&app.store));
+        let status = snapshot(app, Shoots::None).await?;
+        let store = Arc::clone(&app.engine.store);
         let addresses = status.nodes.iter().map(|node| (node.id.clone(), ways_in(&status, node))).collect();
         let made = KitMadeDoc { addresses };
         Ok(Outcome::done(blocking(move || store.keep_document(KEY, &made).map(|()| made)).await?))
@@ -62,8 +63,8 @@ pub enum KitState {
 }
 
 pub fn state_of_kit(app: &App, status: &StatusDoc) -> KitState {
-    let Some(made) = app.store.document::<Option<KitMadeDoc>>(KEY) else { return KitState::NeverMade };
-    let me = app.me.to_string();
+    let Some(made) = app.engine.store.document::<Option<KitMadeDoc>>(KEY) else { return KitState::NeverMade };
+    let me = app.engine.me.to_string();
     let others = status
         .nodes
         .iter()

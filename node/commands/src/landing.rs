@@ -41,7 +41,7 @@ impl Action for LandingAdd {
     type Document = LandingsDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LandingsDoc>, Failure> {
-        studio_only(app, "receive photos")?;
+        studio_only(&app.engine, "receive photos")?;
         let name = normal_name(&self.folder);
         let is_plain = !name.starts_with('.') && !name.contains('/') && tame_name(OsStr::new(&name)) == *name;
         if !is_plain || !(1..=MAX_NAME_BYTES).contains(&name.len()) {
@@ -49,7 +49,7 @@ impl Action for LandingAdd {
         }
         let naming = self.naming.filter(|text| !text.trim().is_empty()).map(Template::try_from).transpose();
         let naming = naming.map_err(|reason| LandingError::BadNaming { reason })?;
-        if naming.is_some() && working_folder(&app.store).is_none() {
+        if naming.is_some() && working_folder(&app.engine.store).is_none() {
             return Err(WorkingError::NoWorkingFolder.into());
         }
         naming.iter().for_each(|template| reporter.notice(template.explained()));
@@ -63,8 +63,8 @@ impl Action for LandingAdd {
             folders.sort_by(|a, b| a.name.cmp(&b.name));
             Ok(())
         };
-        app.landing.change_folders(add).await?;
-        list(app).await
+        app.library.landing.change_folders(add).await?;
+        list(&app.library).await
     }
 }
 
@@ -77,7 +77,7 @@ impl Action for LandingList {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LandingsDoc>, Failure> {
-        list(app).await
+        list(&app.library).await
     }
 }
 
@@ -99,8 +99,8 @@ impl Action for LandingRemove {
             folders.remove(at.ok_or(LandingError::NoLanding { folder })?);
             Ok(())
         };
-        app.landing.change_folders(remove).await?;
-        list(app).await
+        app.library.landing.change_folders(remove).await?;
+        list(&app.library).await
     }
 }
 

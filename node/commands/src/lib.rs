@@ -12,7 +12,7 @@ mod alerting;
 pub mod alerts;
 mod app;
 pub mod archive;
-pub mod board;
+mod board;
 pub mod bucket;
 pub mod cards;
 mod command;

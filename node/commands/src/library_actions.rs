@@ -53,9 +53,9 @@ impl Action for IngestPreview {
         app: &Arc<App>,
         reporter: &Reporter,
     ) -> Result<Outcome<IngestPreviewDoc>, Failure> {
-        let (rules, reporter) =
-            (Rules::of(&app.store, self.ingest.options.name_template.as_ref()), reporter.clone());
-        let folder = settings::working_folder(&app.store).map(|folder| folder.display().to_string());
+        let rules = Rules::of(&app.engine.store, self.ingest.options.name_template.as_ref());
+        let reporter = reporter.clone();
+        let folder = settings::working_folder(&app.engine.store).map(|folder| folder.display().to_string());
         let files = blocking(move || preview_names(&self.ingest, &rules, &reporter)).await;
         if files.is_empty() {
             return Err(IngestError::NoPhotos { paths: String::new() }.into());
@@ -95,11 +95,11 @@ impl Action for Drill {
     type Document = DrillDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<DrillDoc>, Failure> {
-        let _busy = app.scrubs.busy();
+        let _busy = app.engine.scrubs.busy();
         let without = sites(&[self.without])?.remove(0);
         let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
         let mut document = rehearse(&app.engine, terms, reporter).await?;
-        if buckets::all(app).await?.iter().any(|bucket| bucket.unknown_bytes > 0) {
+        if buckets::all(&app.engine).await?.iter().any(|bucket| bucket.unknown_bytes > 0) {
             document.verdict = document.verdict.max(Verdict::AtRisk);
         }
         Ok(Outcome::judged(document.passed, document))

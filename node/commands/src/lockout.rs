@@ -47,10 +47,10 @@ impl Action for Lockout {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LockoutDoc>, Failure> {
-        studio_only(app, "end links and sessions")?;
-        let store = Arc::clone(&app.store);
-        let links = links::working(app).await?.len() as u64;
-        let had_authority = with_store(app, move |_| {
+        studio_only(&app.engine, "end links and sessions")?;
+        let store = Arc::clone(&app.engine.store);
+        let links = links::working(&app.engine).await?.len() as u64;
+        let had_authority = with_store(&app.engine, move |_| {
             links::end(&store, &store.links()?)?;
             end_authority(&store, |_| true)
         })
@@ -66,12 +66,12 @@ impl Action for Lockout {
         let others = Other::all(&app.engine).await?;
         let marks: Vec<Mark> = others.iter().flat_map(|other| other.parts.token_marks()).collect();
         let recalls: Vec<_> = others.iter().flat_map(Other::recalls).collect();
-        with_store(app, move |store| {
+        with_store(&app.engine, move |store| {
             recall::record(store, recalls).and_then(|()| withdrawn::record(store, marks))
         })
         .await?;
         recall::tell_gateways(app).await?;
-        let mut to_do = recall::still_open(app).await?;
+        let mut to_do = recall::still_open(&app.engine).await?;
         to_do.extend(unsent::warning(app).await?);
         to_do.extend(on_other_studios(app).await?);
         let by_hand = [
@@ -101,8 +101,8 @@ impl Action for Lockout {
 }
 
 async fn on_other_studios(app: &App) -> Result<Option<Notice>, Failure> {
-    let stolen = Withdrawn::here(&app.store).stolen;
-    let names = app.core.ask(move |node| {
+    let stolen = Withdrawn::here(&app.engine.store).stolen;
+    let names = app.engine.core.ask(move |node| {
         let members = node.manifest().members().iter();
         let studios = members.filter(|(id, member)| {
             member.role == Role::Studio && **id != node.id() && !stolen.contains_key(&id.to_string())
@@ -146,13 +146,14 @@ impl Worker for Withdrawals {
     const JOB: Job = Job { name: "withdrawals", activity: "ending what other studios have withdrawn" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.app.store.journal_changed()]
+        vec![self.app.engine.store.journal_changed()]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let setups =
-            with_store(&self.app, |store| store.histories(|history| history.subject == Subject::Setup, 1))
-                .await?;
+        let setups = with_store(&self.app.engine, |store| {
+            store.histories(|history| history.subject == Subject::Setup, 1)
+        })
+        .await?;
         let now = Some(setups.iter().map(|setup| setup.moments.last().map(|last| last.number)).collect());
         if now != self.done {
             enforce(&self.app).await?;
@@ -163,9 +164,9 @@ impl Worker for Withdrawals {
 }
 
 async fn enforce(app: &App) -> Result<(), Failure> {
-    let store = Arc::clone(&app.store);
-    let me = app.me;
-    let marks = with_store(app, move |_| {
+    let store = Arc::clone(&app.engine.store);
+    let me = app.engine.me;
+    let marks = with_store(&app.engine, move |_| {
         let marks = withdrawn_anywhere(&store)?;
         share_recalls(&store, me, &marks)?;
         let mut ended = store.links()?;

@@ -29,9 +29,9 @@ impl Action for DeclareLost {
     type Document = LostDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
-        studio_only(app, "give up another computer")?;
-        let found = app.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
-        if found.contains(&app.me) {
+        studio_only(&app.engine, "give up another computer")?;
+        let found = app.engine.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
+        if found.contains(&app.engine.me) {
             return Err(LostError::ItIsThisOne.into());
         }
         let StatusDoc { nodes, buckets, .. } = snapshot(app, Shoots::None).await?;
@@ -40,7 +40,7 @@ impl Action for DeclareLost {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
-        app.core.settle(Event::Say(bodies)).await?;
+        app.engine.core.settle(Event::Say(bodies)).await?;
         for bucket in
             buckets.into_iter().filter(|bucket| found.iter().any(|id| id.to_string() == bucket.node))
         {

@@ -26,10 +26,10 @@ impl Action for Moved {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodesDoc>, Failure> {
         let id = node_named(&app.engine, &self.node).await?;
-        if app.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
+        if app.engine.core.ask(move |node| node.manifest().seeding_at(&id)).await?.is_none() {
             return Err(MovedError::IsAtItsPlace { node: self.node }.into());
         }
-        app.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
+        app.engine.core.settle(Event::Say(vec![Body::Seeding(Seeding { node: id, at: None })])).await?;
         let mut nodes = snapshot(app, Shoots::None).await?.nodes;
         nodes.retain(|node| node.id == id.to_string());
         Ok(Outcome::done(NodesDoc { nodes }))

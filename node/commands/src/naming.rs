@@ -24,7 +24,7 @@ impl Action for NamingShow {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
-        Ok(Outcome::done(Rules::of(&app.store, None)))
+        Ok(Outcome::done(Rules::of(&app.engine.store, None)))
     }
 }
 
@@ -43,7 +43,8 @@ impl Action for NamingSet {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<Rules>, Failure> {
         self.template.iter().for_each(|template| reporter.notice(template.explained()));
-        let (mut rules, store) = (Rules::of(&app.store, None), Arc::clone(&app.store));
+        let mut rules = Rules::of(&app.engine.store, None);
+        let store = Arc::clone(&app.engine.store);
         let refused = |reason: String| Failure::from(SettingError::NotAValue { reason });
         match (self.camera, self.template) {
             (None, template) => rules.template = template.unwrap_or_default(),

@@ -36,7 +36,7 @@ impl Action for NotifyAdd {
         self.how.check().map_err(|why| Failure::caused(why, |reason| NotifyError::NotAWay { reason }))?;
         let adder = Arc::clone(app);
         let added = blocking(move || {
-            let target = self.how.target(&adder.library_id, &adder.me);
+            let target = self.how.target(&adder.engine.library_id, &adder.me());
             adder.notifier.add(self.name.as_deref(), self.how, target)
         });
         let way = added.await.map_err(|error| match error {
@@ -100,8 +100,9 @@ impl Action for NotifyTest {
             return Err(self.name.map_or_else(|| NotifyError::NoWays.into(), |name| no_such_way(app, name)));
         }
         let look = status::snapshot(app, status::Shoots::All).await?;
-        let (me, safe) = (app.me, is_all_safe(&look));
-        let from = app.core.ask(move |node| node.name_of(&me)).await?;
+        let me = app.engine.me;
+        let safe = is_all_safe(&look);
+        let from = app.engine.core.ask(move |node| node.name_of(&me)).await?;
         let tests = ways.iter().map(|way| test(app, way, &from, safe));
         let tests: Vec<TestDoc> = futures::future::join_all(tests).await;
         let arrived = tests.iter().all(|test| test.arrived);
@@ -123,7 +124,7 @@ async fn test(app: &App, way: &Way, from: &str, safe: bool) -> TestDoc {
 }
 
 fn list(app: &App, wanted: impl Fn(&WayState) -> bool) -> NotifyDoc {
-    let states = app.notifier.states(wall_millis(), &pace::pace(&app.store));
+    let states = app.notifier.states(wall_millis(), &pace::pace(&app.engine.store));
     let document = |state: WayState| WayDoc {
         name: state.way.name,
         kind: state.way.how.word().to_owned(),

@@ -79,7 +79,7 @@ impl Action for PeopleAdd {
         });
         added.await?;
         if ends_password {
-            withdrawn::tell_if_stuck(app, reporter).await?;
+            withdrawn::tell_if_stuck(&app.engine, reporter).await?;
         }
         PeopleList {}.perform(app, reporter).await
     }
@@ -107,7 +107,7 @@ impl Action for PeopleRemove {
             false => Err(PeopleError::NoSuchPerson { name: self.name }.into()),
         });
         removed.await?;
-        withdrawn::tell_if_stuck(app, reporter).await?;
+        withdrawn::tell_if_stuck(&app.engine, reporter).await?;
         PeopleList {}.perform(app, reporter).await
     }
 }

@@ -26,8 +26,8 @@ impl Action for PhraseQuestion {
     type Document = QuestionDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<QuestionDoc>, Failure> {
-        studio_only(app, "check the recovery phrase")?;
-        let set = sets(&app.store).into_iter().next();
+        studio_only(&app.engine, "check the recovery phrase")?;
+        let set = sets(&app.engine.store).into_iter().next();
         let places = set.map(|set| set.places.iter().map(|place| *place as u64 + 1).collect());
         Ok(Outcome::done(QuestionDoc { places: places.unwrap_or_default() }))
     }
@@ -51,9 +51,9 @@ impl Action for PhraseCheck {
     type Document = PhraseDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<PhraseDoc>, Failure> {
-        studio_only(app, "check the recovery phrase")?;
+        studio_only(&app.engine, "check the recovery phrase")?;
         let checker = Arc::clone(app);
-        blocking(move || check(&checker, &self.words)).await?;
+        blocking(move || check(&checker.engine, &self.words)).await?;
         // The others are to know, and whoever waits for it.
         app.notifier.changed.raise();
         Ok(Outcome::done(state(&app.engine).await?.unwrap_or_default()))

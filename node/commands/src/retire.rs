@@ -36,12 +36,12 @@ impl Action for Retire {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
         let id = node_named(&app.engine, &self.node).await?;
-        if app.reading_key.is_none() && id != app.me {
+        if !app.engine.has_reading_key() && id != app.engine.me {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
-        bucket::refresh(app, Leaver::Node(id), reporter).await?;
+        bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
         say_retired(&app.engine, Leaver::Node(id), true).await?;
-        if app.reading_key.is_some()
+        if app.engine.has_reading_key()
             && let Err(failure) = tell_links(&app.engine, id, reporter).await
         {
             reporter.notice(notice!(
@@ -49,7 +49,7 @@ impl Action for Retire {
                 failure.message
             ));
         }
-        let own = app.core.ask(move |node| {
+        let own = app.engine.core.ask(move |node| {
             let all = node.manifest().volumes().into_iter();
             all.filter(|(_, (host, _))| *host == id).map(|(volume, _)| volume).collect()
         });

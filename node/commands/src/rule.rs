@@ -52,13 +52,13 @@ impl Action for RuleSet {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RuleDoc>, Failure> {
         let rule = Rule { spend: self.spend_percent, ..self.rule };
-        studio_only(app, "change the rule")?;
+        studio_only(&app.engine, "change the rule")?;
         let ids: Vec<_> = match self.shoot.clone() {
             Some(text) => shoot_of(&app.engine, text).await?.ids.into_iter().map(Some).collect(),
             None => vec![None],
         };
         let bodies = ids.into_iter().map(|shoot| Body::Rule(RuleInfo { shoot, rule })).collect();
-        app.core.settle(Event::Say(bodies)).await?;
+        app.engine.core.settle(Event::Say(bodies)).await?;
         show_rule(&app.engine, self.shoot).await
     }
 }

@@ -42,17 +42,20 @@ impl RunningApp {
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
         takeover::damage::find_and_mend(&library).await;
-        let (web, people) = (web(&running.engine), People::new(Arc::clone(&library.store)));
+        let web = web(&running.engine);
+        let people = People::new(Arc::clone(&library.engine.store));
         let tending = Tending::start(&running.engine, home).await;
         running.tasks.start(BucketNodes(Arc::clone(&tending)));
-        let arrivals = thin::ages::load(&library.store).into();
+        let arrivals = thin::ages::load(&library.engine.store).into();
         let app = Arc::new(App {
+            engine: Arc::clone(&running.engine),
             library,
             tending,
             notifier,
             people,
             board: Default::default(),
             arrivals,
+            setup_problem: Default::default(),
             web: web.clone(),
         });
         workers::spawn(&mut running.tasks, &app.library);
@@ -60,7 +63,7 @@ impl RunningApp {
         tasks.start(alerting::Alerts::new(&app));
         tasks.start(departure::Departure::new(&app.library));
         // A vault reads neither catalogs nor the journal.
-        if running.engine.reading_key.is_some() {
+        if running.engine.has_reading_key() {
             tasks.start(thin::ages::AgeCounter::new(&app));
             tasks.start(thin::Thinner::new(&app));
             tasks.start(trash::doubles::Doubles::new(&app));

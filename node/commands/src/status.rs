@@ -42,7 +42,7 @@ impl Action for Status {
             Some(text) => {
                 let stored = snapshot_of_stored(app, Shoots::Named(text, reporter)).await?;
                 let name = stored.shoots.first().and_then(|shoot| shoot.name.clone()).unwrap_or_default();
-                with_backlog(stored, app.backlog.document(Some(&name)))
+                with_backlog(stored, app.library.backlog.document(Some(&name)))
             }
         };
         Ok(Outcome::judged(document.verdict == Verdict::Safe, document))
@@ -52,7 +52,7 @@ impl Action for Status {
 /// The library as it stands.
 pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a file which is stored meanwhile counts on one side at least.
-    let backlog = app.backlog.document(None);
+    let backlog = app.library.backlog.document(None);
     Ok(with_backlog(snapshot_of_stored(app, shoots).await?, backlog))
 }
 
@@ -62,36 +62,36 @@ pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
 
 pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a received file which is stored meanwhile is warned of or judged.
-    let landing = app.landing.warnings();
-    let unread = origin::unread(app);
+    let landing = app.library.landing.warnings();
+    let unread = origin::unread(&app.engine);
     catalogs::measure_deleted(&app.engine).await?;
     let worker = Arc::clone(app);
-    let local = local_state(app);
-    let asked = app.core.ask(move |node| {
-        let home = worker.home.look(worker.core.is_held_up());
-        library::status(node, &worker, &mut worker.board.lock(), &local, shoots)
+    let local = local_state(&app.engine);
+    let asked = app.engine.core.ask(move |node| {
+        let home = worker.engine.home.look(worker.engine.core.is_held_up());
+        library::status(node, &worker.engine, &mut worker.board.lock(), &local, shoots)
             .map(|document| home::tell(document, home))
     });
     let mut document = asked.await??;
-    document.verdict = document.verdict.max(app.workers.verdict());
+    document.verdict = document.verdict.max(app.engine.workers.verdict());
     if !unread.is_empty() {
         document.verdict = document.verdict.max(Verdict::CatchingUp);
         document.warnings.extend(unread);
     }
     journal::tell(app, &mut document).await?;
-    document.warnings.extend(app.workers.warnings());
-    document.workers = app.workers.documents();
+    document.warnings.extend(app.engine.workers.warnings());
+    document.workers = app.engine.workers.documents();
     tell_of_buckets(app, &mut document).await?;
-    document.warnings.extend(warnings::failed(app).into_iter().chain(warnings::coming(app)));
-    document.warnings.extend(app.notice.clone());
-    document.warnings.extend(app.notifier.warnings().into_iter().chain(app.watches.warnings()));
+    document.warnings.extend(warnings::failed(&app.engine).into_iter().chain(warnings::coming(&app.engine)));
+    document.warnings.extend(app.engine.notice.clone());
+    document.warnings.extend(app.notifier.warnings().into_iter().chain(app.library.watches.warnings()));
     document.warnings.extend(landing);
-    document.warnings.extend(recover::remainder::warning(&app.store));
-    document.warnings.extend(TakeoverDoc::unwatched(&app.store));
+    document.warnings.extend(recover::remainder::warning(&app.engine.store));
+    document.warnings.extend(TakeoverDoc::unwatched(&app.engine.store));
     document.warnings.extend(gone_for_good(&document));
-    document.warnings.extend(thin::rescue::notice(&app.store));
-    document.warnings.extend(trash::doubles::notice(&app.store));
-    document.warnings.extend(links::warnings(app).await);
+    document.warnings.extend(thin::rescue::notice(&app.engine.store));
+    document.warnings.extend(trash::doubles::notice(&app.engine.store));
+    document.warnings.extend(links::warnings(&app.engine).await);
     document.certificate_trouble = app.web.certificate_trouble();
     document.warnings.extend(document.certificate_trouble.clone());
     document.phrase = phrase_quiz::state(&app.engine).await?;
@@ -121,13 +121,13 @@ fn gone_for_good(document: &StatusDoc) -> Option<Notice> {
 }
 
 async fn tell_of_buckets(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
-    document.buckets = buckets::all(app).await?;
+    document.buckets = buckets::all(&app.engine).await?;
     document.warnings.extend(document.buckets.iter().filter_map(buckets::BucketDoc::trouble));
-    document.warnings.extend(orphans::warnings(&app.store, &document.buckets));
+    document.warnings.extend(orphans::warnings(&app.engine.store, &document.buckets));
     if document.has_unknown_work() {
         document.verdict = document.verdict.max(Verdict::AtRisk);
     }
-    for (node, tended) in app.buckets() {
+    for (node, tended) in app.engine.buckets() {
         let is_retired =
             document.buckets.iter().any(|bucket| bucket.retired && bucket.node == node.me.to_string());
         if is_retired && tended.bucket.marker().ignored.is_some() {

@@ -58,7 +58,7 @@ pub(crate) fn describe(key: &str) -> Notice {
 
 /// Reads the documents that may not be needed for days: damage shows only then.
 pub(crate) fn read_all(library: &Library) {
-    let store = &library.store;
+    let store = &library.engine.store;
     settings::check_stored(store);
     WatchSettings::of(store);
     Alarm::all(store);
@@ -68,13 +68,13 @@ pub(crate) fn read_all(library: &Library) {
     Recall::all(store);
     PendingMove::all(store);
     naming::Rules::of(store, None);
-    journal::lineage(store, library.me);
+    journal::lineage(store, library.engine.me);
     library.landing.folders();
 }
 
 /// The unreadable settings and documents. A part of the set-up has the same key in the library's copy.
 pub(crate) fn keys(app: &App) -> BTreeSet<String> {
-    let mut keys = app.store.unreadable();
+    let mut keys = app.engine.store.unreadable();
     keys.retain(|key| !DISPOSABLE.contains(&key.as_str()));
     keys.extend(app.notifier.has_unreadable_ways().then(|| WAYS.to_owned()));
     keys
@@ -82,7 +82,7 @@ pub(crate) fn keys(app: &App) -> BTreeSet<String> {
 
 /// All that cannot be read, in words.
 pub(crate) fn all(app: &App) -> Vec<Notice> {
-    let pages = journal::unreadable::count(&app.store) as u64;
+    let pages = journal::unreadable::count(&app.engine.store) as u64;
     let mut all: Vec<Notice> = keys(app).iter().map(|key| describe(key)).collect();
     if pages > 0 {
         let parts = counted(pages, "part", "parts");
@@ -99,9 +99,11 @@ pub(crate) async fn accept(app: &App) -> Result<(), Failure> {
     let notifier = Arc::clone(&app.notifier);
     let moved = blocking(move || notifier.accept_unreadable_ways()).await;
     moved.map_err(|error| Failure::caused(error, |reason| NodeError::Database { reason }))?;
-    with_store(app, |store| journal::unreadable::accept(store).and_then(|()| store.accept_unreadable()))
-        .await?;
-    settings::apply(app).await;
-    app.watches.changed.raise();
+    with_store(&app.engine, |store| {
+        journal::unreadable::accept(store).and_then(|()| store.accept_unreadable())
+    })
+    .await?;
+    settings::apply(&app.engine).await;
+    app.library.watches.changed.raise();
     Ok(())
 }

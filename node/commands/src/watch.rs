@@ -34,17 +34,17 @@ impl Action for WatchAdd {
     type Document = WatchDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        studio_only(app, "watch folders: it cannot see what it has taken in")?;
+        studio_only(&app.engine, "watch folders: it cannot see what it has taken in")?;
         let folder = self.folder.path.as_path().to_owned();
         let path = folder.display().to_string();
         if !blocking(move || folder.is_dir()).await {
             return Err(WatchError::NoFolder { path }.into());
         }
-        if self.folder.name_template.is_some() && working_folder(&app.store).is_none() {
+        if self.folder.name_template.is_some() && working_folder(&app.engine.store).is_none() {
             return Err(WorkingError::NoWorkingFolder.into());
         }
         self.folder.name_template.iter().for_each(|template| reporter.notice(template.explained()));
-        change(app, |WatchSettings { folders, .. }| {
+        change(&app.library, |WatchSettings { folders, .. }| {
             folders.retain(|folder| folder.path != self.folder.path);
             folders.push(self.folder);
             if folders.len() > MAX_WATCHED {
@@ -67,8 +67,8 @@ impl Action for WatchCards {
     type Document = WatchDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        studio_only(app, "watch for cards: it cannot see what it has taken in")?;
-        change(app, |watching| {
+        studio_only(&app.engine, "watch for cards: it cannot see what it has taken in")?;
+        change(&app.library, |watching| {
             watching.cards = self.cards;
             Ok(())
         })
@@ -109,12 +109,12 @@ impl Action for WatchAccept {
             unreadable::accept(app).await?;
             return Ok(Outcome::done(AcceptedDoc { folders: Vec::new(), unreadable }));
         }
-        let all = Alarm::all(&app.store).into_iter().map(|alarm| alarm.folder);
+        let all = Alarm::all(&app.engine.store).into_iter().map(|alarm| alarm.folder);
         let folders: Vec<String> = all
             .filter(|path| self.folder.as_ref().is_none_or(|meant| Path::new(path) == Path::new(meant)))
             .collect();
         let accepted = folders.clone();
-        Alarm::change(app, move |all| {
+        Alarm::change(&app.engine, move |all| {
             all.iter_mut().for_each(|alarm| alarm.is_accepted |= accepted.contains(&alarm.folder))
         })
         .await?;
@@ -131,7 +131,7 @@ impl Action for WatchList {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        Ok(Outcome::done(list(app)))
+        Ok(Outcome::done(list(&app.library)))
     }
 }
 
@@ -148,14 +148,15 @@ impl Action for WatchRemove {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
         let path = self.path.as_path().display().to_string();
-        let left = change(app, |WatchSettings { folders, .. }| {
+        let left = change(&app.library, |WatchSettings { folders, .. }| {
             let at = folders.iter().position(|folder| folder.path == self.path);
             folders.remove(at.ok_or(WatchError::NotWatched { path: path.clone() })?);
             Ok(())
         })
         .await?;
-        let (store, removed) = (Arc::clone(&app.store), Inlet::Watched(path));
-        app.backlog.close(|inlet| *inlet == removed).await;
+        let store = Arc::clone(&app.engine.store);
+        let removed = Inlet::Watched(path);
+        app.library.backlog.close(|inlet| *inlet == removed).await;
         blocking(move || store.forget_watched_files(self.path.as_path())).await?;
         Ok(left)
     }
@@ -185,11 +186,13 @@ impl Action for WatchLeaveOut {
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<LeftOutDoc>, Failure> {
         let is_chosen =
             |path: &Path| self.paths.is_empty() || self.paths.iter().any(|named| path.starts_with(named));
-        match app.backlog.leave_out(is_chosen).await? {
+        match app.library.backlog.leave_out(is_chosen).await? {
             0 if !self.paths.is_empty() => {
                 Err(WatchError::NothingToLeaveOut { paths: self.paths.join(", ") }.into())
             }
-            files => Ok(Outcome::done(LeftOutDoc { files, not_backed_up: app.backlog.document(None) })),
+            files => {
+                Ok(Outcome::done(LeftOutDoc { files, not_backed_up: app.library.backlog.document(None) }))
+            }
         }
     }
 }
@@ -198,7 +201,7 @@ async fn change(
     library: &Library,
     change: impl FnOnce(&mut WatchSettings) -> Result<(), Failure>,
 ) -> Result<Outcome<WatchDoc>, Failure> {
-    WatchSettings::change(&library.watches, &library.store, change).await?;
+    WatchSettings::change(&library.watches, &library.engine.store, change).await?;
     Ok(Outcome::done(list(library)))
 }
 
@@ -208,7 +211,7 @@ fn list(library: &Library) -> WatchDoc {
         let course = WatchState::of_folder(&library.watches, &library.backlog, &target);
         WatchedDoc { folder, files: course.taken, problem: course.problem, tally: course.tally }
     };
-    let WatchSettings { folders, cards } = WatchSettings::of(&library.store);
+    let WatchSettings { folders, cards } = WatchSettings::of(&library.engine.store);
     WatchDoc { folders: folders.into_iter().map(document).collect(), cards }
 }
 

@@ -86,7 +86,7 @@ pub fn record_again(store: &Store, earlier: Withdrawn) -> Result<(), StoreError>
 
 /// Whether this is a studio whose withdrawals cannot travel, since none of its drives takes its set-up.
 pub(crate) async fn is_stuck_here(engine: &Engine) -> Result<bool, Failure> {
-    Ok(engine.reading_key.is_some() && engine.rooms().await?.values().all(|(_, room)| *room < MIN_ROOM_BYTES))
+    Ok(engine.has_reading_key() && engine.rooms().await?.values().all(|(_, room)| *room < MIN_ROOM_BYTES))
 }
 
 /// For a command that has just withdrawn something.

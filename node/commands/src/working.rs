@@ -114,10 +114,10 @@ impl Action for Working {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WorkingDoc>, Failure> {
-        let folder = working_folder(&app.store).ok_or(WorkingError::NoWorkingFolder)?;
-        inherit(app).await?;
+        let folder = working_folder(&app.engine.store).ok_or(WorkingError::NoWorkingFolder)?;
+        inherit(&app.library).await?;
         if self.first.is_some() {
-            app.watches.send_gathered().await;
+            app.library.watches.send_gathered().await;
         }
         let (mut done, mut changes, mut freed) = (Refilled::default(), None, None);
         // Who asks for one shoot or for a preview knows that files are missing.
@@ -129,13 +129,13 @@ impl Action for Working {
                     | WorkingStep::Restore(WorkingRestore { dry_run: true, .. })
             )
         );
-        let alarm = Alarm::of(&app.store, &folder).filter(|alarm| !alarm.is_accepted);
+        let alarm = Alarm::of(&app.engine.store, &folder).filter(|alarm| !alarm.is_accepted);
         match self.first {
             None => {}
             Some(WorkingStep::Free { shoots, dry_run }) => {
                 freed = Some(free_shoots(&app.library, &shoots, dry_run, reporter).await?)
             }
-            Some(WorkingStep::ForgetMissing) => forget_missing(app).await?,
+            Some(WorkingStep::ForgetMissing) => forget_missing(&app.library).await?,
             Some(WorkingStep::RestoreMissing) => {
                 (changes, done) = WorkingRestore::default().run(&app.library, alarm, reporter).await?
             }
@@ -146,11 +146,11 @@ impl Action for Working {
                 (done.copied, done.renamed) = restore_shoot(&app.library, &text, reporter).await?
             }
         }
-        let (there, missing) =
-            (files(app, Presence::There).await?, files(app, Presence::Missing).await?.len() as u64);
-        app.watches.note_missing(missing);
+        let there = files(&app.engine, Presence::There).await?;
+        let missing = files(&app.engine, Presence::Missing).await?.len() as u64;
+        app.library.watches.note_missing(missing);
         let WatchState { problem, tally, .. } =
-            WatchState::of_folder(&app.watches, &app.backlog, &WatchTarget::Working);
+            WatchState::of_folder(&app.library.watches, &app.library.backlog, &WatchTarget::Working);
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
@@ -196,7 +196,7 @@ impl WorkingRestore {
             if !self.dry_run {
                 return Ok((None, refill(library, Vec::new(), &turn, reporter).await?));
             }
-            let added = files(library, Presence::Missing)
+            let added = files(&library.engine, Presence::Missing)
                 .await?
                 .iter()
                 .map(|file| String::from_utf8_lossy(&file.path).into_owned())
@@ -247,7 +247,8 @@ async fn files(engine: &Engine, presence: Presence) -> Result<Vec<WorkingFile>, 
 async fn forget_missing(library: &Library) -> Result<(), Failure> {
     let mut fillings = library.working.lock().await;
     *fillings += 1;
-    let (mut missing, store) = (files(library, Presence::Missing).await?, Arc::clone(&library.store));
+    let mut missing = files(&library.engine, Presence::Missing).await?;
+    let store = Arc::clone(&library.engine.store);
     missing.iter_mut().for_each(|file| file.presence = Presence::Removed);
     blocking(move || store.note_working_files(&missing, &[])).await?;
     stand_ins::forget(library).await?;
@@ -263,21 +264,20 @@ async fn free_shoots(
     dry_run: bool,
     reporter: &Reporter,
 ) -> Result<FreedDoc, Failure> {
-    let (all, there, mut chosen, mut kept) = (
-        list_shoots(&library.engine).await?,
-        files(library, Presence::There).await?,
-        BTreeMap::new(),
-        Vec::new(),
-    );
+    let all = list_shoots(&library.engine).await?;
+    let there = files(&library.engine, Presence::There).await?;
+    let mut chosen = BTreeMap::new();
+    let mut kept = Vec::new();
     // A computer that has just come back has not told yet what it knows.
     let patience = Instant::now() + CATCHING_UP;
-    while Instant::now() < patience && library.core.ask(|node| node.is_behind()).await? {
+    while Instant::now() < patience && library.engine.core.ask(|node| node.is_behind()).await? {
         tokio::time::sleep(CATCHING_UP / 50).await;
     }
     for text in shoots {
         let (shoot, members) = (find_shoot(&all, text)?, Members::of(library, text).await?);
         let (lists, is_shown) = (local_catalogs(&library.engine, &shoot.rolls).await?, shown(&shoot));
         if !library
+            .engine
             .core
             .ask(move |node| !node.is_behind() && shoot.find(node, &node.visible_drives()).may_format)
             .await?
@@ -310,13 +310,16 @@ async fn restore_shoot(
     reporter: &Reporter,
 ) -> Result<(Vec<CopiedDoc>, Vec<String>), Failure> {
     let shoot = Members::of(library, text).await?;
-    let freed = files(library, Presence::Freed).await?.into_iter().filter(|file| shoot.has(file)).collect();
+    let freed =
+        files(&library.engine, Presence::Freed).await?.into_iter().filter(|file| shoot.has(file)).collect();
     let Refilled { mut copied, renamed, .. } =
         refill(library, freed, &|file| shoot.has(file).then_some(0), reporter).await?;
     if copied.iter().all(|copy| copy.problem.is_none()) {
-        let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
+        let _busy = library.engine.scrubs.busy();
+        let _reading = library.engine.volumes.begin("a restore");
         let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-        let options = WorkingCopyOptions { rules: Rules::of(&library.store, None), only: None, again: true };
+        let options =
+            WorkingCopyOptions { rules: Rules::of(&library.engine.store, None), only: None, again: true };
         let rest = copy.finish(library, &shoot.name, options, reporter).await;
         copied
             .extend(Some(rest).filter(|rest| rest.files > 0 || rest.problem.is_some() || copied.is_empty()));

@@ -122,6 +122,11 @@ impl Tended {
 }
 
 impl Engine {
+    /// Whether this node can open photos, as only a studio can.
+    pub fn has_reading_key(&self) -> bool {
+        self.reading_key.is_some()
+    }
+
     /// The length of `period` as things are. A worker that goes by it also listens to [`Self::activity`].
     pub fn period(&self, period: Period) -> Duration {
         if self.core.is_quiet() && !self.scrubs.is_busy() { period.idle } else { period.active }

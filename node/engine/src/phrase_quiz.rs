@@ -103,7 +103,7 @@ pub(crate) fn checked_here(store: &Store) -> u64 {
 
 /// Returns when the phrase was last checked on any studio; `None` on a vault.
 pub async fn state(engine: &Arc<Engine>) -> Result<Option<PhraseDoc>, Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Ok(None);
     }
     let said = engine.core.ask(|node| {

@@ -73,7 +73,7 @@ fn read(engine: &Engine, rolls: Vec<Roll>) -> Result<Vec<(RollId, Catalog)>, Cat
 /// Reads how large the files are that rolls do not show, so that shoots can be told without them. What cannot
 /// be read yet is counted in, and read the next time.
 pub async fn measure_deleted(engine: &Arc<Engine>) -> Result<(), Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Ok(());
     }
     let asked = Arc::clone(engine);

@@ -3,11 +3,10 @@
 use crate::chunks::RecentChunks;
 use crate::shoots::load_names;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use safelight_common::{Notice, Places, blocking};
+use safelight_common::{Places, blocking};
 use safelight_core::seal::ReadingKey;
 use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
@@ -20,7 +19,7 @@ use crate::cache::Cache;
 use crate::landing::Landing;
 use crate::watches::Watches;
 
-/// The engine, and the state that only work with photos needs. Dereferences to the engine.
+/// The engine, and the state that only work with photos needs.
 pub struct Library {
     pub engine: Arc<Engine>,
     /// Search indexes and thumbnails.
@@ -33,10 +32,7 @@ pub struct Library {
     pub landing: Arc<Landing>,
     /// Locked while the working folder or its records change. Counts how often the folder was filled.
     pub working: Mutex<u64>,
-    /// Files with two edits that knew nothing of each other, by the name of their shoot.
-    pub conflicts: parking_lot::Mutex<BTreeMap<String, Vec<String>>>,
-    /// Why the last change of the set-up is not in the journal.
-    pub setup_problem: parking_lot::Mutex<Option<Notice>>,
+    pub(crate) conflicts: parking_lot::Mutex<BTreeMap<String, Vec<String>>>,
     /// For files that are needed for a moment.
     pub(crate) scratch: PathBuf,
     /// For edits that wait to go into one roll.
@@ -77,19 +73,16 @@ impl Library {
             landing: Landing::open(home.landing(), Arc::clone(store)).await?,
             working: Mutex::default(),
             conflicts: Default::default(),
-            setup_problem: Default::default(),
             scratch,
             gathered: home.gathered(),
             recent_chunks: RecentChunks::default(),
             on_card_stored: Box::new(on_card_stored),
         }))
     }
-}
 
-impl Deref for Library {
-    type Target = Engine;
-
-    fn deref(&self) -> &Engine {
-        &self.engine
+    /// Files with two edits that knew nothing of each other, by the name of their shoot, for at most `max_shoots`.
+    pub fn conflicts(&self, max_shoots: usize) -> BTreeMap<String, Vec<String>> {
+        let conflicts = self.conflicts.lock();
+        conflicts.iter().take(max_shoots).map(|(shoot, files)| (shoot.clone(), files.clone())).collect()
     }
 }

@@ -148,7 +148,7 @@ fn index(engine: &Engine, roll: &Roll) -> Result<bool, Failure> {
 /// Puts the files of a roll into the index, by the hash of its catalog; whether that is done for good. From now on an ingest
 /// finds them there. A vault has no index.
 pub fn enter(engine: &Engine, roll: RollId, catalog: Hash, entries: &[Entry]) -> bool {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return false;
     }
     match engine.store.index_files(catalog, &known_files(roll, entries)) {

@@ -45,10 +45,10 @@ pub async fn serve(
     let started =
         RunningApp::start(home, listen, name, |engine| Network::new(engine, server.address, home.deposits()));
     let (mut running, network) = started.await.map_err(explain)?;
-    if let Some(notice) = &running.app.notice {
+    if let Some(notice) = &running.app.engine().notice {
         tracing::warn!("{notice}");
     }
-    for address in running.app.net.addresses() {
+    for address in running.app.engine().net.addresses() {
         tracing::info!("listening on {address}");
     }
     let (stop, jobs) = (CancellationToken::new(), TaskTracker::new());
@@ -62,7 +62,7 @@ pub async fn serve(
     let manager = tokio::spawn(systemd::keep_told(Arc::clone(&running.app), home.api()));
     let ended = tokio::select! {
         served = &mut serving => served.map_err(|error| Failure::caused(error, |reason| RunError::Api { reason })),
-        end = running.ends() => Err(reason(end, running.app.reading_key.is_some())),
+        end = running.ends() => Err(reason(end, running.app.engine().has_reading_key())),
         () = signals.next() => Ok(()),
     };
     stop.cancel();

@@ -34,7 +34,7 @@ pub async fn keep_told(app: Arc<App>, api: PathBuf) {
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        if app.core.ask(|_| ()).await.is_err() {
+        if app.engine().core.ask(|_| ()).await.is_err() {
             return;
         }
         if watched.is_some() {

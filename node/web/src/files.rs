@@ -111,7 +111,7 @@ fn range_in(header: &str, len: u64) -> Option<Range<u64>> {
 pub async fn download(app: &Arc<App>, file: &AlbumFile, headers: &HeaderMap) -> Result<Response, Refusal> {
     let (mut answer, range) = Offer::of(file).answer(headers);
     if let Some(range) = range {
-        *answer.body_mut() = body(begun(bytes(&app.library, file, range)).await?);
+        *answer.body_mut() = body(begun(bytes(app.library(), file, range)).await?);
     }
     Ok(answer)
 }
@@ -182,7 +182,7 @@ pub fn film_type(name: &str) -> Option<&'static str> {
 
 /// The file's own small picture.
 pub async fn thumbnail(app: &Arc<App>, album: &Album, file: &AlbumFile) -> Result<Response, Refusal> {
-    picture(album.thumbnail(&app.library, file).await)
+    picture(album.thumbnail(app.library(), file).await)
 }
 
 /// The screen-sized picture of a file. The thumbnail stands in while the file's pieces are out of reach.
@@ -202,9 +202,9 @@ pub async fn preview_jpeg(
     file: &AlbumFile,
     longer_side: u16,
 ) -> Result<Option<Bytes>, Failure> {
-    match preview::preview(&app.library, file, longer_side).await? {
+    match preview::preview(app.library(), file, longer_side).await? {
         Some(jpeg) => Ok(Some(jpeg)),
-        None => album.thumbnail(&app.library, file).await,
+        None => album.thumbnail(app.library(), file).await,
     }
 }
 

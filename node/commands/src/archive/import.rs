@@ -81,14 +81,17 @@ impl Action for ArchiveImport {
         for bin in folders.iter().map(|one| &one.folder).filter(|folder| folder.is_bin()) {
             reporter.notice(format!("{} is left out: it is {SYSTEM}", bin.path.display()));
         }
-        self.announce(app, &folders).await;
+        self.announce(&app.library, &folders).await;
         let new = folders.iter().filter(|folder| folder.tally.waiting > 0).count();
         for (at, folder) in folders.iter().enumerate() {
             if let Some(document) = folder.document().filter(|_| folder.tally.waiting > 0) {
                 reporter.notice(format!("{} of {new}: {}", taken.shoots.len() + 1, told(&document)));
             }
             if let Err(failure) = self.take_in(&app.library, folder, &mut taken, reporter).await {
-                app.backlog.report(folders[at..].iter().map(|rest| gaps(rest, false)).collect()).await;
+                app.library
+                    .backlog
+                    .report(folders[at..].iter().map(|rest| gaps(rest, false)).collect())
+                    .await;
                 return Err(broke_off(failure, taken.shoots.len() as u64));
             }
         }

@@ -57,10 +57,10 @@ impl Action for BucketAdd {
             phase: "trying to list, write, read and lock".into(),
             ..Progress::default()
         });
-        let client = Client::new((*self.access).clone(), Arc::clone(&app.pace))?;
-        let probed = probe(&client, app.library_id).await?;
+        let client = Client::new((*self.access).clone(), Arc::clone(&app.engine.pace))?;
+        let probed = probe(&client, app.engine.library_id).await?;
         let address = self.access.address.to_string();
-        let known = app.core.ask(move |node| recorded_marker(node, &address)).await?;
+        let known = app.engine.core.ask(move |node| recorded_marker(node, &address)).await?;
         // Anybody with the keys can write a marker, so what the library knows goes first. It only has to say whom to replace.
         let old = match (known, probed.marker) {
             (Some(known), Some(found)) => Some(Marker {
@@ -71,7 +71,7 @@ impl Action for BucketAdd {
             }),
             (known, found) => known.or(found),
         };
-        let marker = self.marker(app, old.clone()).await?;
+        let marker = self.marker(&app.engine, old.clone()).await?;
         match probed.lock {
             Err(error) if marker.terms.lock_ms > 0 => return Err(error.into()),
             Err(error) if old.is_none() => reporter.notice(format!("Note that {error}.")),
@@ -84,19 +84,20 @@ impl Action for BucketAdd {
             node.me == marker.node && node.name == marker.name && node.site.name() == marker.site
         };
         let volume = marker.volume;
-        let was_leaving = app.core.ask(move |node| node.is_leaving(&volume)).await?;
+        let was_leaving = app.engine.core.ask(move |node| node.is_leaving(&volume)).await?;
         // A removed node runs on for a moment.
-        let is_removed = app.core.ask(move |node| node.manifest().members().is_removed(&marker.node)).await?;
-        match app.buckets().into_iter().find(|(node, _)| is_same(node) && !is_removed) {
+        let is_removed =
+            app.engine.core.ask(move |node| node.manifest().members().is_removed(&marker.node)).await?;
+        match app.engine.buckets().into_iter().find(|(node, _)| is_same(node) && !is_removed) {
             Some((node, tended)) => {
                 app.tending
                     .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })
                     .await?;
-                let speaker = if app.reading_key.is_some() { &app.engine } else { &node };
+                let speaker = if app.engine.has_reading_key() { &app.engine } else { &node };
                 for leaver in [Leaver::Node(node.me), Leaver::Volume(volume)] {
                     say_retired(speaker, leaver, false).await?;
                 }
-                open(app, &node, &tended, reporter).await?;
+                open(&app.engine, &node, &tended, reporter).await?;
             }
             None => {
                 if self.access.address.is_private() {
@@ -108,14 +109,14 @@ impl Action for BucketAdd {
                         moment(&rfc3339(from))
                     ));
                 }
-                enrol(app, &app.tending, client, marker, self.invite.as_ref(), reporter).await?;
+                enrol(&app.engine, &app.tending, client, marker, self.invite.as_ref(), reporter).await?;
             }
         }
         if was_leaving {
             reporter.notice("This bucket was being retired, and is in use again. Do not delete it.");
         }
         let buckets =
-            buckets::all(app).await?.into_iter().filter(|bucket| bucket.volume == volume.to_string());
+            buckets::all(&app.engine).await?.into_iter().filter(|bucket| bucket.volume == volume.to_string());
         Ok(Outcome::done(BucketsDoc { buckets: buckets.collect() }))
     }
 }

@@ -78,7 +78,7 @@ impl Action for BucketList {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
-        Ok(Outcome::done(BucketsDoc { buckets: buckets::all(app).await? }))
+        Ok(Outcome::done(BucketsDoc { buckets: buckets::all(&app.engine).await? }))
     }
 }
 
@@ -98,8 +98,12 @@ impl Action for BucketSet {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BucketsDoc>, Failure> {
         let id = node_named(&app.engine, &self.bucket).await?;
-        let (_, tended) =
-            app.buckets().into_iter().find(|(node, _)| node.me == id).ok_or(TendingError::NotTendedHere)?;
+        let (_, tended) = app
+            .engine
+            .buckets()
+            .into_iter()
+            .find(|(node, _)| node.me == id)
+            .ok_or(TendingError::NotTendedHere)?;
         let old = tended.bucket.client.access();
         let access = Box::new(Access { keys: self.keys.unwrap_or(old.keys), ..old });
         BucketAdd { access, site: None, name: None, invite: None, terms: self.terms }
@@ -130,7 +134,7 @@ impl Action for BucketCheck {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<BucketCheckDoc>, Failure> {
         let (mut bytes, mut bad, mut failures) = (0, 0, Vec::new());
         for (node, tended) in
-            Some(app.buckets()).filter(|all| !all.is_empty()).ok_or(TendingError::NotTendedHere)?
+            Some(app.engine.buckets()).filter(|all| !all.is_empty()).ok_or(TendingError::NotTendedHere)?
         {
             reporter.progress(Progress { phase: format!("checking {}", node.name), ..Progress::default() });
             let checked = async {
@@ -145,11 +149,11 @@ impl Action for BucketCheck {
                 failures.push(format!("{}: it holds work that your library does not have", node.name));
             }
             tell_of_damaged_records(&tended, reporter);
-            hear_from(app, &node, reporter).await?;
+            hear_from(&app.engine, &node, reporter).await?;
         }
         Ok(Outcome::judged(
             bad == 0 && failures.is_empty(),
-            BucketCheckDoc { bytes, bad, failures, buckets: buckets::all(app).await? },
+            BucketCheckDoc { bytes, bad, failures, buckets: buckets::all(&app.engine).await? },
         ))
     }
 }

@@ -30,17 +30,17 @@ impl Action for Doctor {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<DoctorDoc>, Failure> {
-        let local = local_state(app);
+        let local = local_state(&app.engine);
         let drives = local.volumes.values().filter_map(|(folder, state)| match state {
             State::Unavailable(reason) => Some((folder.display().to_string(), reason.clone())),
             State::Open(_) | State::Opening => None,
         });
         let drives = drives.collect();
-        let known = app.core.ask(move |node| (nodes(node, &local), clocks(node, wall_millis())));
+        let known = app.engine.core.ask(move |node| (nodes(node, &local), clocks(node, wall_millis())));
         let (nodes, clocks) = known.await?;
-        let missed = missed(app, &nodes).await;
-        let own: Vec<OwnAddress> = app.net.own_places().iter().map(own_address).collect();
-        let names_without_address = unresolved(announced(&app.store)).await;
+        let missed = missed(&app.engine, &nodes).await;
+        let own: Vec<OwnAddress> = app.engine.net.own_places().iter().map(own_address).collect();
+        let names_without_address = unresolved(announced(&app.engine.store)).await;
         let facts = Facts { nodes, own, names_without_address, missed, clocks, drives };
         let problem = |code: &str, trouble: Notice| Finding {
             code: code.into(),
@@ -50,7 +50,7 @@ impl Action for Doctor {
             steps: Vec::new(),
         };
         let certificate = app.web.certificate_trouble().map(|trouble| problem("certificate", trouble));
-        let workers = app.workers.warnings().into_iter().map(|trouble| problem("worker", trouble));
+        let workers = app.engine.workers.warnings().into_iter().map(|trouble| problem("worker", trouble));
         let findings = workers.chain(certificate).chain(findings(&facts)).collect();
         Ok(Outcome::done(DoctorDoc { findings, addresses: facts.own, nodes: facts.nodes }))
     }

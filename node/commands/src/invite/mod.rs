@@ -65,7 +65,7 @@ impl Action for MakeInvite {
             (Role::Studio, None) => return Err(InvitingError::NeedsPhrase.into()),
             (Role::Studio, Some(text)) => Some(phrase_of(&text, engine)?.authority()),
         };
-        if role == Role::Studio && engine.reading_key.is_none() {
+        if role == Role::Studio && !engine.has_reading_key() {
             return Err(InvitingError::VaultHasNoKey.into());
         }
         if !engine.core.ask(move |node| node.may_invite(role)).await? {
@@ -107,7 +107,7 @@ impl Action for Newcomers {
     type Document = NewcomersDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NewcomersDoc>, Failure> {
-        let waiting = app.core.ask(|node| {
+        let waiting = app.engine.core.ask(|node| {
             let waiting = node.newcomers(wall_millis());
             waiting.filter_map(|(hash, found)| Some(document(hash, node.invited(hash)?, found))).collect()
         });
@@ -152,7 +152,7 @@ impl Action for InviteWait {
             tokio::select! {
                 () = tokio::time::sleep(LOOK) => {}
                 () = reporter.cancelled() => {
-                    app.core.settle(Event::EndInvite(hash, Ending::Withdrawn)).await?;
+                    app.engine.core.settle(Event::EndInvite(hash, Ending::Withdrawn)).await?;
                     return Err(ended(Ending::Withdrawn, None));
                 }
             }

@@ -62,10 +62,10 @@ impl Action for LinkAdd {
     type Document = ClientLinkDoc;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
-        studio_only(app, "send photos to clients")?;
+        studio_only(&app.engine, "send photos to clients")?;
         let password = self.password.as_ref().map(|typed| normal_password(typed.as_str()));
         self.check(password.as_deref())?;
-        if working(app).await?.len() >= MAX_LINKS {
+        if working(&app.engine).await?.len() >= MAX_LINKS {
             return Err(LinkError::TooManyLinks.into());
         }
         // The name is not guessed: a wrong guess would show photos to the wrong person.
@@ -80,7 +80,7 @@ impl Action for LinkAdd {
         if self.leave {
             check_room(app, size.1).await?;
         }
-        let from = self.from.or_else(|| app.store.setting(SENDER)).unwrap_or_default();
+        let from = self.from.or_else(|| app.engine.store.setting(SENDER)).unwrap_or_default();
         let password_hash = match password {
             Some(password) => Some(passwords::hash(password).await?),
             None => None,
@@ -111,7 +111,7 @@ impl Action for LinkAdd {
             is_stale: false,
         };
         let stored = link.clone();
-        with_store(app, move |store| {
+        with_store(&app.engine, move |store| {
             store.remove_links(has_expired)?;
             store.set(SENDER, &from)?;
             store.add_link(&stored, &files)

@@ -96,11 +96,11 @@ impl Action for LinkList {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
         let mut links = Vec::new();
-        for link in working(app).await? {
+        for link in working(&app.engine).await? {
             // A link has to be listed, so that it can be ended, also while its shoot cannot be.
             links.push(document(app, &measured(&app.library, &link).await.unwrap_or(link)));
         }
-        Ok(Outcome::done(ClientLinksDoc { links, warnings: warnings(app).await }))
+        Ok(Outcome::done(ClientLinksDoc { links, warnings: warnings(&app.engine).await }))
     }
 }
 
@@ -109,13 +109,13 @@ impl Action for LinkEnd {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinksDoc>, Failure> {
-        let recalled = || Recall::all(&app.store).into_iter().find(|recall| recall.link == self.id);
-        match find(app, &self.id).await? {
-            Some(link) => with_store(app, move |store| end(store, &[link])).await?,
+        let recalled = || Recall::all(&app.engine.store).into_iter().find(|recall| recall.link == self.id);
+        match find(&app.engine, &self.id).await? {
+            Some(link) => with_store(&app.engine, move |store| end(store, &[link])).await?,
             None if recalled().is_some() => {}
             None => return Err(LinkError::NoLink { id: self.id.clone() }.into()),
         }
-        withdrawn::tell_if_stuck(app, reporter).await?;
+        withdrawn::tell_if_stuck(&app.engine, reporter).await?;
         recall::tell_gateways(app).await?;
         if let Some(recall) = recalled() {
             return Err(LinkError::StillAtGateway { until: rfc3339(recall.expires_ms) }.into());
@@ -128,14 +128,15 @@ impl Action for LinkUpdate {
     type Document = ClientLinkDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
-        let link = find(app, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
+        let link = find(&app.engine, &self.id).await?.ok_or(LinkError::NoLink { id: self.id.clone() })?;
         let latest = Sent::of(&app.library, &link).await?.as_ref().map(Sent::latest);
         let renew = |link: &mut Link| {
             link.revision += 1;
             link.measured_at.clear();
             true
         };
-        with_store(app, move |store| store.change_link_with(&self.id, latest.as_deref(), renew)).await?;
+        with_store(&app.engine, move |store| store.change_link_with(&self.id, latest.as_deref(), renew))
+            .await?;
         recall::follow_change(app, reporter).await?;
         tell_versions_of_deleted(app, &link, reporter).await?;
         Ok(Outcome::done(document(

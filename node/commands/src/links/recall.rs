@@ -61,14 +61,14 @@ pub(crate) fn record_all(store: &Store, gateway: NodeId) -> Result<(), StoreErro
 /// Tells the gateways once, and forgets what they confirm.
 pub async fn tell_gateways(app: &App) -> Result<(), Failure> {
     let mut silent = BTreeSet::new();
-    for recall in Recall::all(&app.store) {
+    for recall in Recall::all(&app.engine.store) {
         let gateway = NodeId(recall.gateway);
         if silent.contains(&gateway) {
             continue;
         }
-        if app.web.withdraw(gateway, &recall.link).await || is_removed(app, gateway).await? {
+        if app.web.withdraw(gateway, &recall.link).await || is_removed(&app.engine, gateway).await? {
             let forget = move |all: &mut BTreeSet<Recall>| all.retain(|other| *other != recall);
-            with_store(app, move |store| change_document(store, KEY, forget)).await?;
+            with_store(&app.engine, move |store| change_document(store, KEY, forget)).await?;
         } else {
             silent.insert(gateway);
         }
@@ -82,7 +82,8 @@ async fn is_removed(engine: &Engine, gateway: NodeId) -> Result<bool, Failure> {
 
 /// Marks the links that show other files now than their gateway has.
 pub async fn mark_stale(app: &App) -> Result<(), Failure> {
-    for link in working(app).await?.into_iter().filter(|link| link.is_left || link.left_as.is_some()) {
+    for link in working(&app.engine).await?.into_iter().filter(|link| link.is_left || link.left_as.is_some())
+    {
         // Nothing new is known while the shoot cannot be listed.
         let Ok(sent) = Sent::of(&app.library, &link).await else { continue };
         let is_stale = sent.is_none_or(|sent| match link.left_as {
@@ -94,7 +95,7 @@ pub async fn mark_stale(app: &App) -> Result<(), Failure> {
                 now.is_stale = is_stale;
                 (now.is_left, now.left_as) == (link.is_left, link.left_as)
             };
-            with_store(app, move |store| store.change_link(&link.id, mark)).await?;
+            with_store(&app.engine, move |store| store.change_link(&link.id, mark)).await?;
         }
     }
     Ok(())
@@ -104,7 +105,7 @@ pub async fn mark_stale(app: &App) -> Result<(), Failure> {
 pub(crate) async fn follow_change(app: &App, reporter: &Reporter) -> Result<(), Failure> {
     mark_stale(app).await?;
     tell_gateways(app).await?;
-    still_open(app).await?.into_iter().for_each(|advice| reporter.notice(advice));
+    still_open(&app.engine).await?.into_iter().for_each(|advice| reporter.notice(advice));
     Ok(())
 }
 

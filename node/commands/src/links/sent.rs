@@ -39,7 +39,7 @@ impl Sent {
     /// rename or merge. So what is split off for another client leaves it.
     pub async fn of(library: &Arc<Library>, link: &Link) -> Result<Option<Self>, Failure> {
         let id = link.id.clone();
-        let files = with_store(library, move |store| store.link_files(&id)).await?;
+        let files = with_store(&library.engine, move |store| store.link_files(&id)).await?;
         let sent = Self::among(library, &link.shoot, files.clone()).await?;
         if let Some(sent) = sent.as_ref().filter(|_| files.iter().any(|file| file.version.is_none())) {
             sent.note_ids(library, link, &files).await;
@@ -101,7 +101,7 @@ impl Sent {
     async fn note_ids(&self, library: &Library, link: &Link, before: &[SentFile]) {
         let files: Vec<_> = self.files().map(sent_file).chain(self.absent.iter().copied()).collect();
         let (id, revision, is_news) = (link.id.clone(), link.revision, files != before);
-        let noted = with_store(library, move |store| {
+        let noted = with_store(&library.engine, move |store| {
             store.change_link_with(&id, Some(&files), |now| now.revision == revision)
         });
         if is_news && let Err(failure) = noted.await {

@@ -39,9 +39,9 @@ impl Action for NodeAddress {
         let endpoint: Endpoint =
             self.at.parse().map_err(|reason| AddressingError::NotAnAddress { reason })?;
         let subject = LostSubject::Node(self.node);
-        let found = app.core.ask(move |node| resolve_nodes(node, &subject)).await??;
+        let found = app.engine.core.ask(move |node| resolve_nodes(node, &subject)).await??;
         let node = found[0];
-        if node == app.me {
+        if node == app.engine.me {
             return Err(AddressingError::ThisOne.into());
         }
         let addresses = endpoint.addresses(node);

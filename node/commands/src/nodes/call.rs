@@ -33,7 +33,7 @@ impl Action for NodeCall {
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NodeCallDoc>, Failure> {
         let endpoint: Endpoint =
             self.at.parse().map_err(|reason| AddressingError::NotAnAddress { reason })?;
-        let called = app.net.call(endpoint.clone()).await;
+        let called = app.engine.net.call(endpoint.clone()).await;
         let node = called.map_err(|error| {
             Failure::caused(error, |reason| CallError::NobodyAnswers { at: self.at, reason })
         })?;

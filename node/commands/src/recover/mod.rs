@@ -201,18 +201,17 @@ async fn take_over(
     stolen: bool,
     reporter: &Reporter,
 ) -> Option<TakeoverDoc> {
-    let (dir, marker) = (home.dir().to_owned(), Marker::new(&library.library_id, None));
-    let (people, notifier) = (
-        People::new(Arc::clone(&library.store)),
-        Arc::new(blocking(move || Notifier::open(&dir, marker)).await),
-    );
+    let dir = home.dir().to_owned();
+    let marker = Marker::new(&library.engine.library_id, None);
+    let people = People::new(Arc::clone(&library.engine.store));
+    let notifier = Arc::new(blocking(move || Notifier::open(&dir, marker)).await);
     let taken = Takeover { stolen, ..Takeover::default() }
         .run(Heir { library, people: &people, notifier: &notifier })
         .await;
     if let Some(failure) = taken.as_ref().err().filter(|failure| failure.code != "no-set-up") {
         reporter.notice(notice!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
     }
-    if let Err(failure) = with_store(library, |store| remainder::note(store, true)).await {
+    if let Err(failure) = with_store(&library.engine, |store| remainder::note(store, true)).await {
         tracing::warn!(%failure, "`status` may say that the recovery was interrupted");
     }
     taken.ok()

@@ -58,12 +58,13 @@ impl Action for Remove {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RemovalDoc>, Failure> {
         let Self { node: text, phrase, preview, strangers, keep_deleted } = self;
-        studio_only(app, "remove another computer")?;
+        studio_only(&app.engine, "remove another computer")?;
         let id = node_to_remove(&app.engine, &text).await?;
-        let Right { role, needs_phrase, delegate } = app.core.ask(move |node| right(node, &id)).await?;
+        let Right { role, needs_phrase, delegate } =
+            app.engine.core.ask(move |node| right(node, &id)).await?;
         let with_phrase = Step::RemoveWithPhrase { node: text.clone() }.into();
         let authority = match &phrase {
-            Some(text) => Some(Box::new(phrase_of(text, app)?.authority())),
+            Some(text) => Some(Box::new(phrase_of(text, &app.engine)?.authority())),
             None if preview => None,
             None if needs_phrase => {
                 return Err(RemoveError::NeedsPhrase { node: text.clone(), command: with_phrase }.into());
@@ -71,26 +72,27 @@ impl Action for Remove {
             None if !delegate => return Err(RemoveError::MayNot { command: with_phrase }.into()),
             None => None,
         };
-        bucket::refresh(app, Leaver::Node(id), reporter).await?;
-        let (here, reader) = (local_state(app), Arc::clone(app));
-        let described = app.core.ask(move |node| {
+        bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
+        let here = local_state(&app.engine);
+        let reader = Arc::clone(app);
+        let described = app.engine.core.ask(move |node| {
             let strangers = strangers_of(node, &id, &strangers)?;
             let confirmed = Confirmed { strangers, deletions: keep_deleted };
-            let shoots = all_shoots(node, &reader.names);
+            let shoots = all_shoots(node, &reader.engine.names);
             describe(node, &id, role, &confirmed, &shoots, &here).map(|document| (document, confirmed))
         });
         let (mut document, confirmed) = described.await??;
         document.preview = preview;
         document.needs_phrase = needs_phrase || !delegate;
-        if has_deliveries(app, id).await {
+        if has_deliveries(&app.engine, id).await {
             document.can.push("serve the deliveries that you left there to whoever has their links, also links that you end".into());
         }
         if !preview {
             // A full disk must not keep a thief in the library.
-            if let Err(failure) = orphans::note_removal(app, id).await {
+            if let Err(failure) = orphans::note_removal(&app.engine, id).await {
                 reporter.notice(notice!("You will not be reminded of its buckets: {}", failure.message));
             }
-            app.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
+            app.engine.core.settle(Event::Remove { node: id, authority, confirmed }).await?;
             document.removed.state = NodeState::Removed;
             document.removed.addresses.clear();
             if role == Role::Studio {

@@ -2,17 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use safelight_common::{Failure, Signal};
 use safelight_core::place::RollView;
 use safelight_engine::settings::web::WebSettings;
+use safelight_engine::tasks::Worker;
 use safelight_engine::{Engine, settings};
+use safelight_library::browse::index::{Index, Summary};
 use safelight_library::folders::refill::Goal;
 use safelight_library::journal;
+use safelight_library::shoots::ShootDoc;
 use safelight_library::store::with_store;
 use safelight_proto::id::{Hash, NodeId, ShootId};
 use safelight_proto::vocabulary::Role;
 
+use crate::app::App;
+use crate::board::Row;
 use crate::takeover::TakeoverDoc;
 
 /// Signals changes of records and connections.
@@ -55,6 +62,39 @@ pub fn lineage(engine: &Engine) -> Vec<NodeId> {
 /// Whether the node waits for room on the disk of its home.
 pub fn is_held_up(engine: &Engine) -> bool {
     engine.core.is_held_up()
+}
+
+/// Runs one of the web server's workers, whose health then shows with the others.
+pub fn run_worker(engine: &Engine, worker: impl Worker) -> BoxFuture<'static, ()> {
+    engine.workers.run(worker)
+}
+
+pub fn node_id(engine: &Engine) -> NodeId {
+    engine.me
+}
+
+/// The free and the total bytes of the data folder's disk.
+pub fn home_space(engine: &Engine) -> Option<(u64, u64)> {
+    engine.home.look(false).map(|disk| (disk.free_bytes, disk.total_bytes))
+}
+
+/// What changes when a shoot gets files.
+#[derive(Clone, Default)]
+pub struct ShootStamp {
+    /// The name of its index in the cache.
+    pub index: Arc<str>,
+    pub added_ms: u64,
+}
+
+/// The shoots as they were last judged. Blocks.
+pub fn shoot_stamps(app: &App) -> Vec<(Arc<ShootDoc>, ShootStamp)> {
+    let stamp = |row: &Row| ShootStamp { index: row.index.clone(), added_ms: row.standing.newest.millis() };
+    app.board.lock().rows().map(|row| (row.document.clone(), stamp(row))).collect()
+}
+
+/// The summary in an index, if the cache has that. Blocks.
+pub fn cached_summary(app: &App, index: &str, buffer: &mut Vec<u8>) -> Option<Summary> {
+    Some(Index::read(app.library.cache.get(index, buffer)?)?.summary)
 }
 
 pub async fn members(engine: &Engine) -> Result<BTreeMap<NodeId, Role>, Failure> {

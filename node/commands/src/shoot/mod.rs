@@ -98,9 +98,9 @@ impl Action for ShootMove {
     type Document = ShootMoveDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ShootMoveDoc>, Failure> {
-        studio_only(app, "move photos between shoots")?;
-        app.home.take_photos()?;
-        let waiting = pending::finish(app).await?;
+        studio_only(&app.engine, "move photos between shoots")?;
+        app.engine.home.take_photos()?;
+        let waiting = pending::finish(&app.engine).await?;
         measure_deleted(&app.engine).await?;
         let (from, known) = self.ends(&list_shoots(&app.engine).await?)?;
         if let Some(name) = from.name.as_deref().filter(|_| self.how == Move::Rename && waiting.is_empty()) {
@@ -108,7 +108,7 @@ impl Action for ShootMove {
             if rename::by_journal(app, &shoot, &into, reporter).await? {
                 let done =
                     ShootMoveDoc { shoot, into, files: from.files(), bytes: from.bytes(), pending: false };
-                return follow(app, &done).await.map(|()| Outcome::done(done));
+                return follow(&app.library, &done).await.map(|()| Outcome::done(done));
             }
         }
         let catalogs = wait_for_catalogs(&app.engine, &from.rolls, reporter).await?;
@@ -118,7 +118,7 @@ impl Action for ShootMove {
         let begun = begun_before(waiting, &chosen, known.as_ref())?;
         let mut into =
             find_or_name(&app.engine, &known.as_ref().map_or(self.into, title), &mut new_rng()?).await?;
-        carry_rule(app, &from, known.as_ref(), &mut into).await?;
+        carry_rule(&app.engine, &from, known.as_ref(), &mut into).await?;
         let done = ShootMoveDoc {
             shoot: title(&from),
             into: into.name.clone(),
@@ -140,14 +140,14 @@ impl Action for ShootMove {
                     lists::write(&app.engine, &from, &chosen, &into, self.how == Move::Rename, reporter)
                         .await?;
                 let new = PendingMove { lists, pieces };
-                new.begin(app).await?;
+                new.begin(&app.engine).await?;
                 new
             }
         };
         if !is_split {
-            follow(app, &done).await?;
+            follow(&app.library, &done).await?;
         }
-        let pending = !finishes_soon(app, &begun, &done, reporter).await?;
+        let pending = !finishes_soon(&app.engine, &begun, &done, reporter).await?;
         if pending {
             reporter.notice(IN_BOTH);
         }
@@ -280,11 +280,11 @@ async fn carry_rule(
 async fn follow(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
     follow_in_watches(library, moved).await?;
     landing::follow(library, &moved.shoot, &moved.into).await?;
-    links::follow(library, &moved.shoot, &moved.into).await
+    links::follow(&library.engine, &moved.shoot, &moved.into).await
 }
 
 async fn follow_in_watches(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
-    WatchSettings::change(&library.watches, &library.store, |WatchSettings { folders, cards }| {
+    WatchSettings::change(&library.watches, &library.engine.store, |WatchSettings { folders, cards }| {
         let of_cards = cards.iter_mut().flat_map(|cards| &mut cards.shoot);
         let shoots = folders.iter_mut().map(|folder| &mut folder.shoot).chain(of_cards);
         for shoot in shoots.filter(|shoot| normal_name(shoot) == moved.shoot) {

@@ -28,9 +28,11 @@ pub async fn by_journal(
     into: &str,
     reporter: &Reporter,
 ) -> Result<bool, Failure> {
-    let (writers, local) = (with_store(app, Store::journal_writers).await?, local_state(app));
+    let writers = with_store(&app.engine, Store::journal_writers).await?;
+    let local = local_state(&app.engine);
     let (engine, old, new) = (Arc::clone(&app.engine), from.to_owned(), into.to_owned());
     let (is_plain, behind) = app
+        .engine
         .core
         .ask(move |node| {
             let is_new = |id: String| {
@@ -66,7 +68,7 @@ pub async fn by_journal(
         journal::verdict(node, u64::MAX) == Verdict::CatchingUp
             && node.answering().volumes().len() == node.manifest().volumes().len()
     });
-    while since.elapsed() < SPREAD && !reporter.is_cancelled() && app.core.ask(is_on_its_way).await? {
+    while since.elapsed() < SPREAD && !reporter.is_cancelled() && app.engine.core.ask(is_on_its_way).await? {
         tokio::time::sleep(ROUND / 5).await;
     }
     Ok(true)

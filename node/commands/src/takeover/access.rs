@@ -45,8 +45,8 @@ pub async fn take(
             Step::People
         ));
     }
-    let store = Arc::clone(&heir.library.store);
-    let (links, ended, has_authority) = with_store(heir.library, move |_| {
+    let store = Arc::clone(&heir.library.engine.store);
+    let (links, ended, has_authority) = with_store(&heir.library.engine, move |_| {
         let mut links = 0;
         let mut ended = 0;
         for link in parts.links() {
@@ -80,12 +80,12 @@ pub async fn take(
 /// Goes on telling gateways what the studio could not tell them any more.
 pub async fn take_recalls(heir: Heir<'_>, parts: &Parts) -> Result<(), Failure> {
     let recalls: Vec<Recall> = parts.get(recall::KEY).unwrap_or_default();
-    with_store(heir.library, move |store| recall::record(store, recalls)).await
+    with_store(&heir.library.engine, move |store| recall::record(store, recalls)).await
 }
 
 /// What the owner has to do about a stolen set-up. An earlier takeover may have put some of it to work here.
 pub async fn after_theft(heir: Heir<'_>, parts: &Parts) -> Result<Vec<Notice>, Failure> {
-    let own_links = with_store(heir.library, Store::links).await?;
+    let own_links = with_store(&heir.library.engine, Store::links).await?;
     let ended = parts.links().iter().filter(|link| own_links.iter().all(|own| own.id != link.id)).count();
     let roster = heir.people.now().await;
     let mut out = parts.roster().people;

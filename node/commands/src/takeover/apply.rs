@@ -62,9 +62,9 @@ pub async fn settings(
 /// Whether the setting has this value now.
 async fn set_unless_set(library: &Library, key: &'static str, value: Option<&str>) -> Result<bool, Failure> {
     let Some(value) = value.map(str::to_owned) else { return Ok(false) };
-    match library.store.setting(key) {
+    match library.engine.store.setting(key) {
         Some(own) => Ok(own == value),
-        None => with_store(library, move |store| store.set(key, &value)).await.map(|()| true),
+        None => with_store(&library.engine, move |store| store.set(key, &value)).await.map(|()| true),
     }
 }
 
@@ -80,7 +80,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
     if exists(Path::new(path), is_marked).await && set_unless_set(library, WORKING_FOLDER, Some(path)).await?
     {
         done.taken.push(format!("the working folder {}", plain(path)));
-    } else if working_folder(&library.store).is_none() {
+    } else if working_folder(&library.engine.store).is_none() {
         let advice = notice!(
             "the working folder was {}. Say where it is to be here with `{}`; then `{}` puts every file back at its path",
             plain(path),
@@ -90,7 +90,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
         done.to_do.push(advice);
     }
     match parts.text(KEEP_LOCAL) {
-        span if working_folder(&library.store).is_some() => {
+        span if working_folder(&library.engine.store).is_some() => {
             set_unless_set(library, KEEP_LOCAL, span).await.map(drop)?
         }
         span => done.to_do.extend(span.map(|span| {
@@ -117,7 +117,7 @@ async fn watched(
         cards: Option<CardWatch>,
     }
     let Some(Theirs { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
-    let own: WatchSettings = library.store.document(watches::KEY);
+    let own: WatchSettings = library.engine.store.document(watches::KEY);
     let mut found = Vec::new();
     for folder in folders {
         let text = |key: &str| folder[key].as_str().unwrap_or_default().to_owned();
@@ -146,7 +146,7 @@ async fn watched(
     }
     let told = "taking in cards when they are plugged in";
     let cards = cards.filter(|_| taken.admit(("cards", ""), own.cards.is_some(), told.into(), done));
-    WatchSettings::change(&library.watches, &library.store, |own| {
+    WatchSettings::change(&library.watches, &library.engine.store, |own| {
         found.retain(|folder| own.folders.iter().all(|known| known.path != folder.path));
         own.folders.append(&mut found);
         own.cards = own.cards.take().or(cards);
@@ -162,7 +162,7 @@ async fn landings(
     done: &mut TakeoverDoc,
 ) -> Result<(), Failure> {
     let Some(mut theirs) = parts.get::<Vec<Folder>>(folders::KEY) else { return Ok(()) };
-    let own: Vec<Folder> = library.store.document(folders::KEY);
+    let own: Vec<Folder> = library.engine.store.document(folders::KEY);
     theirs.retain(|Folder { name, .. }| {
         let is_here = own.iter().any(|known| known.name == *name);
         taken.admit(
@@ -216,7 +216,7 @@ pub async fn alerts(heir: Heir<'_>, parts: &Parts, mut taken: Option<&mut Taken>
         let key = ("alerts".to_owned(), name.clone());
         let is_new = taken.as_ref().is_some_and(|taken| !taken.0.contains(&key));
         let notifier = Arc::clone(heir.notifier);
-        let target = how.target(&heir.library.library_id, &heir.library.me);
+        let target = how.target(&heir.library.engine.library_id, &heir.library.engine.me);
         let works = blocking(move || {
             notifier.ways().iter().any(|way| way.how == how)
                 || (is_new && notifier.add(Some(&name), how, target).is_ok())

@@ -174,7 +174,7 @@ impl Worker for SetupBackup {
     const JOB: Job = Job { name: "setup", activity: "backing up the set-up" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.app.store.settings_changed(), &self.app.notifier.changed]
+        vec![self.app.engine.store.settings_changed(), &self.app.notifier.changed]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
@@ -182,7 +182,7 @@ impl Worker for SetupBackup {
         if !std::mem::replace(&mut self.has_upgraded_links, true) {
             upgrade_links(app).await;
         }
-        if app.home.is_full() {
+        if app.engine.home.is_full() {
             return Ok(Next::soon());
         }
         let problem = write(app).await.err().map(|failure| failure.message);
@@ -200,9 +200,9 @@ impl Worker for SetupBackup {
 
 /// Links of earlier versions get the ids of their files.
 async fn upgrade_links(app: &App) {
-    for link in links::working(app).await.unwrap_or_default() {
+    for link in links::working(&app.engine).await.unwrap_or_default() {
         let id = link.id.clone();
-        let files = with_store(app, move |store| store.link_files(&id)).await;
+        let files = with_store(&app.engine, move |store| store.link_files(&id)).await;
         if files.is_ok_and(|files| files.iter().any(|file| file.version.is_none())) {
             drop(Sent::of(&app.library, &link).await);
         }
@@ -210,16 +210,18 @@ async fn upgrade_links(app: &App) {
 }
 
 async fn write(app: &Arc<App>) -> Result<(), Failure> {
-    if !app.core.ask(|node| node.belongs()).await? {
+    if !app.engine.core.ask(|node| node.belongs()).await? {
         return Ok(());
     }
-    let (store, me, roster, ways) =
-        (Arc::clone(&app.store), app.me, app.people.now().await.portable(), app.notifier.ways());
-    let now = with_store(app, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
+    let store = Arc::clone(&app.engine.store);
+    let me = app.engine.me;
+    let roster = app.people.now().await.portable();
+    let ways = app.notifier.ways();
+    let now = with_store(&app.engine, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
     // What cannot be read here stays as the library has it.
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);
-    let store = Arc::clone(&app.store);
+    let store = Arc::clone(&app.engine.store);
     let decide = move |before: Tree| {
         let [recorded, own] = [&before, &now].map(|tree| withdrawn_in(&store, tree));
         if is_sound(withdrawn::KEY.as_bytes()) && own.has_forgotten(&recorded) {

@@ -20,14 +20,14 @@ pub(crate) async fn find_and_mend(library: &Library) {
 }
 
 async fn mend(library: &Library) -> Result<(), Failure> {
-    let mut keys = library.store.unreadable();
+    let mut keys = library.engine.store.unreadable();
     // The copy may be behind, and must not let a removed person in again.
-    keys.retain(|key| key != PEOPLE && library.store.setting(key).is_none());
+    keys.retain(|key| key != PEOPLE && library.engine.store.setting(key).is_none());
     if keys.is_empty() {
         return Ok(());
     }
-    let Some(history) = Log::SETUP.history(library).await? else { return Ok(()) };
-    with_store(library, move |store| {
+    let Some(history) = Log::SETUP.history(&library.engine).await? else { return Ok(()) };
+    with_store(&library.engine, move |store| {
         let parts = Parts::open(store, store.tree(history.id, u64::MAX)?)?;
         keys.iter().try_for_each(|key| parts.text(key).map_or(Ok(()), |text| store.set(key, text)))
     })

@@ -108,12 +108,12 @@ impl Action for Takeover {
     type Document = TakeoverDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<TakeoverDoc>, Failure> {
-        studio_only(app, "take over a studio")?;
+        studio_only(&app.engine, "take over a studio")?;
         let done =
             self.run(Heir { library: &app.library, people: &app.people, notifier: &app.notifier }).await?;
-        apply_settings(app).await;
+        apply_settings(&app.engine).await;
         Arc::clone(&app.web).reload().await;
-        app.watches.changed.raise();
+        app.library.watches.changed.raise();
         recall::follow_change(app, reporter).await?;
         Ok(Outcome::done(done))
     }
@@ -129,7 +129,8 @@ pub(crate) struct Heir<'a> {
 
 impl Takeover {
     pub(crate) async fn run(&self, heir: Heir<'_>) -> Result<TakeoverDoc, Failure> {
-        let (engine, me) = (&heir.library.engine, heir.library.me);
+        let engine = &heir.library.engine;
+        let me = heir.library.engine.me;
         let (all, is_whole) = checked_histories(engine, move |history| {
             history.studio != me && matches!(history.subject, Subject::Setup | Subject::Working)
         })

@@ -126,8 +126,10 @@ pub async fn recall_deleted(app: &App, deleted: &BTreeSet<Hash>) -> Result<(), F
     let mut recalls = Vec::new();
     for Other { studio, parts, links } in Other::all(&app.engine).await? {
         let Some(gateway) = parts.gateway() else { continue };
-        let answers =
-            |node| node == app.me || (app.net.connected().contains_key(&node) && !app.net.is_silent(&node));
+        let answers = |node| {
+            node == app.engine.me
+                || (app.engine.net.connected().contains_key(&node) && !app.engine.net.is_silent(&node))
+        };
         if answers(studio) && answers(gateway) {
             continue;
         }
@@ -144,5 +146,5 @@ pub async fn recall_deleted(app: &App, deleted: &BTreeSet<Hash>) -> Result<(), F
             }
         }
     }
-    with_store(app, move |store| recall::record(store, recalls)).await
+    with_store(&app.engine, move |store| recall::record(store, recalls)).await
 }

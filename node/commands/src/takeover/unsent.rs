@@ -16,16 +16,16 @@ const NAME: &str = "The list of ended links and sign-ins";
 
 /// Has them count in the verdict while the set-up cannot be written. That also keeps this computer from being retired.
 pub(super) async fn account(app: &App, is_written: bool) {
-    let count = if is_written { 0 } else { with_store(app, count).await.unwrap_or(1) };
+    let count = if is_written { 0 } else { with_store(&app.engine, count).await.unwrap_or(1) };
     let mut gap = file_gap(UNSENT, None);
     gap.mark = Some(count as u64);
     let gaps = Gaps::from_iter((count > 0).then(|| (NAME.to_owned(), gap)));
-    app.backlog.report(vec![(Inlet::Withdrawals, gaps)]).await;
+    app.library.backlog.report(vec![(Inlet::Withdrawals, gaps)]).await;
 }
 
 /// For a command that may have withdrawn something.
 pub(crate) async fn warning(app: &App) -> Result<Option<Notice>, Failure> {
-    let is_unsent = is_stuck_here(app).await? && with_store(app, count).await? > 0;
+    let is_unsent = is_stuck_here(&app.engine).await? && with_store(&app.engine, count).await? > 0;
     Ok(is_unsent.then(|| UNSENT.into()))
 }
 

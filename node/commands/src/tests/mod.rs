@@ -210,7 +210,7 @@ fn status() {
             "library": "11", "rule": "3-2-1", "verdict": "catching-up",
             "shoots": [shoot_json()], "nodes": [node_json()], "volumes": [volume_json()],
             "transfers": [{"peer": "tom", "bytes_done": 1, "bytes_total": 2, "eta_seconds": 3}],
-            "work": [link_json()],
+            "work": [link_json()], "workers": [],
             "hours": {"limit": "22:00-07:00", "within": false, "begins": "22:00" },
             "home": {"path": "/home/anna/.safelight", "free_bytes": 1, "total_bytes": 2, "state": "held-up",
                      "refused": ["ingest"], "needed_bytes": 3},

@@ -68,7 +68,7 @@ impl Worker for AgeCounter {
             app.arrivals.lock().running_ms += TICK_MS;
             self.unsaved_ms += TICK_MS;
         }
-        let changed = app.core.ask(move |node| {
+        let changed = app.engine.core.ask(move |node| {
             let version = Some(node.manifest().version());
             (version, if version == seen { BTreeMap::new() } else { newest_rolls(node) })
         });
@@ -77,7 +77,7 @@ impl Worker for AgeCounter {
         newest.into_iter().for_each(|(author, newest)| app.arrivals.lock().note(author, newest));
         if self.unsaved_ms >= SAVE_INTERVAL_MS {
             let stored = stored(&app.arrivals.lock());
-            with_store(app, move |store| store.keep_document(KEY, &stored)).await?;
+            with_store(&app.engine, move |store| store.keep_document(KEY, &stored)).await?;
             self.unsaved_ms = 0;
         }
         Ok(Next::After(Duration::from_millis(TICK_MS)))

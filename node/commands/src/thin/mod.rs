@@ -69,7 +69,7 @@ impl Action for Thin {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ThinDoc>, Failure> {
         rights::studio_only(&app.engine, "thin out versions")?;
         let _alone = THINNING.lock().await;
-        let chosen = Chosen::of(&app.store);
+        let chosen = Chosen::of(&app.engine.store);
         let set = chosen.keep.unwrap_or_default();
         let keep = Keep {
             all_seconds: self.all_seconds.unwrap_or(set.all_seconds),
@@ -77,7 +77,8 @@ impl Action for Thin {
             weekly_seconds: self.weekly_seconds.unwrap_or(set.weekly_seconds),
         };
         if self.apply == Some(false) {
-            with_store(app, move |store| store.keep_document(KEY, &Chosen { keep: None, ..chosen })).await?;
+            with_store(&app.engine, move |store| store.keep_document(KEY, &Chosen { keep: None, ..chosen }))
+                .await?;
             return Ok(Outcome::done(ThinDoc { keep, ..ThinDoc::default() }));
         }
         Ok(Outcome::done(thin(app, keep, self.apply.is_some(), reporter).await?))
@@ -88,12 +89,12 @@ async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) ->
     rescue::rescue(app).await?;
     let (plans, judged_ms) = plan::plan(app, keep, wall_millis(), reporter).await?;
     if applied {
-        let last = judged_ms.map(|at_ms| (keep, at_ms)).or(Chosen::of(&app.store).last);
+        let last = judged_ms.map(|at_ms| (keep, at_ms)).or(Chosen::of(&app.engine.store).last);
         let chosen = Chosen { keep: Some(keep), last, is_proven: true };
-        with_store(app, move |store| store.keep_document(KEY, &chosen)).await?;
+        with_store(&app.engine, move |store| store.keep_document(KEY, &chosen)).await?;
     }
     let mut document =
-        ThinDoc { keep, is_on: Chosen::of(&app.store).keep.is_some(), applied, ..ThinDoc::default() };
+        ThinDoc { keep, is_on: Chosen::of(&app.engine.store).keep.is_some(), applied, ..ThinDoc::default() };
     for mut plan in plans {
         if applied {
             document.versions_later += plan.apply(app, reporter).await?;
@@ -121,7 +122,7 @@ impl Worker for Thinner {
     const JOB: Job = Job { name: "thin", activity: "thinning out old versions" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.app.core.changed(), self.app.store.settings_changed()]
+        vec![self.app.engine.core.changed(), self.app.engine.store.settings_changed()]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
@@ -131,8 +132,8 @@ impl Worker for Thinner {
             Err(failure) if is_put_off(&failure) => return Ok(Next::soon()),
             rescued => rescued?,
         }
-        let Some(keep) = Chosen::of(&app.store).keep else { return Ok(Next::OnChange) };
-        let quarantine = app.core.ask(|node| node.settings().quarantine).await?;
+        let Some(keep) = Chosen::of(&app.engine.store).keep else { return Ok(Next::OnChange) };
+        let quarantine = app.engine.core.ask(|node| node.settings().quarantine).await?;
         let period = Duration::from_millis(quarantine / PERIOD_DIVISOR).clamp(MIN_PERIOD, self.max_period);
         if let Some(left) = period.checked_sub(self.last_run.elapsed()) {
             return Ok(Next::Within(left));

@@ -21,7 +21,7 @@ use crate::takeover::copy::{LINK_FILES, Parts};
 
 /// Fails unless the links and folders of all studios are known here.
 pub async fn hear_all(app: &App) -> Result<(), Failure> {
-    let unheard = app.core.ask(|node: &Node| {
+    let unheard = app.engine.core.ask(|node: &Node| {
         let is_studio =
             |id: &NodeId| node.manifest().members().get(id).is_some_and(|member| member.role == Role::Studio);
         let away = node.silent().filter(|id| is_studio(id) && node.counts(id));
@@ -61,7 +61,7 @@ impl Linked {
 }
 
 async fn sent_files(app: &App) -> Result<Vec<SentFile>, Failure> {
-    with_store(app, |store| {
+    with_store(&app.engine, |store| {
         let mut files = Vec::new();
         for link in store.links()? {
             files.extend(store.link_files(&link.id)?);
@@ -87,7 +87,7 @@ pub async fn in_folders(
     now_ms: u64,
     candidates: Arc<HashSet<Hash>>,
 ) -> Result<BTreeSet<Hash>, Failure> {
-    with_store(app, move |store| {
+    with_store(&app.engine, move |store| {
         let working = store.working_files(|file| candidates.contains(&file.content.hash))?;
         let mut needed: BTreeSet<Hash> = working.into_iter().map(|file| file.content.hash).collect();
         for history in store.histories(|history| history.subject.is_folder(), usize::MAX)? {

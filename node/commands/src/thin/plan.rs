@@ -68,7 +68,7 @@ pub async fn plan(
         let (lists, linked) = (Lists::of(&app.engine, &shoot, Vec::new()).await?, Arc::clone(&linked));
         let rolls: Vec<RollId> = shoot.rolls.iter().map(|roll| roll.roll).collect();
         let arrivals = Arc::clone(&arrivals);
-        let asked = app.core.ask(move |node| {
+        let asked = app.engine.core.ask(move |node| {
             let trusted = rolls.into_iter().filter(|roll| node.is_trusted(roll));
             trusted.filter_map(|roll| Some((roll, ages::known_for(node, &arrivals, &roll)?))).collect()
         });
@@ -169,8 +169,8 @@ impl Plan {
             self.going.extract_if(.., |version| !sound.contains(&version.last_edit.hash)).collect();
         let _one = CHANGE_LOCK.lock().await;
         let (shoot, going) = (self.shoot.clone(), self.going.clone());
-        let (count, words) = app.core.ask(move |node| deletions(node, &shoot, &going)).await?;
-        app.core.settle(Event::Say(words)).await?;
+        let (count, words) = app.engine.core.ask(move |node| deletions(node, &shoot, &going)).await?;
+        app.engine.core.settle(Event::Say(words)).await?;
         later.extend(self.going.split_off(count));
         self.staying.extend(later.iter().flat_map(|version| &version.extents));
         Ok(later.len() as u64)

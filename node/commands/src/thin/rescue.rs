@@ -41,10 +41,10 @@ struct Rescued {
 
 /// Does nothing on a studio that never thinned by names, or has done this.
 pub(super) async fn rescue(app: &Arc<App>) -> Result<(), Failure> {
-    let chosen = Chosen::of(&app.store);
+    let chosen = Chosen::of(&app.engine.store);
     let Some(last) = chosen.last.filter(|_| !chosen.is_proven) else { return Ok(()) };
     // Else it could undo what was deleted elsewhere meanwhile. The trash is not emptied before that either.
-    if !app.core.ask(|node| node.has_heard_enough()).await? {
+    if !app.engine.core.ask(|node| node.has_heard_enough()).await? {
         return Err(ThinError::HistoryIncomplete.into());
     }
     let linked = Arc::new(Linked::of(app).await?);
@@ -52,7 +52,7 @@ pub(super) async fn rescue(app: &Arc<App>) -> Result<(), Failure> {
     let moved = Arc::new(moved(&app.engine).await?);
     let engine = Arc::clone(&app.engine);
     // A shoot that was merged into another shows nothing, and still has its trash.
-    for shoot in app.core.ask(move |node| shoots_of(node, &engine.names, |_| true)).await? {
+    for shoot in app.engine.core.ask(move |node| shoots_of(node, &engine.names, |_| true)).await? {
         let (paths, erased) = thinned(app, &shoot, last, Arc::clone(&linked), Arc::clone(&moved)).await?;
         let back = paths.len() as u64;
         if back + erased == 0 {
@@ -62,13 +62,15 @@ pub(super) async fn rescue(app: &Arc<App>) -> Result<(), Failure> {
             Undelete { shoot: title(&shoot), paths }.perform(app, &reporter).await?;
         }
         tracing::warn!(back, erased, "files that were thinned out without proof were taken out of the trash");
-        let mut rescued = Rescued { at_ms: wall_millis(), ..app.store.document(KEY) };
+        let mut rescued = Rescued { at_ms: wall_millis(), ..app.engine.store.document(KEY) };
         rescued.back.extend((back > 0).then(|| (title(&shoot), back)));
         rescued.erased.extend((erased > 0).then(|| (title(&shoot), erased)));
-        with_store(app, move |store| store.keep_document(KEY, &rescued)).await?;
+        with_store(&app.engine, move |store| store.keep_document(KEY, &rescued)).await?;
     }
-    with_store(app, move |store| store.keep_document(thinning::KEY, &Chosen { is_proven: true, ..chosen }))
-        .await
+    with_store(&app.engine, move |store| {
+        store.keep_document(thinning::KEY, &Chosen { is_proven: true, ..chosen })
+    })
+    .await
 }
 
 /// The names of a shoot's wrongly thinned files that can come back, and the number of the others.
@@ -81,7 +83,7 @@ async fn thinned(
 ) -> Result<(Vec<String>, u64), Failure> {
     let lists = Lists::of(&app.engine, shoot, Vec::new()).await?;
     let rolls: Vec<RollId> = lists.lists.iter().map(|(roll, _)| *roll).collect();
-    let asked = app.core.ask(move |node| {
+    let asked = app.engine.core.ask(move |node| {
         let manifest = node.manifest();
         let joined = manifest.joined_away();
         let trash = |id: &RollId| {

@@ -122,7 +122,7 @@ async fn withdraw_from_clients(app: &App, shoot: &str, deleted: &BTreeSet<Hash>,
     let of_others = recall_deleted(app, deleted).await;
     let own = async {
         recall::follow_change(app, reporter).await?;
-        for link in links::working(app).await?.iter().filter(|link| link.shoot == shoot) {
+        for link in links::working(&app.engine).await?.iter().filter(|link| link.shoot == shoot) {
             links::tell_versions_of_deleted(app, link, reporter).await?;
         }
         Ok(())

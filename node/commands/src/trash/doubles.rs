@@ -50,13 +50,13 @@ impl Worker for Doubles {
     const JOB: Job = Job { name: "doubles", activity: "deleting doubles of deleted files" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![self.app.core.changed()]
+        vec![self.app.engine.core.changed()]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let engine = Arc::clone(&self.app.engine);
         let done = self.done;
-        let asked = self.app.core.ask(move |node| {
+        let asked = self.app.engine.core.ask(move |node| {
             let version = Some(node.manifest().version());
             (version != done && node.has_synced_with_all())
                 .then(|| (version, candidates(node, &engine.names)))
@@ -75,10 +75,14 @@ impl Worker for Doubles {
 /// Does not wait for the next round with the rolls that an ingest has just made. Whether files of them are deleted now.
 pub async fn settle(app: &Arc<App>, rolls: BTreeSet<RollId>) -> Result<bool, Failure> {
     let engine = Arc::clone(&app.engine);
-    let mut own = app.core.ask(move |node| candidates(node, &engine.names)).await?;
+    let mut own = app.engine.core.ask(move |node| candidates(node, &engine.names)).await?;
     own.retain(|roll, _| rolls.contains(roll));
     review(app, &own, &mut Candidates::new()).await?;
-    Ok(app.core.ask(move |node| own.keys().any(|roll| node.manifest().deletion(roll).is_some())).await?)
+    Ok(app
+        .engine
+        .core
+        .ask(move |node| own.keys().any(|roll| node.manifest().deletion(roll).is_some()))
+        .await?)
 }
 
 /// For `status`, in the week afterwards.
@@ -146,7 +150,7 @@ async fn review(app: &Arc<App>, all: &Candidates, done: &mut Candidates) -> Resu
 async fn delete_doubles(app: &Arc<App>, shoot: &ShootView, untouched: &Candidates) -> Result<(), Failure> {
     let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
     let rolls: BTreeSet<RollId> = listing.lines().map(|line| line.roll).collect();
-    let deleted = app.core.ask(move |node| in_trash(node, &rolls)).await?;
+    let deleted = app.engine.core.ask(move |node| in_trash(node, &rolls)).await?;
     let moved = moved(&app.engine).await?;
     let is_shown = shown(shoot);
     let is_double = |Place { roll, entry, .. }: &Place<'_>| {
@@ -163,7 +167,7 @@ async fn delete_doubles(app: &Arc<App>, shoot: &ShootView, untouched: &Candidate
     let paths: Vec<String> = listing.files(|_, _| true).filter(is_undone).map(|file| file.name).collect();
     if !paths.is_empty() {
         let told = (wall_millis(), paths.len(), title(shoot));
-        with_store(app, move |store| store.keep_document(KEY, &told)).await?;
+        with_store(&app.engine, move |store| store.keep_document(KEY, &told)).await?;
         let (reporter, _reports) = Reporter::new(Duration::ZERO);
         Delete { shoot: title(shoot), paths }.perform(app, &reporter).await?;
     }

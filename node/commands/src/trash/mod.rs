@@ -39,7 +39,7 @@ impl Action for ListTrash {
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<TrashDoc>, Failure> {
         let (reader, moved) = (Arc::clone(&app.engine), moved::moved(&app.engine).await?);
-        let told = app.core.ask(move |node| {
+        let told = app.engine.core.ask(move |node| {
             let contents = contents::contents(node, &reader.names, &moved);
             (contents, node.settings().quarantine / 1000, node.braked().is_some())
         });

@@ -48,7 +48,7 @@ impl Action for VolumeAdd {
         let known = blocking(move || if folder.exists() { Marker::read(&folder) } else { Ok(None) }).await;
         check_name(&app.engine, &arg).await?;
         let id = match known.map_err(|error| failed(error.into()))? {
-            Some(marker) if marker.library != app.library_id => {
+            Some(marker) if marker.library != app.engine.library_id => {
                 return Err(VolumeError::OtherLibrary { path: arg.path.display().to_string() }.into());
             }
             Some(marker) => {
@@ -58,7 +58,7 @@ impl Action for VolumeAdd {
             }
             None => {
                 let (media, capacity, site) = (arg.media, arg.capacity, arg.site.clone());
-                let spec = VolumeSpec { library: app.library_id, media, capacity, site };
+                let spec = VolumeSpec { library: app.engine.library_id, media, capacity, site };
                 let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
                 made.shutdown().await;
                 made.id()
@@ -67,20 +67,21 @@ impl Action for VolumeAdd {
         let marked = arg.clone();
         blocking(move || mark(&marked)).await.map_err(failed)?;
         arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
-        if let Some(open) = app.volumes.get(&id) {
+        if let Some(open) = app.engine.volumes.get(&id) {
             arg.capacity.into_iter().for_each(|capacity| open.set_capacity(capacity));
             if arg.media.is_some_and(|media| media != open.marker().media) {
                 reporter.notice("This drive is in use: a new kind applies once Safelight is restarted.");
             }
         }
-        if app.volumes.get(&id).is_none() {
-            let (store, path) = (Arc::clone(&app.store), arg.path.clone());
+        if app.engine.volumes.get(&id).is_none() {
+            let store = Arc::clone(&app.engine.store);
+            let path = arg.path.clone();
             blocking(move || store.add_volume(id, &path)).await?;
-            app.volumes.expect(id, arg.path.clone());
+            app.engine.volumes.expect(id, arg.path.clone());
             open(&app.engine, id, arg.path.clone()).await;
         }
-        if app.volumes.get(&id).is_none() {
-            let reason = match app.volumes.all().remove(&id) {
+        if app.engine.volumes.get(&id).is_none() {
+            let reason = match app.engine.volumes.all().remove(&id) {
                 Some((_, State::Unavailable(why))) => why,
                 _ => "it went away".into(),
             };
@@ -93,7 +94,7 @@ impl Action for VolumeAdd {
         say_retired(&app.engine, Leaver::Volume(id), false).await?;
         stay(&app.engine, id, reporter).await?;
         intake::take_in_shards(&app.engine, id, reporter).await?;
-        strays::tell(app, reporter).await;
+        strays::tell(&app.library, reporter).await;
         chosen(app, &BTreeSet::from([id])).await
     }
 }
@@ -101,7 +102,7 @@ impl Action for VolumeAdd {
 /// A studio that is being retired stays once it is given a drive. Its other drives go on leaving.
 async fn stay(engine: &Arc<Engine>, added: VolumeId, reporter: &Reporter) -> Result<(), Failure> {
     let me = Leaver::Node(engine.me);
-    if engine.reading_key.is_some() && engine.core.ask(move |node| node.manifest().is_retired(&me)).await? {
+    if engine.has_reading_key() && engine.core.ask(move |node| node.manifest().is_retired(&me)).await? {
         for other in engine.volumes.ids().into_iter().filter(|id| *id != added) {
             say_retired(engine, Leaver::Volume(other), true).await?;
         }

@@ -39,8 +39,9 @@ impl Action for VolumeEject {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
-        let asked = app.core.ask(move |node| {
+        let here = app.engine.volumes.all();
+        let name = app.engine.volumes.resolve(self.volume).await;
+        let asked = app.engine.core.ask(move |node| {
             let id = find_volume(node, &here, &name)?;
             let host = node.manifest().host_of(&id).map(|host| node.name_of(&host));
             Ok::<_, Failure>((id, here.contains_key(&id), host.unwrap_or_else(|| "another computer".into())))
@@ -51,14 +52,14 @@ impl Action for VolumeEject {
         }
         // Of one that was emptied before nobody is told once it is away.
         let volume = described(app, id).await?;
-        if let Some(open) = app.volumes.get(&id) {
-            if let Some(job) = app.volumes.job() {
+        if let Some(open) = app.engine.volumes.get(&id) {
+            if let Some(job) = app.engine.volumes.job() {
                 return Err(VolumeError::Busy { job: job.to_string() }.into());
             }
             drives::eject(&app.engine, open).await;
         }
         let since = Instant::now();
-        while !app.volumes.is_let_go(&id) {
+        while !app.engine.volumes.is_let_go(&id) {
             if since.elapsed() > LETTING_GO.min(reporter.patience()) || reporter.is_cancelled() {
                 return Err(VolumeError::StillOpen.into());
             }
@@ -82,13 +83,14 @@ impl Action for VolumeLost {
 
     /// Nothing on it counts any more, on any node.
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<VolumeGoneDoc>, Failure> {
-        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
-        let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
-        if let Some(open) = app.volumes.get(&id) {
+        let here = app.engine.volumes.all();
+        let name = app.engine.volumes.resolve(self.volume).await;
+        let id = app.engine.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        if let Some(open) = app.engine.volumes.get(&id) {
             let place = open.dir().display();
             return Err(VolumeError::InUse { drive: format!("the drive at {place}") }.into());
         }
-        let asked = app.core.ask(move |node| {
+        let asked = app.engine.core.ask(move |node| {
             let hung_on = node.manifest().volume(&id);
             let own = hung_on.is_none_or(|(host, _)| host == node.id());
             let used = hung_on.filter(|(host, info)| !own && info.absent == 0 && node.is_near(host));
@@ -96,15 +98,15 @@ impl Action for VolumeLost {
         });
         let (own, user) = asked.await?;
         if !own {
-            rights::studio_only(app, "give up a drive of another computer")?;
+            rights::studio_only(&app.engine, "give up a drive of another computer")?;
         }
         if let Some(user) = user {
             return Err(VolumeError::InUse { drive: format!("the drive on {user}") }.into());
         }
         let volume = described(app, id).await?;
-        let words = app.core.ask(move |node| node.give_up_records(&id)).await?;
-        app.core.settle(Event::Say(words)).await?;
-        app.volumes.set_left(id, true);
+        let words = app.engine.core.ask(move |node| node.give_up_records(&id)).await?;
+        app.engine.core.settle(Event::Say(words)).await?;
+        app.engine.volumes.set_left(id, true);
         gone(app, VolumeDoc { state: VolumeState::Lost, ..volume }, false).await
     }
 }
@@ -120,14 +122,15 @@ impl Action for VolumeRetire {
     type Document = VolumesDoc;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VolumesDoc>, Failure> {
-        let (here, name) = (app.volumes.all(), app.volumes.resolve(self.volume).await);
-        let id = app.core.ask(move |node| find_volume(node, &here, &name)).await??;
-        if app.volumes.get(&id).is_some() {
+        let here = app.engine.volumes.all();
+        let name = app.engine.volumes.resolve(self.volume).await;
+        let id = app.engine.core.ask(move |node| find_volume(node, &here, &name)).await??;
+        if app.engine.volumes.get(&id).is_some() {
             // Its record has to tell of unknown work before anybody can list it as retired.
-            strays::tell(app, reporter).await;
+            strays::tell(&app.library, reporter).await;
             drives::check_drives(&app.engine, drives::trust_declared()).await?;
         }
-        bucket::refresh(app, Leaver::Volume(id), reporter).await?;
+        bucket::refresh(&app.engine, Leaver::Volume(id), reporter).await?;
         say_retired(&app.engine, Leaver::Volume(id), true).await?;
         chosen(app, &BTreeSet::from([id])).await
     }

@@ -43,7 +43,7 @@ pub fn help() -> String {
 
 /// Says how long silent nodes are waited for, where no studio has said it yet: all nodes judge by it.
 pub(crate) async fn tell_grace(engine: &Engine) -> Result<(), Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Ok(());
     }
     let (said, own) = engine.core.ask(|node| (node.manifest().grace(), node.grace())).await?;

@@ -68,7 +68,7 @@ pub async fn publish_backlog(engine: &Arc<Engine>, has_backlog: Option<bool>) ->
 /// A studio says so in advance. Otherwise it would count as retired until its answer arrives.
 async fn may_have_backlog(engine: &Engine) -> Result<bool, Stopped> {
     let found = *engine.has_backlog.lock();
-    let is_studio = engine.reading_key.is_some();
+    let is_studio = engine.has_reading_key();
     let asked = engine.core.ask(move |node| match node.manifest().is_retired(&Leaver::Node(node.id())) {
         true => found.unwrap_or_else(|| node.may_have_backlog(&node.id())),
         false => is_studio,

@@ -34,12 +34,13 @@ pub async fn open(library: &Arc<Library>, shoot: &str) -> Result<Arc<Album>, Fai
 
 /// Like [`open`], but returns `None` if there is no such shoot.
 pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Album>>, Failure> {
-    if library.reading_key.is_none() {
+    if !library.engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
     }
     let (albums, key, began) = (&library.cache.albums, shoot.to_owned(), Instant::now());
     while began.elapsed() < LIST_PATIENCE {
-        let version = library.core.ask(|node| node.manifest().version()).await? + library.names.version();
+        let version =
+            library.engine.core.ask(|node| node.manifest().version()).await? + library.engine.names.version();
         let is_fresh = |album: &Arc<Album>| album.version.load(Ordering::Relaxed) == version;
         if let Some(album) = albums.kept.get(&key).filter(is_fresh) {
             return Ok(Some(album));
@@ -48,7 +49,7 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
         let engine = Arc::clone(&library.engine);
         let counted = shoot.clone();
         let roll_count =
-            library.core.ask(move |node| all_rolls(node, &engine.names, &counted).count()).await?;
+            library.engine.core.ask(move |node| all_rolls(node, &engine.names, &counted).count()).await?;
         let making = albums.making.lock().await;
         if let Some(album) =
             albums.kept.get(&key).filter(|album| album.is_of(&shoot) && album.roll_count == roll_count)
@@ -72,14 +73,14 @@ pub async fn deleted(library: &Arc<Library>, id: ShootId) -> Result<Option<Arc<A
     // No shoot is asked for by such a name.
     let (albums, key) = (&library.cache.albums, format!("\0deleted {id}"));
     let _making = albums.making.lock().await;
-    let version = library.core.ask(|node| node.manifest().version()).await?;
+    let version = library.engine.core.ask(|node| node.manifest().version()).await?;
     if let Some(album) =
         albums.kept.get(&key).filter(|album| album.version.load(Ordering::Relaxed) == version)
     {
         return Ok(Some(album));
     }
     let engine = Arc::clone(&library.engine);
-    let shoot = library.core.ask(move |node| {
+    let shoot = library.engine.core.ask(move |node| {
         let (manifest, joined) = (node.manifest(), node.manifest().joined_away());
         let wanted = |roll: &Roll| !joined.contains(&roll.roll) && node.stored_bytes(&roll.roll) > 0;
         let mut shoot =

@@ -247,7 +247,7 @@ pub async fn summaries(
     shoots: Vec<ShootView>,
 ) -> Result<Vec<(ShootView, Summary)>, Failure> {
     let (library, mut all) = (Arc::clone(library), Vec::new());
-    if library.reading_key.is_none() {
+    if !library.engine.has_reading_key() {
         return Ok(all);
     }
     blocking(move || {

@@ -95,7 +95,7 @@ pub async fn rehearse(
     reporter: &Reporter,
 ) -> Result<DrillDoc, Failure> {
     let began = Instant::now();
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
     }
     let without = known_site(engine, &request.without).await?;

@@ -85,7 +85,7 @@ pub async fn go_back(
     let (folder, staging) = (copy.folder()?, copy.staging().ok_or(WorkingError::NoWorkingFolder)?);
     let no_round = library.watches.working_round.lock().await;
     let mut plan = Comparison::of(library, at, Some(reporter)).await?;
-    if Alarm::of(&library.store, &folder).is_none() {
+    if Alarm::of(&library.engine.store, &folder).is_none() {
         record(&library.engine, &log_of(Subject::Working, &folder), &plan.look, plan.known.clone()).await?;
     }
     Goal::keep(library, Some(Goal::new(at.history.id, at.mark.number, false))).await?;
@@ -94,7 +94,7 @@ pub async fn go_back(
         (plan.changes.clone(), std::mem::take(&mut plan.replacing), plan.undone());
     let mut fillings = library.working.lock().await;
     *fillings += 1;
-    let store = Arc::clone(&library.store);
+    let store = Arc::clone(&library.engine.store);
     blocking(move || {
         plan.clear(&staging).map_err(unwritable)?;
         let (noted, forgotten) = plan.records();
@@ -107,7 +107,7 @@ pub async fn go_back(
     as_edits(library, undone).await?;
     // Until then a restore goes back once more.
     if !reporter.is_cancelled() && refilled.copied.iter().all(|copy| copy.problem.is_none()) {
-        Alarm::end(library, &folder).await?;
+        Alarm::end(&library.engine, &folder).await?;
     }
     Ok((changes, refilled))
 }
@@ -124,7 +124,7 @@ pub(crate) fn was_saved_after_going_back(record: &WorkingFile, file: &WorkingFil
 async fn as_edits(library: &Library, mut before: Vec<WorkingFile>) -> Result<(), Failure> {
     let mut fillings = library.working.lock().await;
     *fillings += 1;
-    with_store(library, move |store| {
+    with_store(&library.engine, move |store| {
         let now = store.working_files(|file| file.presence == Presence::There)?;
         before.retain(|file| record_of(&now, &file.path).is_some_and(|now| now.content != file.content));
         for file in &mut before {
@@ -163,10 +163,10 @@ impl Comparison {
         at: &FolderAt,
         in_earnest: Option<&Reporter>,
     ) -> Result<Self, Failure> {
-        let folder = working_folder(&library.store).ok_or(WorkingError::NoWorkingFolder)?;
+        let folder = working_folder(&library.engine.store).ok_or(WorkingError::NoWorkingFolder)?;
         let ((tree, _), known) = (
-            fitted(library, at.tree(library).await?).await,
-            with_store(library, |store| store.working_files(|_| true)).await?,
+            fitted(library, at.tree(&library.engine).await?).await,
+            with_store(&library.engine, |store| store.working_files(|_| true)).await?,
         );
         let (scope, path) = (Scope::with_folders_of(&known), folder.display().to_string());
         let look = blocking(move || is_marked(&folder).then(|| look(&real(&folder), &scope, None)))

@@ -19,7 +19,7 @@ use crate::store::with_store;
 
 /// The `tree` for the working folder, and a line for each file that has another path there.
 pub async fn fitted(library: &Library, tree: Tree) -> (Tree, Vec<String>) {
-    let folder = working_folder(&library.store).unwrap_or_default();
+    let folder = working_folder(&library.engine.store).unwrap_or_default();
     blocking(move || Rules::of(&folder).fit(tree)).await
 }
 
@@ -29,14 +29,14 @@ pub async fn fit_records(
     library: &Library,
     mut coming: Vec<WorkingFile>,
 ) -> Result<(Vec<WorkingFile>, Vec<String>), Failure> {
-    let folder = working_folder(&library.store).unwrap_or_default();
+    let folder = working_folder(&library.engine.store).unwrap_or_default();
     let rules = blocking(move || Rules::of(&folder)).await;
     if coming.iter().all(|file| !rules.folds && rules.holds_path(&file.path)) {
         return Ok((coming, Vec::new()));
     }
     let mut fillings = library.working.lock().await;
     *fillings += 1;
-    with_store(library, move |store| {
+    with_store(&library.engine, move |store| {
         let (mut noted, mut gone, mut renamed) = (Vec::new(), Vec::new(), Vec::new());
         for (at, path) in rules.new_paths(&coming, &store.working_files(|_| true)?) {
             renamed.push(told(&coming[at].path, &path));

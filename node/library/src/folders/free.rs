@@ -48,12 +48,13 @@ pub async fn free(
     dry_run: bool,
     reporter: &Reporter,
 ) -> Result<FreedDoc, Failure> {
-    let folder: Arc<Path> = working_folder(&library.store).ok_or(WorkingError::NoWorkingFolder)?.into();
+    let folder: Arc<Path> =
+        working_folder(&library.engine.store).ok_or(WorkingError::NoWorkingFolder)?.into();
     let top = Arc::clone(&folder);
     if !blocking(move || is_marked(&top)).await {
         return Err(WorkingError::FolderGone { path: folder.display().to_string() }.into());
     }
-    let _reading = library.volumes.begin("freeing up space");
+    let _reading = library.engine.volumes.begin("freeing up space");
     let mut freed = FreedDoc { dry_run, ..FreedDoc::default() };
     let mut work = Work::new(&library.engine, Target::Nowhere, Vec::new(), reporter, "comparing");
     work.tally.expect(files.len() as u64, files.iter().map(|file| file.content.bytes).sum());
@@ -118,7 +119,7 @@ async fn remove(
     let _no_round = library.watches.working_round.lock().await;
     let mut fillings = library.working.lock().await;
     *fillings += 1;
-    with_store(library, move |store| {
+    with_store(&library.engine, move |store| {
         let path_of = |file: &WorkingFile| folder.join(as_path(&file.path));
         let check = |file: &WorkingFile, times: Times| match path_of(file)
             .symlink_metadata()

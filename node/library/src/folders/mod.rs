@@ -93,7 +93,7 @@ impl Studios {
 
 /// The histories of all folders of all studios.
 pub async fn all(engine: &Arc<Engine>) -> Result<(Vec<History>, Studios), Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
     }
     let (mut all, is_whole) = checked_histories(engine, |history| history.subject.is_folder()).await?;

@@ -51,26 +51,27 @@ impl Goal {
 
     /// Keeps a goal or none, durably.
     pub async fn keep(library: &Library, goal: Option<Self>) -> Result<(), Failure> {
-        with_store(library, move |store| store.keep_document(KEY, &goal)).await
+        with_store(&library.engine, move |store| store.keep_document(KEY, &goal)).await
     }
 
     /// With the files that get other paths here.
     async fn tree(self, library: &Library) -> Result<(Tree, Vec<String>), Failure> {
-        let tree = with_store(library, move |store| store.tree(HistoryId(self.history), self.moment)).await?;
+        let tree = with_store(&library.engine, move |store| store.tree(HistoryId(self.history), self.moment))
+            .await?;
         Ok(fitted(library, confined(tree)).await)
     }
 }
 
 /// Notes the files of the working folder that this computer has taken over as missing, once.
 pub async fn inherit(library: &Library) -> Result<(), Failure> {
-    if !Goal::of(&library.store).is_some_and(|goal| goal.is_bequest) {
+    if !Goal::of(&library.engine.store).is_some_and(|goal| goal.is_bequest) {
         return Ok(());
     }
     let mut fillings = library.working.lock().await;
-    let Some(goal) = Goal::of(&library.store).filter(|goal| goal.is_bequest) else { return Ok(()) };
+    let Some(goal) = Goal::of(&library.engine.store).filter(|goal| goal.is_bequest) else { return Ok(()) };
     let (tree, _) = goal.tree(library).await?;
     *fillings += 1;
-    with_store(library, move |store| {
+    with_store(&library.engine, move |store| {
         let own = store.working_files(|_| true)?;
         let new = files(&tree).filter(|(path, _)| record_of(&own, path).is_none());
         let mut new: Vec<WorkingFile> = new.map(|(path, file)| record_from(path, file)).collect();
@@ -114,7 +115,7 @@ pub async fn refill(
     let coming = missing(library).await?.into_iter().chain(freed).filter(|file| turn(file).is_some());
     let (coming, renamed) = fit_records(library, coming.collect()).await?;
     let mut wanted = coming.clone();
-    if let Some(goal) = Goal::of(&library.store) {
+    if let Some(goal) = Goal::of(&library.engine.store) {
         // A path that was taken early has the record of what lies there, so it is not missing.
         let (tree, _) = goal.tree(library).await?;
         let then = files(&tree).map(|(path, file)| record_from(path, file));
@@ -139,7 +140,7 @@ async fn tell_taken_paths(
 ) -> Result<(), Failure> {
     let told: BTreeSet<_> =
         stand_ins::wishes(library).await?.into_iter().map(|(file, _)| file.path).collect();
-    let taken: BTreeSet<String> = with_store(library, move |store| {
+    let taken: BTreeSet<String> = with_store(&library.engine, move |store| {
         let there = store.working_files(|file| file.presence == Presence::There)?;
         let is_taken = |file: &&WorkingFile| {
             record_of(&there, &file.path).is_none_or(|record| record.content.hash != file.content.hash)
@@ -166,7 +167,7 @@ async fn tell_taken_paths(
 }
 
 async fn missing(library: &Library) -> Result<Vec<WorkingFile>, Failure> {
-    with_store(library, |store| store.working_files(|file| file.presence == Presence::Missing)).await
+    with_store(&library.engine, |store| store.working_files(|file| file.presence == Presence::Missing)).await
 }
 
 /// The same, and replaces some files.
@@ -177,7 +178,7 @@ pub(super) async fn refill_with(
     turn: Turn<'_>,
     reporter: &Reporter,
 ) -> Result<Refilled, Failure> {
-    let (_busy, _reading) = (library.scrubs.busy(), library.volumes.begin("a restore"));
+    let (_busy, _reading) = (library.engine.scrubs.busy(), library.engine.volumes.begin("a restore"));
     let (mut by_shoot, mut is_all) = (BTreeMap::<_, Vec<Wish>>::new(), true);
     for (file, found) in missing(library).await?.into_iter().map(|file| (file, None)).chain(replacing) {
         match turn(&file) {
@@ -185,7 +186,7 @@ pub(super) async fn refill_with(
             None => is_all = false,
         }
     }
-    let goal = Goal::of(&library.store);
+    let goal = Goal::of(&library.engine.store);
     let paths = by_shoot.values().flatten().map(|(file, _)| file.path.clone());
     let (tree, renamed) = match goal {
         Some(goal) => goal.tree(library).await?,
@@ -231,11 +232,11 @@ pub(super) async fn refill_with(
 
 /// What the history of the working folder says of some paths.
 async fn as_last_seen(library: &Library, paths: Vec<Vec<u8>>) -> Result<Tree, Failure> {
-    let Some(folder) = working_folder(&library.store) else { return Ok(Tree::new()) };
-    let Some(history) = log_of(Subject::Working, &folder).history(library).await? else {
+    let Some(folder) = working_folder(&library.engine.store) else { return Ok(Tree::new()) };
+    let Some(history) = log_of(Subject::Working, &folder).history(&library.engine).await? else {
         return Ok(Tree::new());
     };
-    with_store(library, move |store| store.items(history.id, &paths)).await
+    with_store(&library.engine, move |store| store.items(history.id, &paths)).await
 }
 
 /// Nothing where something else lies at the path: that is somebody's work, and stays. Blocks.

@@ -38,7 +38,7 @@ pub(super) async fn note(library: &Library, wanted: Vec<(WorkingFile, Hash)>) ->
     if wanted.is_empty() {
         return Ok(());
     }
-    with_store(library, move |store| {
+    with_store(&library.engine, move |store| {
         let there = store.working_files(|file| file.presence == Presence::There)?;
         let mut all: Vec<StandIn> = store.document(KEY);
         all.retain(|stand_in| stand_in.wish(&there).is_some());
@@ -54,7 +54,7 @@ pub(super) async fn note(library: &Library, wanted: Vec<(WorkingFile, Hash)>) ->
 
 /// The newest versions, each with the content that it may replace.
 pub(super) async fn wishes(library: &Library) -> Result<Vec<Wish>, Failure> {
-    with_store(library, |store| {
+    with_store(&library.engine, |store| {
         let there = store.working_files(|file| file.presence == Presence::There)?;
         Ok(store.document::<Vec<StandIn>>(KEY).iter().filter_map(|stand_in| stand_in.wish(&there)).collect())
     })
@@ -63,5 +63,5 @@ pub(super) async fn wishes(library: &Library) -> Result<Vec<Wish>, Failure> {
 
 /// Settles for the earlier versions.
 pub async fn forget(library: &Library) -> Result<(), Failure> {
-    with_store(library, |store| store.keep_document(KEY, &Vec::<StandIn>::new())).await
+    with_store(&library.engine, |store| store.keep_document(KEY, &Vec::<StandIn>::new())).await
 }

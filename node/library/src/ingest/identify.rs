@@ -58,7 +58,7 @@ fn first_number(bytes: &[u8; 32]) -> u64 {
 impl Worker {
     /// A vault has none: it cannot read what the shoot has.
     pub(super) fn shelf(&mut self) -> Result<Option<&mut Shelf>, Failure> {
-        if self.identifier.shelf.is_none() && self.library.reading_key.is_some() {
+        if self.identifier.shelf.is_none() && self.library.engine.has_reading_key() {
             self.identifier.shelf =
                 Some(self.runtime.block_on(Lists::named(&self.library.engine, &self.shoot.name))?.shelf());
         }
@@ -114,7 +114,7 @@ impl Worker {
             .map(|source| ((self.describer.mark(source), source.name_bytes()), source.path.as_path()));
         let evidence =
             Gathered { identifier: &self.identifier, options: &self.options, paths: paths.collect() };
-        shelf.take_in(catalog, writer_of(&self.library.me), &evidence, &clock_of);
+        shelf.take_in(catalog, writer_of(&self.library.engine.me), &evidence, &clock_of);
         self.identifier.shelf = Some(shelf);
         Ok(())
     }

@@ -119,7 +119,7 @@ impl KnownFiles {
 
     /// Whether there are files of that length that begin so.
     pub fn has_like(&self, bytes: u64, head: [u8; 16]) -> bool {
-        self.engine.reading_key.is_some() && unless_unreadable(self.engine.store.has_file_like(bytes, head))
+        self.engine.has_reading_key() && unless_unreadable(self.engine.store.has_file_like(bytes, head))
     }
 
     /// The file with this content whose bytes can be had: best the one in the same place. What is deleted is not among
@@ -131,7 +131,7 @@ impl KnownFiles {
         hash: Hash,
         source: &Source,
     ) -> Result<Option<Known>, Failure> {
-        if self.engine.reading_key.is_none() {
+        if !self.engine.has_reading_key() {
             return Ok(None);
         }
         let own = self.own()?.get(&NamedContent::new(hash, source)).cloned().unwrap_or_default();

@@ -56,7 +56,7 @@ impl Listed {
                 .collect::<Vec<_>>()
         });
         let rolls = rolls.await?;
-        if rolls.is_empty() || engine.reading_key.is_none() {
+        if rolls.is_empty() || !engine.has_reading_key() {
             return Ok(Self::default());
         }
         let mut catalogs = local_catalogs(engine, &rolls).await?;

@@ -191,7 +191,7 @@ pub async fn ingest_except(
     except: BTreeSet<PathBuf>,
     reporter: &Reporter,
 ) -> Result<Outcome<IngestDoc>, Failure> {
-    if request.options.name_template.is_some() && working_folder(&library.store).is_none() {
+    if request.options.name_template.is_some() && working_folder(&library.engine.store).is_none() {
         return Err(WorkingError::NoWorkingFolder.into());
     }
     let listed = match request.by_listing {
@@ -224,8 +224,8 @@ async fn ingest_with(
     reporter: &Reporter,
     settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
-    let _busy = library.scrubs.busy();
-    library.home.take_photos()?;
+    let _busy = library.engine.scrubs.busy();
+    library.engine.home.take_photos()?;
     // A known file is left out only if the drives that have it are there.
     drives::refresh(&library.engine).await;
     let mut random = new_rng()?;
@@ -234,8 +234,8 @@ async fn ingest_with(
         Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
     let paths = request.paths();
     let copy = if request.options.no_working_copy { None } else { WorkingCopy::begin(library, &paths).await };
-    let (staging, writing) =
-        (copy.as_ref().and_then(WorkingCopy::staging), library.volumes.begin("an ingest"));
+    let staging = copy.as_ref().and_then(WorkingCopy::staging);
+    let writing = library.engine.volumes.begin("an ingest");
     let run =
         move || worker.run(&paths, staging).map(|taken| (taken, std::mem::take(&mut worker.known.taken)));
     let (mut taken, mut files) = tokio::task::spawn_blocking(run)
@@ -251,7 +251,7 @@ async fn ingest_with(
     }
     let working_copy = match copy {
         Some(copy) => {
-            let rules = Rules::of(&library.store, request.options.name_template.as_ref());
+            let rules = Rules::of(&library.engine.store, request.options.name_template.as_ref());
             let only = Some(taken.files.iter().map(|file| file.hash).collect());
             Some(
                 copy.finish(library, &shoot.name, WorkingCopyOptions { rules, only, again: false }, reporter)

@@ -98,7 +98,7 @@ async fn wait_for(
         let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
         let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
         // A vault sees only what others have checked, and a studio may better what it laid out.
-        let is_moving = engine.reading_key.is_none()
+        let is_moving = !engine.has_reading_key()
             && now.is_in_touch
             && !now.waiting.is_empty()
             && motion.goes_on([now.pending, 0]);
@@ -111,7 +111,7 @@ async fn wait_for(
         if wait == Wait::Stored || !may_change {
             if judged.missing > 0 {
                 let files = counted(judged.missing, "of these files was", "of these files were");
-                let how = if engine.reading_key.is_some() { "deleted" } else { "moved or deleted" };
+                let how = if engine.has_reading_key() { "deleted" } else { "moved or deleted" };
                 reporter.notice(format!("{files} {how} meanwhile: keep the card."));
             }
             if judged.needs_leaving_drive {
@@ -121,7 +121,7 @@ async fn wait_for(
                 reporter.notice(format!("The shoot is not safe yet: it {absent}."));
             }
             if now.unaccepted > 0 && verdict != Verdict::Safe {
-                reporter.notice(waits_for_a_studio(now.unaccepted, engine.reading_key.is_some()));
+                reporter.notice(waits_for_a_studio(now.unaccepted, engine.has_reading_key()));
             }
             if wait == Wait::Safe && verdict == Verdict::AtRisk && now.unaccepted == 0 {
                 let rolls = judged.rolls.clone();

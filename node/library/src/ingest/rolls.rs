@@ -94,7 +94,8 @@ impl Worker {
             catalog: self.batch.catalog_bytes(files, self.settings.roll_files),
         };
         let placement = self.place(size, len, left.saturating_sub(size.data))?;
-        self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
+        self.batch.stream =
+            Some(Stream::start(&self.library.engine, &self.shoot, placement, &mut self.random)?);
         Ok(())
     }
 
@@ -112,7 +113,8 @@ impl Worker {
             // Its placement is that of a catalog alone.
             let size = Size { data: 0, catalog: self.batch.catalog_bytes(0, self.settings.roll_files) };
             let placement = self.place(size, 0, 0)?;
-            self.batch.stream = Some(Stream::start(&self.library, &self.shoot, placement, &mut self.random)?);
+            self.batch.stream =
+                Some(Stream::start(&self.library.engine, &self.shoot, placement, &mut self.random)?);
         }
         let Some(mut stream) = self.batch.stream.take() else { return Ok(()) };
         self.batch.thumbnails.write(&mut stream)?;
@@ -123,9 +125,9 @@ impl Worker {
             self.record(&written)?;
         }
         if !std::mem::take(&mut self.batch.early).is_empty() {
-            self.runtime.block_on(pieces::release(&self.library, &catalog.references()));
+            self.runtime.block_on(pieces::release(&self.library.engine, &catalog.references()));
         }
-        index::enter(&self.library, roll, hash, &catalog.entries);
+        index::enter(&self.library.engine, roll, hash, &catalog.entries);
         self.known.note(roll, &catalog.entries);
         self.crowded.clear();
         self.has_waited_in_vain &=
@@ -144,7 +146,7 @@ impl Worker {
     }
 
     pub(super) fn record(&mut self, written: &Written) -> Result<(), Failure> {
-        self.runtime.block_on(written.record(&self.library))?;
+        self.runtime.block_on(written.record(&self.library.engine))?;
         let (k, n) = written.code();
         let id = written.roll.roll.to_string();
         self.batch.tally.rolls.push(RollDoc { id, k: k.into(), n: n as u32 });
@@ -169,7 +171,7 @@ impl Worker {
         }
         let early = std::mem::take(&mut self.batch.early);
         if !early.is_empty() {
-            self.runtime.block_on(pieces::release(&self.library, &early));
+            self.runtime.block_on(pieces::release(&self.library.engine, &early));
         }
         for written in std::mem::take(&mut self.batch.full) {
             written.undo(&self.runtime);

@@ -34,7 +34,7 @@ struct Outflow {
 
 impl Worker {
     fn outflow(&self) -> Result<Outflow, Failure> {
-        let sent = self.library.meter.read();
+        let sent = self.library.engine.meter.read();
         let look = move |node: &Node| {
             let (topology, own) = (node.staying(), || node.ledger().keys());
             let others =
@@ -56,7 +56,7 @@ impl Worker {
                 free_elsewhere: others.fold(0, |sum, view| view.free.saturating_add(sum)),
             }
         };
-        Ok(self.runtime.block_on(self.library.core.ask(look))?)
+        Ok(self.runtime.block_on(self.library.engine.core.ask(look))?)
     }
 
     fn avoided(&self) -> BTreeSet<VolumeId> {
@@ -67,7 +67,7 @@ impl Worker {
     fn check_not_retired(&self) -> Result<(), Failure> {
         let are_all_leaving =
             |node: &Node| !node.ledger().is_empty() && node.ledger().keys().all(|id| node.is_leaving(id));
-        match self.runtime.block_on(self.library.core.ask(are_all_leaving))? {
+        match self.runtime.block_on(self.library.engine.core.ask(are_all_leaving))? {
             true => Err(IngestError::DrivesRetired.into()),
             false => Ok(()),
         }
@@ -76,7 +76,7 @@ impl Worker {
     /// A file takes its own length at least, here or where it can go. Where there is less, that is said before hours are spent on
     /// filling the drives.
     pub(super) fn check_room(&self, len: u64) -> Result<(), StopReason> {
-        let rooms = self.runtime.block_on(self.library.rooms()).map_err(Failure::from)?;
+        let rooms = self.runtime.block_on(self.library.engine.rooms()).map_err(Failure::from)?;
         let avoided = self.avoided();
         let room =
             rooms.iter().filter(|(volume, _)| !avoided.contains(volume)).map(|(_, (_, room))| room).sum();
@@ -86,7 +86,7 @@ impl Worker {
         self.check_not_retired()?;
         let Outflow { staged_bytes, free_elsewhere, .. } = self.outflow()?;
         // A vault cannot delete the beginning of a file that does not get whole.
-        let coming = if self.library.reading_key.is_some() {
+        let coming = if self.library.engine.has_reading_key() {
             free_elsewhere
         } else {
             staged_bytes.min(free_elsewhere)
@@ -111,14 +111,16 @@ impl Worker {
             let is_leaving = can_leave
                 && outflow.staged_bytes > 0
                 && (motion.goes_on([outflow.staged_bytes, outflow.pending_bytes])
-                    || self.library.gate.opens_at().is_some());
+                    || self.library.engine.gate.opens_at().is_some());
             if is_leaving {
                 last_leaving = Instant::now();
             }
             let least = if is_leaving { passing } else { self.settings.least_bytes.min(passing) };
             match ground.place(size, least.max(2 * rest / EXTENTS_MAX as u64)) {
                 Ok(placement) => return Ok(placement),
-                Err(_) if can_leave && self.library.reading_key.is_some() && !self.batch.full.is_empty() => {
+                Err(_)
+                    if can_leave && self.library.engine.has_reading_key() && !self.batch.full.is_empty() =>
+                {
                     self.record_early()?
                 }
                 Err(_) if can_leave && last_leaving.elapsed() < FREEING => self.wait_for_room()?,
@@ -133,11 +135,11 @@ impl Worker {
     fn ground(&self, size: Size, coming: u64) -> Result<PlacementContext, Failure> {
         let (library, avoided) = (&self.library, self.avoided());
         let ground = async {
-            PlacementContext::now(library, self.shoot.rule, &avoided)
+            PlacementContext::now(&library.engine, self.shoot.rule, &avoided)
                 .await?
-                .beside(library, self.shoot.id)
+                .beside(&library.engine, self.shoot.id)
                 .await?
-                .sparing(library, size)
+                .sparing(&library.engine, size)
                 .await
         };
         let mut ground = self.runtime.block_on(ground)?;
@@ -157,7 +159,7 @@ impl Worker {
     fn record_early(&mut self) -> Result<(), Failure> {
         while let Some(written) = self.batch.full.last() {
             let roll = written.roll.roll;
-            self.runtime.block_on(pieces::note(&self.library, roll))?;
+            self.runtime.block_on(pieces::note(&self.library.engine, roll))?;
             self.batch.early.push(roll);
             self.batch.full.pop().into_iter().try_for_each(|written| self.record(&written))?;
         }
@@ -165,7 +167,8 @@ impl Worker {
     }
 
     fn wait_for_room(&self) -> Result<(), Failure> {
-        let hours = self.library.gate.opens_at().map(|time| format!(" after {time}")).unwrap_or_default();
+        let hours =
+            self.library.engine.gate.opens_at().map(|time| format!(" after {time}")).unwrap_or_default();
         self.report_with(0, Some(format!("waiting for room, while photos go to your other places{hours}")));
         std::thread::sleep(ROUND);
         self.check_cancelled()

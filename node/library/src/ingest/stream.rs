@@ -238,7 +238,7 @@ impl Written {
     /// Has it recorded: only now does it count.
     pub async fn record(&self, engine: &Engine) -> Result<(), Failure> {
         // A vault forgets it.
-        if engine.reading_key.is_some() {
+        if engine.has_reading_key() {
             engine.names.measured(self.roll.catalog_hash, self.bytes);
         }
         if let Err(failure) = self.tell(engine).await? {

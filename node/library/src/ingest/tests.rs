@@ -104,14 +104,15 @@ impl Lab {
     async fn rolls(&self) -> Vec<Roll> {
         let all =
             |node: &safelight_core::node::Node| node.manifest().rolls().map(|(r, _)| r.clone()).collect();
-        self.library().core.ask(all).await.expect("runs")
+        self.library().engine.core.ask(all).await.expect("runs")
     }
 
     fn catalog(&self, roll: &Roll) -> Catalog {
         let library = self.library();
         library
+            .engine
             .catalogs
-            .catalog(library.library_id, roll, library.reading_key.as_ref().expect("a studio"))
+            .catalog(library.engine.library_id, roll, library.engine.reading_key.as_ref().expect("a studio"))
             .expect("opens")
     }
 
@@ -151,6 +152,7 @@ impl Lab {
     async fn decode(&self, id: RollId, range: std::ops::Range<u64>) -> Vec<u8> {
         let library = self.library();
         let (roll, coding) = library
+            .engine
             .core
             .ask(move |node| {
                 let roll = node.manifest().roll(&id).map(|(roll, _)| roll.clone());
@@ -160,16 +162,16 @@ impl Lab {
             .expect("runs");
         let (roll, coding) = (roll.expect("recorded"), coding.expect("coded"));
         let key = WrappedKey(roll.wrapped_key)
-            .open(library.reading_key.as_ref().expect("a studio"), library.library_id, id)
+            .open(library.engine.reading_key.as_ref().expect("a studio"), library.engine.library_id, id)
             .expect("ours");
         let shape = StreamShape { data_bytes: roll.data_bytes, catalog_bytes: roll.catalog_bytes };
         let geometry = Geometry { shape, k: coding.k, unit: coding.unit };
-        let reader =
-            RollReader::new(geometry, Opener::new(&key, library.library_id, id)).expect("good numbers");
+        let reader = RollReader::new(geometry, Opener::new(&key, library.engine.library_id, id))
+            .expect("good numbers");
         let mut shards: Vec<(u8, Vec<u8>)> = Vec::new();
         for (index, hash) in (0u8..).zip(&coding.shards).skip(coding.shards.len() - usize::from(coding.k)) {
             let mut shard = Vec::new();
-            for volume in library.volumes.open() {
+            for volume in library.engine.volumes.open() {
                 let Ok(reader) = volume.reader(*hash).await else { continue };
                 for at in (0..coding.shard_bytes).step_by(MIB) {
                     shard.extend(reader.read(at..coding.shard_bytes.min(at + MIB as u64)).expect("intact"));
@@ -195,7 +197,12 @@ impl Lab {
         let node = NodeId(key.verifying_key().to_bytes());
         let admit = Admit { node, role: Role::Studio, site: Site::new(site).expect("a name") };
         let authority = Box::new(self.phrase.authority());
-        self.library().core.settle(Event::SayAs(authority, vec![Body::Admit(admit)])).await.expect("runs");
+        self.library()
+            .engine
+            .core
+            .settle(Event::SayAs(authority, vec![Body::Admit(admit)]))
+            .await
+            .expect("runs");
         let volume = VolumeId([seed; 16]);
         let info = VolumeInfo {
             volume,
@@ -216,13 +223,14 @@ impl Lab {
         };
         self.hear(&key, Body::from(info)).await;
         // Who has never answered is planned with only where nobody else will do.
-        self.library().core.tell(Event::Connected(node)).await;
+        self.library().engine.core.tell(Event::Connected(node)).await;
         (key, volume)
     }
 
     async fn hear(&self, key: &SigningKey, body: Body) {
-        let record = Record::sign(self.library().library_id, Hlc::at(wall_millis()), body, key);
+        let record = Record::sign(self.library().engine.library_id, Hlc::at(wall_millis()), body, key);
         self.library()
+            .engine
             .core
             .settle(Event::Gossip { bytes: record.bytes.to_vec(), token: Token(u64::MAX) })
             .await
@@ -234,12 +242,12 @@ impl Lab {
         let all = move |node: &safelight_core::node::Node| {
             rolls.iter().filter_map(|roll| node.manifest().layout(&roll.roll).cloned()).collect()
         };
-        self.library().core.ask(all).await.expect("runs")
+        self.library().engine.core.ask(all).await.expect("runs")
     }
 
     /// Shard files on all volumes, drafts included.
     fn files_on_volumes(&self) -> usize {
-        let folders = self.library().volumes.open().into_iter().flat_map(|volume| {
+        let folders = self.library().engine.volumes.open().into_iter().flat_map(|volume| {
             ["shards", "drafts"].map(|folder| volume.dir().join("safelight").join(folder))
         });
         folders.map(|folder| fs::read_dir(folder).map_or(0, Iterator::count)).sum()
@@ -351,9 +359,9 @@ async fn what_is_no_longer_readable_is_stored_again() {
     let lab = Lab::with(&["ssd"]).await;
     lab.put("a.NEF", &photo(1, 50_000));
     lab.run("one", Settings::default()).await;
-    let volume = lab.library().volumes.open().remove(0).id();
-    let shard = lab.library().store.shards(&volume).expect("a ledger").remove(0);
-    lab.library().core.settle(Event::ShardBad { volume, hash: shard.hash }).await.expect("runs");
+    let volume = lab.library().engine.volumes.open().remove(0).id();
+    let shard = lab.library().engine.store.shards(&volume).expect("a ledger").remove(0);
+    lab.library().engine.core.settle(Event::ShardBad { volume, hash: shard.hash }).await.expect("runs");
     let (_, again) = lab.run("one", Settings::default()).await;
     assert_eq!((again.files_new, again.files_known), (1, 0));
 }
@@ -603,7 +611,7 @@ async fn leaving_cancels_and_keeps_what_was_recorded() {
     let failure = lab.run_as("one", settings, &reporter).await.expect_err("nobody waits");
     assert!(failure.code == "interrupted", "{failure}");
     assert_eq!(lab.stored("one").await.len(), 2, "the first roll was recorded");
-    let drafts = lab.library().volumes.open()[0].dir().join("safelight/drafts");
+    let drafts = lab.library().engine.volumes.open()[0].dir().join("safelight/drafts");
     assert_eq!(fs::read_dir(drafts).expect("there").count(), 0);
 }
 
@@ -629,13 +637,13 @@ async fn vaults_do_not_see_which_ingests_belong_together() {
     let two = ids().await;
     assert_eq!(two.len(), 2);
     let asked = Arc::clone(lab.library());
-    let seen = lab.library().core.ask(move |node| all_shoots(node, &asked.names));
+    let seen = lab.library().engine.core.ask(move |node| all_shoots(node, &asked.engine.names));
     let seen: Vec<_> = seen.await.expect("runs").into_iter().map(|shoot| shoot.ids).collect();
     assert_eq!((seen.len(), &seen[0]), (1, &two), "for people it is one shoot");
 
     // A rule of its own is said for each id, and would tell.
     let rule = |id: &ShootId| Body::Rule(RuleInfo { shoot: Some(*id), rule: Rule::default() });
-    lab.library().core.settle(Event::Say(two.iter().map(rule).collect())).await.expect("runs");
+    lab.library().engine.core.settle(Event::Say(two.iter().map(rule).collect())).await.expect("runs");
     lab.put("3.NEF", &photo(3, 1_000));
     lab.run("Smith", Settings::default()).await;
     assert_eq!((lab.rolls().await.len(), ids().await), (3, two));

@@ -90,9 +90,9 @@ impl Worker {
     }
 
     fn may_compress(&mut self) -> Result<bool, Failure> {
-        if self.may_compress.is_none() && self.library.reading_key.is_some() {
+        if self.may_compress.is_none() && self.library.engine.has_reading_key() {
             let all_read_it =
-                self.library.core.ask(|node| node.behind(|role| role == Role::Studio).is_empty());
+                self.library.engine.core.ask(|node| node.behind(|role| role == Role::Studio).is_empty());
             self.may_compress = Some(self.runtime.block_on(all_read_it)?);
         }
         Ok(self.may_compress == Some(true))

@@ -158,7 +158,7 @@ impl Worker {
         // Later than all that was taken in before, whatever this machine's clock says.
         let before = self
             .runtime
-            .block_on(self.library.core.ask(|node| node.last_timestamp()))
+            .block_on(self.library.engine.core.ask(|node| node.last_timestamp()))
             .map_err(Failure::from)?;
         self.ingested_ms = self.ingested_ms.max(before.millis() + 1);
         self.several = paths.len() > 1;

@@ -83,7 +83,7 @@ pub async fn checked_histories(
 
 /// Indexes the pages that have arrived. Returns whether none is missing or [`unreadable`].
 pub async fn read_new(engine: &Arc<Engine>) -> Result<bool, Failure> {
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Ok(true);
     }
     let known = with_store(engine, Store::indexed_pages).await?;

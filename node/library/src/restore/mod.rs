@@ -127,7 +127,7 @@ pub(crate) async fn restore_with(
     reporter: &Reporter,
 ) -> Result<RestoreDoc, Failure> {
     let began = Instant::now();
-    if engine.reading_key.is_none() {
+    if !engine.has_reading_key() {
         return Err(RightsError::VaultCannotRead.into());
     }
     let (to, without) = (request.to.as_path().to_owned(), resolve::sites(&request.without)?);

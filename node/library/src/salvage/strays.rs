@@ -82,7 +82,7 @@ impl Worker for StraySearch {
 
 /// Searches the drives now, and names each that has such work.
 pub async fn tell(library: &Library, reporter: &Reporter) {
-    if library.reading_key.is_none() {
+    if !library.engine.has_reading_key() {
         return;
     }
     match tokio::time::timeout(MAX_WAIT, check(library, true)).await {
@@ -101,10 +101,10 @@ async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
     let _alone = CHECKING.lock().await;
     let mut drives = Vec::new();
     let mut shards = Vec::new();
-    for volume in library.volumes.open() {
-        let before = Strays::on(library, volume.id());
+    for volume in library.engine.volumes.open() {
+        let before = Strays::on(&library.engine, volume.id());
         if searches || before.may_hold_work() {
-            let found = unknown_on(library, &volume, &before, searches).await?;
+            let found = unknown_on(&library.engine, &volume, &before, searches).await?;
             shards
                 .extend(found.iter().map(|stray| (RollId(stray.roll), volume.shard_path(Hash(stray.shard)))));
             drives.push((volume.id(), volume.dir().display().to_string(), before, found));
@@ -133,7 +133,7 @@ async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
         all.extend(gaps.clone());
         library.backlog.report(vec![(inlet, gaps)]).await;
         if after != before {
-            with_store(library, move |store| after.keep(store, id)).await?;
+            with_store(&library.engine, move |store| after.keep(store, id)).await?;
         }
     }
     Ok(all)

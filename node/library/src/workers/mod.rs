@@ -36,7 +36,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.start(landing::account::UploadAccount(Arc::clone(library)));
     tasks.start(MemoryTrim);
     // The others read catalogs, which a vault cannot.
-    if engine.reading_key.is_some() {
+    if engine.has_reading_key() {
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
         tasks.start(schedule::Drills::new(engine));

@@ -78,7 +78,7 @@ pub struct WorkingCopy {
 impl WorkingCopy {
     /// Nothing where there is no working folder, or where the `sources` lie in it already.
     pub async fn begin(library: &Library, sources: &[PathBuf]) -> Option<Self> {
-        let (folder, sources) = (working_folder(&library.store)?, sources.to_vec());
+        let (folder, sources) = (working_folder(&library.engine.store)?, sources.to_vec());
         let made = blocking(move || {
             if !sources.is_empty() && sources.iter().all(|source| real(source).starts_with(real(&folder))) {
                 return None;
@@ -124,10 +124,12 @@ impl WorkingCopy {
             let former = shoot
                 .ids
                 .iter()
-                .filter_map(|id| library.names.renamed(*id))
+                .filter_map(|id| library.engine.names.renamed(*id))
                 .flat_map(|renamed| renamed.former);
-            let (names, store) =
-                (Vec::from_iter([title(&shoot)].into_iter().chain(former)), Arc::clone(&library.store));
+            let (names, store) = (
+                Vec::from_iter([title(&shoot)].into_iter().chain(former)),
+                Arc::clone(&library.engine.store),
+            );
             Ok(Some(move || {
                 Ok(plan(&store, &folder, &names, listing.files(shown(&shoot)).collect(), &wish)?)
             }))

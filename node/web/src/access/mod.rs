@@ -94,7 +94,7 @@ async fn admit(
     if let Some(token) = &visitor.csrf {
         cookie::check_csrf(&mut request, token).await?;
     }
-    let sees_buttons = !is_program && visitor.role == Role::Owner && access.app.reading_key.is_some();
+    let sees_buttons = !is_program && visitor.role == Role::Owner && access.app.engine().has_reading_key();
     request.extensions_mut().insert(visitor);
     let mut response = next.run(request).await;
     // A refusal does not know who asked, so its page has no buttons yet.
@@ -120,7 +120,8 @@ impl Access {
         if is_program && let Some(basic) = headers.typed_get::<Authorization<Basic>>() {
             return self.by_password(basic.username(), &PhraseText::new(basic.password()), caller).await;
         }
-        let (cookie, roster) = (cookie::read(headers).unwrap_or_default(), self.app.people.now().await);
+        let cookie = cookie::read(headers).unwrap_or_default();
+        let roster = self.app.people().now().await;
         let visitor = roster.session(&cookie).and_then(|session| match &session.person {
             Some(name) => roster.person(name).map(Visitor::of),
             None => is_here.then_some(Visitor::AT_THIS_COMPUTER),
@@ -135,7 +136,7 @@ impl Access {
         caller: Caller,
     ) -> Result<Visitor, Refusal> {
         let _turn = self.attempts.begin_in_turn(caller.ip).await?;
-        let roster = self.app.people.now().await;
+        let roster = self.app.people().now().await;
         let Some(person) = roster.person(name) else {
             // An unknown name takes as long as a known one.
             passwords::verify_dummy(password.as_str().into()).await;
@@ -149,7 +150,7 @@ impl Access {
         if !remembered().contains(&proof) {
             let is_right = passwords::matches(person.password_hash.clone(), password.as_str().into()).await;
             // It may have been changed while this try waited for its turn.
-            let now = self.app.people.now().await;
+            let now = self.app.people().now().await;
             if !is_right || now.person(name).is_none_or(|now| now.password_hash != person.password_hash) {
                 return Err(WebError::WrongSignIn.into());
             }

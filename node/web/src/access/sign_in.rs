@@ -81,7 +81,7 @@ async fn by_code(
     headers: HeaderMap,
     fields: Fields,
 ) -> Result<Response, Refusal> {
-    if caller.via != Via::Loopback || !access.app.people.use_code(fields.exact("code")) {
+    if caller.via != Via::Loopback || !access.app.people().use_code(fields.exact("code")) {
         return Err(WebError::WrongEntryCode.into());
     }
     let_in(&access, &headers, caller, None, "/").await
@@ -95,7 +95,7 @@ async fn let_in(
     then: &str,
 ) -> Result<Response, Refusal> {
     let secret = new_secret()?;
-    access.app.people.sign_in(secret.as_str(), person).await;
+    access.app.people().sign_in(secret.as_str(), person).await;
     // Browsers read `//host` and `/\host` as another site.
     let is_ours = then.starts_with('/')
         && !then.starts_with("//")
@@ -109,7 +109,7 @@ async fn sign_out(
     Extension(caller): Extension<Caller>,
     headers: HeaderMap,
 ) -> Result<Response, Refusal> {
-    let ended = access.app.people.change(|roster| {
+    let ended = access.app.people().change(|roster| {
         roster.sign_out(&cookie::read(&headers).unwrap_or_default());
         Ok(())
     });

@@ -4,12 +4,12 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use safelight_commands::board::Row;
 use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::serving::facts::{self, ShootStamp};
 use safelight_commands::{App, status};
 use safelight_common::{Failure, blocking};
 use safelight_engine::workers::drives;
-use safelight_library::browse::index::{Index, Summary};
+use safelight_library::browse::index::Summary;
 use safelight_library::shoots::ShootDoc;
 
 pub struct Glance {
@@ -54,24 +54,22 @@ impl Glances {
 }
 
 async fn look(app: &Arc<App>, before: Option<Arc<Glance>>) -> Result<Glance, Failure> {
-    drives::refresh(&app.engine).await;
+    drives::refresh(app.engine()).await;
     let mut status = status::snapshot(app, status::Shoots::AllWithoutRisks).await?;
     let app = Arc::clone(app);
     let glance = blocking(move || {
-        let fact = |row: &Row| (row.document.clone(), (row.index.clone(), row.standing.newest.millis()));
-        let facts: Vec<_> = app.board.lock().rows().map(fact).collect();
-        let facts: HashMap<_, _> = facts.iter().map(|(doc, fact)| (&doc.id, fact)).collect();
+        let stamps = facts::shoot_stamps(&app);
+        let stamps: HashMap<_, _> = stamps.iter().map(|(doc, stamp)| (&doc.id, stamp)).collect();
         let known = before.iter().flat_map(|glance| &glance.shoots).filter(|shoot| shoot.summary.is_some());
         let known: HashMap<_, _> = known.map(|shoot| (shoot.doc.name.as_deref(), shoot)).collect();
         let mut buffer = Vec::new();
         let shoot = |doc: Arc<ShootDoc>| {
-            let (index, added_ms) = facts.get(&doc.id).copied().cloned().unwrap_or_default();
+            let ShootStamp { index, added_ms } = stamps.get(&doc.id).copied().cloned().unwrap_or_default();
             let known = known.get(&doc.name.as_deref());
             let of = |known: &&Shoot| (known.index.clone(), known.summary.clone());
             // No index is made here: after a recovery the verdict would have to wait for all of them.
-            let cached = || {
-                Some((index.clone(), Some(Index::read(app.cache.get(&index, &mut buffer)?)?.summary.into())))
-            };
+            let cached =
+                || Some((index.clone(), Some(facts::cached_summary(&app, &index, &mut buffer)?.into())));
             let found = known.filter(|known| known.index == index).map(of).or_else(cached);
             let (index, summary) = found
                 .or_else(|| known.filter(|known| known.doc.files <= doc.files).map(of))

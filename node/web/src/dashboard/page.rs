@@ -85,7 +85,7 @@ impl Page {
     }
 
     pub fn is_vault(&self) -> bool {
-        self.app().reading_key.is_none()
+        !self.app().engine().has_reading_key()
     }
 
     pub fn is_owner(&self) -> bool {

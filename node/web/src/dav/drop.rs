@@ -36,9 +36,10 @@ use crate::upload::{header, refusal};
 const CHUNK: usize = 64 << 10;
 
 pub async fn answer(app: &Arc<App>, path: &[String], request: Request) -> Result<Response, Refusal> {
-    let (landing, method) = (&app.landing, request.method().clone());
+    let landing = app.landing();
+    let method = request.method().clone();
     let spot = spot_at(landing, path).map_err(refusal)?;
-    unlist_lost(&app.library).await.map_err(refusal)?;
+    unlist_lost(app.library()).await.map_err(refusal)?;
     let changed = match method.as_str() {
         "GET" | "HEAD" | "PROPFIND" | "LOCK" | "UNLOCK" => return read(app, spot, request).await,
         "PROPPATCH" => return patch(app, spot, request).await,
@@ -118,13 +119,14 @@ async fn patch(app: &Arc<App>, spot: Spot, request: Request) -> Result<Response,
     let date_ms = xml::date_in(&xml);
     let answer = read(app, spot.clone(), Request::from_parts(head, xml.into())).await?;
     if let Some(date_ms) = date_ms.filter(|_| answer.status() == StatusCode::MULTI_STATUS) {
-        app.landing.set_date(spot, date_ms).await.map_err(refusal)?;
+        app.landing().set_date(spot, date_ms).await.map_err(refusal)?;
     }
     Ok(answer)
 }
 
 async fn read(app: &Arc<App>, spot: Spot, request: Request) -> Result<Response, Refusal> {
-    let (landing, method) = (&app.landing, request.method().clone());
+    let landing = app.landing();
+    let method = request.method().clone();
     match (landing.look(&spot).await?, method.as_str()) {
         (Some(Dropped { file: Some(file), modified_ms }), "GET" | "HEAD") => {
             send(app, &spot, file, modified_ms, request.into_parts().0).await
@@ -180,7 +182,7 @@ async fn send(
     let Some(range) = range.filter(|range| !range.is_empty() && request.method == Method::GET) else {
         return Ok(answer);
     };
-    let chunks = if let Ok(mut waiting) = tokio::fs::File::open(app.landing.path(file.id)).await {
+    let chunks = if let Ok(mut waiting) = tokio::fs::File::open(app.landing().path(file.id)).await {
         let unread = |error: std::io::Error| Failure::new(notice!("the file cannot be read: {}", error));
         waiting.seek(SeekFrom::Start(range.start)).await.map_err(unread)?;
         ReaderStream::with_capacity(waiting.take(range.end - range.start), CHUNK).map_err(unread).boxed()
@@ -191,8 +193,12 @@ async fn send(
                 Failure::new("this file was received, but the library no longer has it"),
             )
         };
-        begun(bytes(&app.library, &in_library(app, &spot.folder.shoot, file).await?.ok_or_else(gone)?, range))
-            .await?
+        begun(bytes(
+            app.library(),
+            &in_library(app, &spot.folder.shoot, file).await?.ok_or_else(gone)?,
+            range,
+        ))
+        .await?
     };
     Ok(answer.map(|_| body(chunks)))
 }
@@ -200,11 +206,11 @@ async fn send(
 /// By its content: its shoot may have been renamed since, or the file moved.
 async fn in_library(app: &Arc<App>, shoot: &str, file: DroppedFile) -> Result<Option<AlbumFile>, Failure> {
     let look = |album: Arc<Album>| album.files.iter().find(|known| known.entry.hash == file.hash).cloned();
-    if let Some(found) = album::find(&app.library, shoot).await?.and_then(look) {
+    if let Some(found) = album::find(app.library(), shoot).await?.and_then(look) {
         return Ok(Some(found));
     }
-    for shoot in facts::shoots_with(app, file.bytes, file.hash).await? {
-        if let Some(found) = album::find(&app.library, &shoot.to_string()).await?.and_then(look) {
+    for shoot in facts::shoots_with(app.engine(), file.bytes, file.hash).await? {
+        if let Some(found) = album::find(app.library(), &shoot.to_string()).await?.and_then(look) {
             return Ok(Some(found));
         }
     }

@@ -46,7 +46,7 @@ pub async fn answer(app: &Arc<App>, path: &[String], request: Request) -> Result
     let missing = || refusal(ReceiveError::NotListed);
     let shoot =
         if is_marked(&folder) { shoots(app).await?.remove(&folder).ok_or_else(missing)? } else { folder };
-    let album = album::find(&app.library, &shoot).await?.ok_or_else(missing)?;
+    let album = album::find(app.library(), &shoot).await?.ok_or_else(missing)?;
     match blocking(move || find(&album, path.as_slice())).await.ok_or_else(missing)? {
         Found::File(file) if request.method() == Method::HEAD => {
             Ok(Offer::of(&file).answer(request.headers()).0)
@@ -64,7 +64,7 @@ pub async fn answer(app: &Arc<App>, path: &[String], request: Request) -> Result
 
 /// The names of all shoots, by those of their folders.
 async fn shoots(app: &Arc<App>) -> Result<BTreeMap<String, String>, Failure> {
-    let all = list_shoots(&app.engine).await?;
+    let all = list_shoots(app.engine()).await?;
     Ok(blocking(|| all.into_iter().filter_map(|shoot| shoot.name).map(|name| (shown(&name), name)).collect())
         .await)
 }

@@ -46,7 +46,7 @@ async fn answer(
     Extension(visitor): Extension<Visitor>,
     request: Request,
 ) -> Result<Response, Refusal> {
-    studio_only(&app, "show or receive photos")?;
+    studio_only(app.engine(), "show or receive photos")?;
     let names = names(request.uri().path()).map_err(refusal)?;
     let (top, below) = names.split_first().map_or(("", &[][..]), |(top, below)| (top.as_str(), below));
     let (method, adds) = (request.method().clone(), visitor.role >= Role::Assistant);
@@ -62,7 +62,7 @@ async fn answer(
         }
         ("library", _) => library::answer(&app, below, request).await?,
         ("drop", _) => {
-            folders(request, app.landing.folders().into_iter().map(|folder| folder.name).collect()).await?
+            folders(request, app.landing().folders().into_iter().map(|folder| folder.name).collect()).await?
         }
         ("", _) => {
             folders(request, ["library".into()].into_iter().chain(adds.then(|| "drop".into())).collect())

@@ -74,16 +74,20 @@ impl Worker for DepositCheck {
 
     fn signals(&self) -> Vec<&Signal> {
         let app = &self.delivery.app;
-        vec![facts::library_changed(app), facts::settings_changed(app), facts::names_changed(app)]
+        vec![
+            facts::library_changed(app.engine()),
+            facts::settings_changed(app.engine()),
+            facts::names_changed(app.engine()),
+        ]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let app = &self.delivery.app;
 
         let now = (
-            facts::settings_changed(app).count(),
-            deliveries::library_version(app).await?,
-            app.web.gateway_room().ok(),
+            facts::settings_changed(app.engine()).count(),
+            deliveries::library_version(app.engine()).await?,
+            app.web().gateway_room().ok(),
         );
         let marked = if self.marked == Some(now) { Ok(()) } else { recall::mark_stale(app).await };
         self.marked = marked.is_ok().then_some(now);
@@ -91,7 +95,7 @@ impl Worker for DepositCheck {
         if self.checked.is_none_or(|(then, at)| then != now || at.elapsed() > LOOK_PAUSE) {
             self.checked = self.delivery.look().await.is_ok().then(|| (now, Instant::now()));
         }
-        marked.and(told).map(|()| Next::Within(app.period(timing().web_check)))
+        marked.and(told).map(|()| Next::Within(app.engine().period(timing().web_check)))
     }
 
     fn pause(_cost: Duration) -> Duration {
@@ -106,11 +110,11 @@ impl Worker for Depositor {
     const JOB: Job = Job { name: "deposits", activity: "leaving deliveries at the gateway" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![facts::settings_changed(&self.0.app)]
+        vec![facts::settings_changed(self.0.app.engine())]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let mut links = links::working(&self.0.app).await?;
+        let mut links = links::working(self.0.app.engine()).await?;
         links.retain(|link| link.leave && !link.is_left);
         let begun = Instant::now();
         let mut next = Next::unless(links.is_empty());
@@ -134,12 +138,14 @@ impl Delivery {
     async fn look(&self) -> Result<(), Obstacle> {
         let state = self.network.state();
         // At the start the settings are not at work yet, which says nothing of what the gateway has.
-        if state.behind.as_ref().map(|behind| behind.gateway) != facts::web_settings(&self.app).gateway {
+        if state.behind.as_ref().map(|behind| behind.gateway)
+            != facts::web_settings(self.app.engine()).gateway
+        {
             return Ok(());
         }
         let has_gateway = state.welcome().is_some();
         if !has_gateway {
-            for link in links::working(&self.app).await?.iter().filter(|link| link.is_left) {
+            for link in links::working(self.app.engine()).await?.iter().filter(|link| link.is_left) {
                 self.change(link, |link| link.is_left = false).await?;
             }
         }
@@ -149,9 +155,10 @@ impl Delivery {
         // First, so that a link which is made meanwhile is among those that work.
         let Reply::Listed { deposits } = self.ask(Request::List, &[]).await? else { return Ok(()) };
         let _handing_over = self.handing_over.lock().await;
-        let links = links::working(&self.app).await?;
+        let links = links::working(self.app.engine()).await?;
         self.network.left.lock().retain(|id, _| links.iter().any(|link| link.id == *id));
-        let own: BTreeSet<String> = facts::lineage(&self.app).iter().map(ToString::to_string).collect();
+        let own: BTreeSet<String> =
+            facts::lineage(self.app.engine()).iter().map(ToString::to_string).collect();
         for (id, studio) in &deposits {
             if own.contains(studio) && links.iter().all(|link| link.id != *id) {
                 self.ask(Request::Remove { id: id.clone() }, &[]).await?;
@@ -236,7 +243,7 @@ impl Delivery {
     }
 
     async fn current(&self, link: &Link) -> Result<Link, Obstacle> {
-        links::find(&self.app, &link.id).await?.ok_or(Obstacle("the link has ended".into()))
+        links::find(self.app.engine(), &link.id).await?.ok_or(Obstacle("the link has ended".into()))
     }
 
     async fn copy_zip(&self, link: &Link, gallery: &Gallery, mut writer: Writer<'_>) -> Result<(), Obstacle> {
@@ -287,7 +294,7 @@ impl Delivery {
             change(link);
             true
         };
-        Ok(deliveries::change_link(&self.app, id, always).await.map(drop)?)
+        Ok(deliveries::change_link(self.app.engine(), id, always).await.map(drop)?)
     }
 
     fn tell(&self, link: &Link, state: LeftDoc) {

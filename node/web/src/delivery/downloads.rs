@@ -149,7 +149,7 @@ async fn count(delivery: &Delivery, guest: &Guest, is_further: bool) -> Result<(
             tally.put_into(link);
             is_allowed
         };
-        deliveries::change_link(&delivery.app, id, change).await?
+        deliveries::change_link(delivery.app.engine(), id, change).await?
     };
     if is_counted { Ok(()) } else { Err(Closed::UsedUp) }
 }

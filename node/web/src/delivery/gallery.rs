@@ -68,7 +68,7 @@ pub struct Index {
 impl Galleries {
     /// Nothing where none of the link's files is left.
     pub async fn of(&self, app: &Arc<App>, link: &Link) -> Result<Option<Arc<Gallery>>, Failure> {
-        let now = deliveries::library_version(app).await? + link.revision;
+        let now = deliveries::library_version(app.engine()).await? + link.revision;
         let _making = self.making.lock().await;
         let kept = self.kept.get(&link.id);
         let from_library = kept.as_ref().and_then(|gallery| match &gallery.source {
@@ -78,7 +78,7 @@ impl Galleries {
         if from_library.is_some_and(|(_, version)| version.load(Ordering::Relaxed) == now) {
             return Ok(kept);
         }
-        let Some(sent) = Sent::of(&app.library, link).await? else { return Ok(None) };
+        let Some(sent) = Sent::of(app.library(), link).await? else { return Ok(None) };
         if let Some((_, version)) = from_library.filter(|(known, _)| known.is_same(&sent)) {
             version.store(now, Ordering::Relaxed);
             return Ok(kept);
@@ -158,7 +158,7 @@ impl Gallery {
 
     pub async fn file(&self, app: &Arc<App>, at: usize, range: Range<u64>) -> Result<ByteStream, Refusal> {
         match &self.source {
-            Source::Library { album, .. } => begun(bytes(&app.library, &album.files[at], range)).await,
+            Source::Library { album, .. } => begun(bytes(app.library(), &album.files[at], range)).await,
             Source::Deposit { .. } => {
                 let offset = self.listing.files[at].zip_offset;
                 self.zip(app, offset + range.start..offset + range.end).await
@@ -177,7 +177,7 @@ impl Gallery {
     pub async fn picture(&self, app: &Arc<App>, at: usize, size: Size) -> Result<Option<Bytes>, Failure> {
         match (&self.source, size) {
             (Source::Library { album, .. }, Size::Small) => {
-                album.thumbnail(&app.library, &album.files[at]).await
+                album.thumbnail(app.library(), &album.files[at]).await
             }
             (Source::Library { album, .. }, size) => {
                 let longer_side = if let Size::Medium = size { PREVIEW_PIXELS / 2 } else { PREVIEW_PIXELS };

@@ -41,12 +41,12 @@ pub fn start(app: &Arc<App>, network: &Arc<Network>, stop: &CancellationToken, j
     let (attempts, galleries, accounts, handing_over) = Default::default();
     let (app, network) = (Arc::clone(app), Arc::clone(network));
     let delivery = Arc::new(Delivery { app, network, attempts, galleries, accounts, handing_over });
-    if delivery.app.reading_key.is_some() {
-        let workers = &delivery.app.workers;
+    if delivery.app.engine().has_reading_key() {
+        let engine = delivery.app.engine();
         let work = join_all([
-            workers.run(depositor::DepositCheck::new(&delivery)),
-            workers.run(depositor::Depositor(Arc::clone(&delivery))),
-            workers.run(LinkProbe(Arc::clone(&delivery))),
+            facts::run_worker(engine, depositor::DepositCheck::new(&delivery)),
+            facts::run_worker(engine, depositor::Depositor(Arc::clone(&delivery))),
+            facts::run_worker(engine, LinkProbe(Arc::clone(&delivery))),
         ]);
         jobs.spawn(stop.clone().run_until_cancelled_owned(work));
     }
@@ -97,7 +97,7 @@ impl Delivery {
     async fn find(&self, id: &str, secret: Option<&str>) -> Result<(Link, Option<Arc<Gallery>>), Closed> {
         let shelf = &self.network.shelf;
         let Some(record) = shelf.served(id) else {
-            return Ok((links::find(&self.app, id).await?.ok_or(Closed::NoLink)?, None));
+            return Ok((links::find(self.app.engine(), id).await?.ok_or(Closed::NoLink)?, None));
         };
         let opened =
             self.galleries.deposited(shelf, record.version, secret.ok_or(Closed::NotOpened)?).await?;
@@ -121,11 +121,11 @@ impl Worker for LinkProbe {
     const JOB: Job = Job { name: "link-probe", activity: "trying out links" };
 
     fn signals(&self) -> Vec<&Signal> {
-        vec![facts::settings_changed(&self.0.app)]
+        vec![facts::settings_changed(self.0.app.engine())]
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
-        let links = links::working(&self.0.app).await?;
+        let links = links::working(self.0.app.engine()).await?;
         network::try_again(&self.0.network, &links).await;
         Ok(Next::unless(links.is_empty()))
     }

@@ -88,7 +88,7 @@ impl WebServer for Network {
 
     fn find_gateways(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {
-            let needs_one = self.engine.reading_key.is_some() && self.state().welcome().is_none();
+            let needs_one = self.engine.has_reading_key() && self.state().welcome().is_none();
             let found = if needs_one { studio::find_gateways(self).await } else { Vec::new() };
             *self.offers.lock() = found;
         })

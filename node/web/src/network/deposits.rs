@@ -28,7 +28,7 @@ pub async fn request(network: &Network, request: Request, sealed: &[u8]) -> io::
 /// Has a gateway remove a deposit; whether it confirmed that. This computer may be the gateway of another studio.
 pub async fn withdraw(network: &Network, gateway: NodeId, id: &str) -> bool {
     let request = Request::Remove { id: id.to_owned() };
-    let reply = if gateway == network.engine.me {
+    let reply = if gateway == facts::node_id(&network.engine) {
         let shelf = Arc::clone(&network.shelf);
         let limit = limit(network);
         blocking(move || shelf.handle(gateway, request, &[], limit)).await
@@ -82,8 +82,8 @@ pub async fn answer(
 }
 
 pub fn limit(network: &Network) -> Limit {
-    let disk = network.engine.home.look(false);
-    let spare = disk.map(|disk| disk.free_bytes.saturating_sub(SPARE_DISK.min(disk.total_bytes / 10)));
+    let disk = facts::home_space(&network.engine);
+    let spare = disk.map(|(free, total)| free.saturating_sub(SPARE_DISK.min(total / 10)));
     Limit { bytes: facts::web_settings(&network.engine).gateway_room, disk_bytes: spare.unwrap_or(u64::MAX) }
 }
 

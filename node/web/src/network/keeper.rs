@@ -173,8 +173,8 @@ impl Keeper {
         }
         let Some(gateway) = settings.gateway else { return Ok(()) };
         let (welcome, offered) = studio::offer(network, gateway, outside_name(settings)).await;
-        let (label, certificate) =
-            (gateway::label(network.engine.me), outside_name(settings).and(state.public.clone()));
+        let label = gateway::label(facts::node_id(&network.engine));
+        let certificate = outside_name(settings).and(state.public.clone());
         let behind = state.behind.insert(Behind { gateway, label, welcome, certificate, left });
         if behind.certificate.is_none() {
             // Not the dashboard's, which would tell everybody this computer's name and addresses.

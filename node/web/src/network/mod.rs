@@ -110,7 +110,7 @@ pub async fn apply(network: &Arc<Network>) {
 /// Serves `router` to other devices as the settings say, until `stop`.
 pub async fn serve(network: Arc<Network>, router: Router, stop: CancellationToken) {
     assert!(network.router.set(router).is_ok(), "a node is served once");
-    let keep = network.engine.workers.run(Listeners(Arc::clone(&network)));
+    let keep = facts::run_worker(&network.engine, Listeners(Arc::clone(&network)));
     stop.run_until_cancelled(futures::future::join(keep, messages::answer(&network))).await;
     network.keeper.lock().await.close().await;
 }

@@ -83,8 +83,8 @@ pub fn form(csrf: &str, shoot: &str, is_trusted: bool) -> Markup {
 /// Refuses whoever may not add photos, and everybody on a node that could not take them in.
 pub(super) async fn may_add(app: &Arc<App>, visitor: &Visitor) -> Result<(), Refusal> {
     visitor.must_be(Role::Assistant)?;
-    studio_only(app, "receive photos")?;
-    members_only(&app.engine).await.map_err(refusal)
+    studio_only(app.engine(), "receive photos")?;
+    members_only(app.engine()).await.map_err(refusal)
 }
 
 /// A failure to receive something, with the status that programs go by.

@@ -109,7 +109,7 @@ async fn receive_all(
     while let Some(mut field) = feeder.drive(form.next_field()).await? {
         if let Some(name) = field.file_name().filter(|name| !name.is_empty()) {
             let (route, name) = (route(visitor, &shoot)?, file_name(name)?);
-            let mut draft = Draft::new(&app.landing, None).await?;
+            let mut draft = Draft::new(app.landing(), None).await?;
             while let Some(piece) = feeder.drive(field.chunk()).await? {
                 draft = draft.write(&piece).await?;
             }

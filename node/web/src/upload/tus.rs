@@ -59,8 +59,8 @@ async fn waiting(
 ) -> Result<Json<Value>, Refusal> {
     may_add(&app, &visitor).await?;
     let own = origin(&visitor);
-    let files = app.landing.waiting(|route| route.origin == own);
-    Ok(Json(json!({"waiting_files": files, "trouble": app.landing.trouble()})))
+    let files = app.landing().waiting(|route| route.origin == own);
+    Ok(Json(json!({"waiting_files": files, "trouble": app.landing().trouble()})))
 }
 
 async fn create(
@@ -76,7 +76,7 @@ async fn create(
     let (route, name) =
         (route(&visitor, &needed("shoot")?)?, file_name(&needed("filename")?).map_err(refusal)?);
     let modified_ms = metadata(&headers, "modified").and_then(|text| text.parse().ok());
-    let draft = Draft::new(&app.landing, Some(number(&headers, "Upload-Length")?)).await.map_err(refusal)?;
+    let draft = Draft::new(app.landing(), Some(number(&headers, "Upload-Length")?)).await.map_err(refusal)?;
     let (id, arrival) = draft.keep_upload(route, name, modified_ms).await.map_err(refusal)?;
     Ok((StatusCode::CREATED, [("location", format!("{UPLOADS}/{id:032x}"))], standing(&arrival))
         .into_response())
@@ -95,18 +95,18 @@ async fn upload(
     let meant = header(&head.headers, "x-http-method-override").filter(|_| head.method == Method::POST);
     match meant.unwrap_or(head.method.as_str()) {
         "OPTIONS" => Ok(abilities()),
-        "HEAD" => Ok(standing(&app.landing.upload(id, &visitor.name).map_err(refusal)?)),
+        "HEAD" => Ok(standing(&app.landing().upload(id, &visitor.name).map_err(refusal)?)),
         "PATCH" if header(&head.headers, "content-type") != Some(PIECE) => Err(Refusal(
             StatusCode::UNSUPPORTED_MEDIA_TYPE,
             Failure::usage(format!("the Content-Type has to be {PIECE}")),
         )),
         "PATCH" => {
             let offset = number(&head.headers, "Upload-Offset")?;
-            let arrival = app.landing.append(id, visitor.name, offset, body.into_data_stream()).await;
+            let arrival = app.landing().append(id, visitor.name, offset, body.into_data_stream()).await;
             Ok((StatusCode::NO_CONTENT, standing(&arrival.map_err(refusal)?)).into_response())
         }
         "DELETE" => {
-            app.landing.give_up(id, visitor.name).await.map_err(refusal)?;
+            app.landing().give_up(id, visitor.name).await.map_err(refusal)?;
             Ok(StatusCode::NO_CONTENT.into_response())
         }
         _ => {

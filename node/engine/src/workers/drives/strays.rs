@@ -28,7 +28,7 @@ pub struct Stray {
 impl Strays {
     /// None on a vault, which cannot tell what they hold.
     pub fn on(engine: &Engine, id: VolumeId) -> Self {
-        if engine.reading_key.is_some() { engine.store.document(&key(id)) } else { Self::default() }
+        if engine.has_reading_key() { engine.store.document(&key(id)) } else { Self::default() }
     }
 
     pub fn may_hold_work(&self) -> bool {

@@ -81,7 +81,7 @@ pub async fn unlist_lost(library: &Arc<Library>) -> Result<(), Failure> {
     }
     let mut swept = library.landing.swept.lock().await;
     let seen = swept.version;
-    let news = library.core.ask(move |node| {
+    let news = library.engine.core.ask(move |node| {
         let version = Some(node.manifest().version()).filter(|version| Some(*version) != seen)?;
         let (damaged, lost): (Vec<_>, Vec<_>) = node.broken_lists().into_iter().unzip();
         let lost = lost.into_iter().flatten().collect();

@@ -34,14 +34,14 @@ pub async fn take_in(round: &mut Round<'_>, settled: &[Seen]) -> Result<(), Fail
     let mut edits = Edits { round, unseen: &unseen, left, noted: Vec::new() };
     let edited = edits.recognise(settled).await?;
     // Until they are noted, `keep.local` would take them for missing here.
-    let _busy = (!edited.is_empty()).then(|| library.scrubs.busy());
+    let _busy = (!edited.is_empty()).then(|| library.engine.scrubs.busy());
     edits.ingest(edited).await?;
     let mut noted = edits.noted;
     let taken_over =
         |file: &WorkingFile| record_of(known, &file.path).filter(|before| before.name != file.name).cloned();
     round.displaced.extend(noted.iter().filter_map(taken_over));
     let unseen: Vec<WorkingFile> = unseen.into_values().cloned().collect();
-    let (store, folder) = (Arc::clone(&library.store), round.folder.to_owned());
+    let (store, folder) = (Arc::clone(&library.engine.store), round.folder.to_owned());
     let there = known.iter().filter(|file| file.presence == Presence::There).count();
     let _alone = library.working.lock().await;
     let missing = blocking(move || {

@@ -181,7 +181,7 @@ async fn look_patiently(
 ) -> Result<Look, Notice> {
     let (folder, hints, is_working) =
         (watcher.folder.to_owned(), Arc::clone(hints), watcher.watched.is_none());
-    let working = working_folder(&watcher.library.store).filter(|_| !is_working);
+    let working = working_folder(&watcher.library.engine.store).filter(|_| !is_working);
     let mut looking = std::pin::pin!(blocking(move || {
         // A folder that a Mac keeps closed would pass for one that is not there.
         if let Some(refusal) = folder.read_dir().err().filter(is_closed_for_privacy) {

@@ -44,8 +44,8 @@ impl<'a> Guard<'a> {
 
     /// Whether changes are held back. An alarm that cannot be read may be this folder's.
     pub fn holds(&self) -> bool {
-        Alarm::of(&self.library.store, self.folder).is_some_and(|alarm| !alarm.is_accepted)
-            || self.library.store.is_unreadable(alarm::KEY)
+        Alarm::of(&self.library.engine.store, self.folder).is_some_and(|alarm| !alarm.is_accepted)
+            || self.library.engine.store.is_unreadable(alarm::KEY)
     }
 
     /// Looks at files before they are taken in, and raises the alarm if they make too many damaged photos.
@@ -58,7 +58,7 @@ impl<'a> Guard<'a> {
         if look.within.is_none() {
             self.threshold = threshold(known);
         }
-        if settled.is_empty() || Alarm::of(&self.library.store, self.folder).is_some() {
+        if settled.is_empty() || Alarm::of(&self.library.engine.store, self.folder).is_some() {
             return Ok(());
         }
         let photos = damaged(&self.library.engine, look, known, settled).await?;
@@ -81,7 +81,7 @@ impl<'a> Guard<'a> {
                 last_good: AsOf(last_good.time_ms),
                 is_accepted: false,
             };
-            Alarm::change(self.library, |all| all.push(alarm)).await?;
+            Alarm::change(&self.library.engine, |all| all.push(alarm)).await?;
             self.suspicion = None;
             self.log.pin(&self.library.engine, last_good.number).await?;
         }
@@ -98,8 +98,8 @@ impl<'a> Guard<'a> {
         if has_new_missing && let Some((history, mark)) = self.last_moment().await? {
             Goal::keep(self.library, Some(Goal::new(history, mark.number, false))).await?;
         }
-        if Alarm::of(&self.library.store, self.folder).is_some() {
-            Alarm::end(self.library, self.folder).await?;
+        if Alarm::of(&self.library.engine.store, self.folder).is_some() {
+            Alarm::end(&self.library.engine, self.folder).await?;
         }
         // A drive that is not mounted looks empty.
         if self.log.subject == Subject::Watched && look.files.is_empty() {
@@ -111,7 +111,7 @@ impl<'a> Guard<'a> {
     async fn last_moment(&self) -> Result<Option<(HistoryId, Mark)>, Failure> {
         Ok(self
             .log
-            .history(self.library)
+            .history(&self.library.engine)
             .await?
             .and_then(|history| Some((history.id, *history.moments.last()?))))
     }

@@ -129,7 +129,7 @@ impl Worker for Supervisor {
 
 /// Whether some folder has not been scanned yet, or has changes that wait to be stored.
 pub(super) fn is_busy(library: &Library) -> bool {
-    let wanted = Watch::all(&library.store);
+    let wanted = Watch::all(&library.engine.store);
     let is_gathering = !library.watches.gathering.borrow().is_empty();
     let states = library.watches.courses.lock();
     let waits = |watch: &Watch| states.get(&watch.subject()).is_none_or(|state| state.tally.waiting > 0);
@@ -146,5 +146,5 @@ async fn forget_others(library: &Arc<Library>, wanted: &[Watch]) -> Result<(), F
         .await;
     let paths: Vec<String> = wanted.iter().filter_map(Watch::folder).collect();
     gathered::keep_only(library, paths.clone()).await;
-    Alarm::change(library, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
+    Alarm::change(&library.engine, move |all| all.retain(|alarm| paths.contains(&alarm.folder))).await
 }

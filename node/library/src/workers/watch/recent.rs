@@ -70,7 +70,7 @@ impl Worker for RecentShoots {
 async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String>) -> Result<bool, Failure> {
     let shoots = list_shoots(&library.engine).await?;
     // What a vault took in beyond its limit fills no drive before a studio has accepted it.
-    let accepted = library.core.ask(move |node| {
+    let accepted = library.engine.core.ask(move |node| {
         let is_accepted = |shoot: &ShootView| !shoot.rolls.iter().any(|roll| node.waits_in_inbox(&roll.roll));
         shoots.into_iter().filter(is_accepted).collect::<Vec<_>>()
     });
@@ -86,8 +86,11 @@ async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
             let mut copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
             copy.is_polite = true;
-            let wish =
-                WorkingCopyOptions { rules: Rules::of(&library.store, None), only: None, again: false };
+            let wish = WorkingCopyOptions {
+                rules: Rules::of(&library.engine.store, None),
+                only: None,
+                again: false,
+            };
             if let Some(why) = copy.finish(library, &title(&shoot), wish, &reporter).await.problem {
                 problem = Some(Failure::new(notice!("{}: {}", title(&shoot), why)));
                 continue;

@@ -63,7 +63,7 @@ impl<'a> Round<'a> {
         // A drive that is not mounted looks empty, and its records are needed again.
         let is_whole = self.is_at_rest && self.look.failed.is_empty() && !self.look.files.is_empty();
         let gone: Vec<_> = self.unseen().into_keys().filter(|_| is_whole).map(<[u8]>::to_vec).collect();
-        let (store, folder) = (Arc::clone(&self.library.store), self.folder.to_owned());
+        let (store, folder) = (Arc::clone(&self.library.engine.store), self.folder.to_owned());
         Ok(blocking(move || store.note_watched_files(&folder, &noted, &gone)).await?)
     }
 

@@ -57,7 +57,7 @@ async fn add(page: Page, Extension(caller): Extension<Caller>) -> Shown {
     };
     let mut taken = page.jobs();
     taken.retain(|begun| matches!(begun.view, View::Card(_)));
-    let is_trusted = caller.via == Via::Loopback || page.app().web.addresses().public_certificate;
+    let is_trusted = caller.via == Via::Loopback || page.app().web().addresses().public_certificate;
     let body = html! {
         (heading("Add photos", html! { (about) " " a href=(page.query.with("done", "")) { "look again" } "." }))
         @for card in cards.iter().flat_map(|found| &found.cards) { (plugged_in(&page, card)) }

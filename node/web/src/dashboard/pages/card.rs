@@ -51,7 +51,7 @@ pub async fn story(page: &Page, begun: &Begun, card: &Card, now: &JobDoc) -> Sho
         });
     };
     // People format a card long after its job has ended, so it is judged whenever it is shown.
-    let judged = judge(&page.app().engine, &mut begun.card.get().cloned().unwrap_or_default()).await?;
+    let judged = judge(page.app().engine(), &mut begun.card.get().cloned().unwrap_or_default()).await?;
     Ok(html! {
         (ended(&which, card, done, &judged, again))
         @if done.stored && working::is_lacking(page) {

@@ -47,7 +47,7 @@ fn step(name: &str, about: &str, label: &str, path: &str) -> Markup {
 fn working(page: &Page) -> Option<Markup> {
     const NAME: &str = "A working folder";
     const ABOUT: &str = "Cards are also copied there as plain files, for Lightroom or any other editor.";
-    facts::working_folder(page.app()).is_none().then(|| match working::proposed() {
+    facts::working_folder(page.app().engine()).is_none().then(|| match working::proposed() {
         Some(folder) => html! {
             (item(NAME, html! { (ABOUT) " Proposed: " (folder) ", or " a href=(working::HERE) { "choose another" } "." }))
             (page.button("Use this working folder", working::HERE, &[("working", &folder)]))
@@ -59,7 +59,7 @@ fn working(page: &Page) -> Option<Markup> {
 /// A laptop with one drive needs no second where the library has three, as the usual rule asks.
 fn second_drive(page: &Page, status: &StatusDoc) -> Option<Markup> {
     let staying = || places::drives_in_use(status).filter(|drive| drive.state != VolumeState::Leaving);
-    let here = staying().filter(|drive| drive.site == page.app().site.name()).count();
+    let here = staying().filter(|drive| drive.site == page.app().site().name()).count();
     let about = "Then one drive can fail, and your photos are still at hand.";
     (here < 2 && staying().count() < 3).then(|| step("A second drive", about, "Add a drive", "/places#drive"))
 }
@@ -73,7 +73,7 @@ async fn alert(page: &Page) -> Result<Option<Markup>, Refusal> {
     const NAME: &str = "An alert that arrives";
     let ways = page.ask(NotifyList {}).await?.ways;
     let speaking: Vec<_> =
-        page.app().notifier.ways().into_iter().filter(|way| way.how.carries_messages()).collect();
+        page.app().notifier().ways().into_iter().filter(|way| way.how.carries_messages()).collect();
     let has_arrived =
         ways.iter().any(|way| way.arrived.is_some() && speaking.iter().any(|one| one.name == way.name));
     Ok((!has_arrived).then(|| match speaking.first() {
@@ -101,7 +101,7 @@ fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {
 
 /// Repairs wait for a studio that is only silent, so the owner is asked about the one that this computer replaced.
 pub fn old_studio(page: &Page, status: &StatusDoc) -> Markup {
-    let former = former_studios(page.app());
+    let former = former_studios(page.app().engine());
     let is_asked = |node: &&NodeDoc| {
         matches!(node.state, NodeState::Away | NodeState::Unseen) && former.contains(&node.id)
     };

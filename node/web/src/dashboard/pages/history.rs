@@ -228,10 +228,10 @@ pub fn never_kept(paths: &[String]) -> Markup {
 
 /// What this computer took over from the studio that it replaces, and the way to its working folder.
 pub fn taken_over(page: &Page) -> Markup {
-    let Some(mut done) = facts::last_takeover(page.app()).filter(|_| page.may_decide()) else {
+    let Some(mut done) = facts::last_takeover(page.app().engine()).filter(|_| page.may_decide()) else {
         return html! {};
     };
-    let folder = facts::working_folder(page.app())
+    let folder = facts::working_folder(page.app().engine())
         .map(|own| own.display().to_string())
         .or(done.working_folder.clone());
     // The form asks for that path.
@@ -239,7 +239,7 @@ pub fn taken_over(page: &Page) -> Markup {
         done.working_folder.is_none() || advice.steps().all(|step| *step != Step::RestoreWorking)
     });
     html! {
-        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app())) {
+        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app().engine())) {
             section.card { (page.form(REFILL, &|form| html! {
                 h2 { "Your working folder, as it last was" }
                 p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }

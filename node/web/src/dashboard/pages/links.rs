@@ -42,7 +42,7 @@ pub fn routes() -> Routes {
 
 async fn links(page: Page) -> Shown {
     let ClientLinksDoc { links, warnings } = page.ask(LinkList {}).await?;
-    page.app().web.find_gateways().await;
+    page.app().web().find_gateways().await;
     let about = match links.is_empty() {
         true => "There is none. Open a shoot and choose “Send to client”.",
         false => "Pass a link on once it is ready.",
@@ -96,7 +96,7 @@ fn way(way: &WayDoc) -> Markup {
 
 /// A button for each computer that offers itself as a gateway; else the way to the settings, if that `is_needed`.
 pub fn way_in(page: &Page, is_needed: bool) -> Markup {
-    let offers = page.app().web.gateway_offers();
+    let offers = page.app().web().gateway_offers();
     html! {
         @for offer in &offers {
             section.card.hint { (page.form("/links/gateway", &|form| html! {
@@ -124,14 +124,14 @@ pub fn way_in(page: &Page, is_needed: bool) -> Markup {
 /// The fields of a new link that do not depend on its files, and the button; read by [`making`].
 pub fn terms_fields(form: &Form, page: &Page) -> Markup {
     let times = [("7", "A week"), ("30", "A month"), ("90", "Three months"), ("365", "A year")];
-    let from = deliveries::last_sender(page.app()).unwrap_or_default();
+    let from = deliveries::last_sender(page.app().engine()).unwrap_or_default();
     html! {
         (form.input("Your studio's name", "from").value(from).optional().hint("It stands above the gallery, and is remembered."))
         (form.input("Message", "message").message(MAX_MESSAGE_CHARS).optional().hint("Optional."))
         (form.select("The link works for", "days", &times, "30"))
         (form.input("Password", "password").optional().hint("Optional. Tell it in another way than the link."))
         (form.input("Most downloads", "downloads").kind("number").optional().hint("Optional."))
-        @if let Ok(free) = page.app().web.gateway_room() {
+        @if let Ok(free) = page.app().web().gateway_room() {
             (form.checkbox(html! {
                 "Keep it open while this computer is off"
                 small { "It is left at your gateway, which has room for " (bytes(free)) ". " (GATEWAY_SEES) }

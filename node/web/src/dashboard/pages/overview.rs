@@ -143,7 +143,7 @@ fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
 
 /// Received files count in the verdict only once they are late.
 fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
-    let landing = &page.app().landing;
+    let landing = page.app().landing();
     let waiting = landing.waiting(|_| true);
     if waiting == 0 || sentence.tone == Tone::Risk {
         return sentence;
@@ -166,7 +166,7 @@ fn last_drill(drills: &[CertificateDoc]) -> String {
 
 /// A vault tells of its drives and its health, and nothing of shoots.
 fn of_vault(page: &Page, status: &StatusDoc) -> Sentence {
-    let me = page.app().me.to_string();
+    let me = page.app().me().to_string();
     let drives: Vec<_> = places::drives_in_use(status).filter(|drive| drive.node == me).collect();
     let is_online = |this: bool| {
         status.nodes.iter().any(|node| (node.id == me) == this && node.state == NodeState::Online)
@@ -174,7 +174,7 @@ fn of_vault(page: &Page, status: &StatusDoc) -> Sentence {
     let is_well = !drives.is_empty()
         && drives.iter().all(|drive| matches!(drive.state, VolumeState::Ok | VolumeState::Leaving));
     let (tone, answer) =
-        match (is_well && is_online(true) && !facts::is_held_up(page.app()), is_online(false)) {
+        match (is_well && is_online(true) && !facts::is_held_up(page.app().engine()), is_online(false)) {
             (false, _) => (Tone::Risk, "needs you"),
             (true, false) => (Tone::Busy, "waits for the others"),
             (true, true) => (Tone::Safe, "is healthy"),

@@ -129,7 +129,7 @@ async fn what_survives(page: Page) -> Shown {
 
 /// What a thief may have done, and what the recovery itself had to say.
 async fn cautions(page: &Page) -> Shown {
-    let deleted = much_deleted(&page.app().engine).await?;
+    let deleted = much_deleted(page.app().engine()).await?;
     Ok(html! {
         @if let Some(files) = deleted {
             section.card.stack.risk {
@@ -138,7 +138,7 @@ async fn cautions(page: &Page) -> Shown {
                 div.row { a.button.main href="/places" { "See your places" } a.button href="/trash" { "See the trash" } }
             }
         }
-        (list("Noted during the recovery", &notes::recent(page.app()), |note| paragraph(note)))
+        (list("Noted during the recovery", &notes::recent(page.app().engine()), |note| paragraph(note)))
     })
 }
 

@@ -150,9 +150,9 @@ pub fn paged<'a, T>(page: &Page, all: &'a [T], on_a_page: usize) -> (&'a [T], Ma
 pub async fn covers(page: &Page, shoots: &[&Shoot]) -> Shown {
     let mut new = Vec::new();
     for shoot in shoots.iter().filter(|shoot| shoot.summary.is_none()) {
-        new.extend(shoot_called(&page.app().engine, shoot.name()).await?);
+        new.extend(shoot_called(page.app().engine(), shoot.name()).await?);
     }
-    let made = summaries(&page.app().library, new).await?;
+    let made = summaries(page.app().library(), new).await?;
     Ok(html! {
         div.shoots {
             @for shoot in shoots {

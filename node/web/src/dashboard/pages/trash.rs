@@ -87,7 +87,7 @@ async fn trash(page: Page) -> Shown {
 
 async fn deleted_files(page: &Page, id: &str) -> Result<Arc<Album>, Refusal> {
     let id = id.parse().map_err(|_| WebError::NoSuchPage)?;
-    Ok(album::deleted(&page.app().library, id).await?.ok_or(WebError::NoSuchPage)?)
+    Ok(album::deleted(page.app().library(), id).await?.ok_or(WebError::NoSuchPage)?)
 }
 
 async fn thumbnail(page: Page, Path(id): Path<String>) -> Result<Response, Refusal> {

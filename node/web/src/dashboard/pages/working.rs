@@ -39,7 +39,7 @@ pub fn proposed() -> Option<String> {
 
 /// Whether the visitor can be asked to choose a working folder.
 pub fn is_lacking(page: &Page) -> bool {
-    page.may_decide() && facts::working_folder(page.app()).is_none()
+    page.may_decide() && facts::working_folder(page.app().engine()).is_none()
 }
 
 /// For the form of a card while there is no working folder; read by [`set`].
@@ -53,7 +53,7 @@ pub fn offer(form: &Form, page: &Page) -> Markup {
 
 /// Offers to go on working in a restored copy of the working folder.
 pub fn adopt(page: &Page, folder: &str) -> Markup {
-    let is_working = facts::working_folder(page.app()).is_some_and(|own| own == Path::new(folder));
+    let is_working = facts::working_folder(page.app().engine()).is_some_and(|own| own == Path::new(folder));
     html! {
         @if !is_working {
             section.card.stack.hint {
@@ -77,8 +77,9 @@ pub async fn set(page: &Page, fields: &Fields) -> Result<(), Refusal> {
 
 /// Chooses the folder, and then puts `shoot` there if it names one.
 pub fn form(page: &Page, shoot: &str) -> Markup {
-    let folder =
-        facts::working_folder(page.app()).map(|folder| folder.display().to_string()).or_else(proposed);
+    let folder = facts::working_folder(page.app().engine())
+        .map(|folder| folder.display().to_string())
+        .or_else(proposed);
     let folder = folder.unwrap_or_default();
     page.form(HERE, &|form| html! {
         (form.hidden("shoot", shoot))
@@ -88,8 +89,8 @@ pub fn form(page: &Page, shoot: &str) -> Markup {
 }
 
 async fn working(page: Page) -> Shown {
-    studio_only(page.app(), "keep a working folder")?;
-    let Some(folder) = facts::working_folder(page.app()) else {
+    studio_only(page.app().engine(), "keep a working folder")?;
+    let Some(folder) = facts::working_folder(page.app().engine()) else {
         let about = "It holds plain files for Lightroom or any other editor.";
         let body = html! { (heading("Choose a working folder", about)) section.card.narrow { (form(&page, page.query.exact("shoot"))) } };
         return page.show("Working folder", body);

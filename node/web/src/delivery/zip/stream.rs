@@ -36,7 +36,7 @@ impl Archive {
             app: Arc::clone(app),
             archive: Arc::clone(self),
             left: range,
-            data: begun(joined(&app.library, slices)).await?,
+            data: begun(joined(app.library(), slices)).await?,
             passing: None,
             unsaved: Vec::new(),
             unsaved_bytes: 0,
@@ -106,11 +106,11 @@ impl Cursor {
             passed.finalize()
         } else if let Some((_, crc)) = self.unsaved.iter().find(|(of, _)| *of == hash) {
             return Ok(*crc);
-        } else if let Some(crc) = deliveries::known_crc(&self.app, hash).await? {
+        } else if let Some(crc) = deliveries::known_crc(self.app.engine(), hash).await? {
             return Ok(crc);
         } else {
-            let (mut chunks, mut crc) =
-                (bytes(&self.app.library, file, 0..file.entry.bytes), crc32fast::Hasher::new());
+            let mut chunks = bytes(self.app.library(), file, 0..file.entry.bytes);
+            let mut crc = crc32fast::Hasher::new();
             while let Some(chunk) = chunks.try_next().await? {
                 crc.update(&chunk);
             }
@@ -128,7 +128,7 @@ impl Cursor {
         let crcs = std::mem::take(&mut self.unsaved);
         self.unsaved_bytes = 0;
         if !crcs.is_empty()
-            && let Err(failure) = deliveries::note_crcs(&self.app, crcs).await
+            && let Err(failure) = deliveries::note_crcs(self.app.engine(), crcs).await
         {
             tracing::debug!(%failure, "checksums for a ZIP have to be worked out again");
         }

@@ -42,7 +42,7 @@ fn is_small(file: &Seen) -> bool {
 
 impl Watcher<'_> {
     pub fn gathered_due(&self) -> Option<Instant> {
-        self.gathered.due(gather(&self.library.store), self.settling.waits())
+        self.gathered.due(gather(&self.library.engine.store), self.settling.waits())
     }
 
     /// Whether nothing but editing goes on. Else what is gathered is due, so that it is in before the `changed` files have settled.
@@ -65,7 +65,7 @@ impl Watcher<'_> {
         if !is_editing && self.unsent.is_none() {
             self.gathered.force(Instant::now());
         }
-        is_editing && self.library.reading_key.is_some() && !gather(&self.library.store).is_zero()
+        is_editing && self.library.engine.has_reading_key() && !gather(&self.library.engine.store).is_zero()
     }
 
     /// Keeps the small ones of the `settled` files while editing goes on. Gives those that are to be taken in now.
@@ -73,7 +73,7 @@ impl Watcher<'_> {
         if settled.is_empty() {
             return settled;
         }
-        let is_long = self.gathered.note_editing(Instant::now(), gather(&self.library.store));
+        let is_long = self.gathered.note_editing(Instant::now(), gather(&self.library.engine.store));
         if !(is_long || self.settling.waits() || !self.gathered.saves().is_empty()) {
             return settled;
         }
@@ -161,7 +161,7 @@ impl Watcher<'_> {
             Some(why) => notice!("this edit is only on this computer so far: {}", why),
             None => notice!(
                 "this edit is only on this computer so far. It goes to your other places when you pause, and within {}",
-                public(&about(gather(&self.library.store)))
+                public(&about(gather(&self.library.engine.store)))
             ),
         };
         let reason = reason.coded(ONLY_HERE);

@@ -94,7 +94,7 @@ impl<'a> Watcher<'a> {
     /// The losses of the library, if the records are to be checked against them.
     pub async fn due_check(&mut self) -> Result<Option<u64>, Failure> {
         let (before, is_due) = (self.losses, self.next_check <= Instant::now());
-        let now = self.library.core.ask(move |node| {
+        let now = self.library.engine.core.ask(move |node| {
             let version = node.manifest().version();
             before
                 .filter(|(known, _)| *known == version || !is_due)
@@ -318,7 +318,7 @@ impl<'a> Watcher<'a> {
         let watched = self.watched.cloned();
         // What was seen of an ingest's copies is recorded once this is free.
         let _alone = if watched.is_none() { Some(self.library.working.lock().await) } else { None };
-        with_store(self.library, move |store| {
+        with_store(&self.library.engine, move |store| {
             store.files_within(
                 watched.as_ref().map(|one| (one.path.as_path(), one.shoot.as_str())),
                 within.as_ref(),

@@ -38,7 +38,7 @@ async fn add(mut page: Page) -> Shown {
     let story = match (waiting.first(), &made) {
         (Some(newcomer), _) => question(&page, newcomer),
         (None, None) => choice(&page),
-        (None, Some(invite)) => match facts::joined_with(page.app(), &invite.code).await? {
+        (None, Some(invite)) => match facts::joined_with(page.app().engine(), &invite.code).await? {
             None => steps(&page, invite),
             Some(place) => html! {
                 (answer(Tone::Safe, &place, "has joined", "Photos are copied there by themselves, while both computers are on."))

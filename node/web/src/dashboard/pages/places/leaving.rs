@@ -35,7 +35,7 @@ pub fn routes() -> Routes {
 }
 
 async fn plan(page: Page) -> Shown {
-    studio_only(page.app(), "plan for the library")?;
+    studio_only(page.app().engine(), "plan for the library")?;
     let (query, status) = (&page.query, &page.glance().await?.status);
     let computer = status.nodes.iter().find(|node| node.id == query.exact("computer"));
     let drive = status.volumes.iter().find(|drive| drive.id == query.exact("drive"));

@@ -54,8 +54,9 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
     let status = &page.glance().await?.status;
     let node = status.nodes.iter().find(|node| node.id == id).ok_or(WebError::NoSuchPage)?;
     let query = format!("computer={id}");
-    let is_other = id != page.app().me.to_string();
-    let stands_at = facts::seeding_at(page.app(), id.parse().map_err(|_| WebError::NoSuchPage)?).await?;
+    let is_other = id != page.app().me().to_string();
+    let stands_at =
+        facts::seeding_at(page.app().engine(), id.parse().map_err(|_| WebError::NoSuchPage)?).await?;
     let body = html! {
         (heading(&node.name, html! { (badge(computer_state(node))) " At " (node.site) ". " (about_computer(&page, node)) }))
         @if page.may_decide() {

@@ -108,7 +108,7 @@ fn computer_state(node: &NodeDoc) -> (Tone, &'static str) {
 
 fn about_computer(page: &Page, node: &NodeDoc) -> String {
     let way = match node.way {
-        _ if node.id == page.app().me.to_string() => "This computer. ",
+        _ if node.id == page.app().me().to_string() => "This computer. ",
         Some(WayDoc::Near) => "Connected on the same network. ",
         Some(WayDoc::Direct | WayDoc::Punched) => "Connected directly over the internet. ",
         Some(WayDoc::Relayed) => "Connected through another of your computers. ",
@@ -198,7 +198,7 @@ fn place(page: &Page, status: &StatusDoc, name: &str) -> Markup {
         section.card.stack {
             div.row {
                 h2 { (name) }
-                @if page.may_decide() && name != page.app().site.name() && computers_in_use(status).any(|node| node.site == name) {
+                @if page.may_decide() && name != page.app().site().name() && computers_in_use(status).any(|node| node.site == name) {
                     a.end.soft href={ "/places/plan?place=" (in_url(name)) } { "Lost this place?" }
                 }
             }

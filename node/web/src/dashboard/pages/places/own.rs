@@ -20,7 +20,7 @@ pub const LIMIT: &str = "/places/limit";
 
 /// What the owner of a vault tells somebody who recovers, and how much room they give.
 pub fn vault(page: &Page, status: &StatusDoc) -> Markup {
-    let me = page.app().me.to_string();
+    let me = page.app().me().to_string();
     let addresses = status.nodes.iter().find(|node| node.id == me).map(addresses).unwrap_or_default();
     html! {
         section #address .card.stack data-live {

@@ -28,8 +28,8 @@ pub fn routes() -> Routes {
 
 async fn access(page: Page) -> Shown {
     let (people, config) = (page.ask(PeopleList {}).await?.people, page.ask(ConfigGet { key: None }).await?);
-    page.app().web.find_gateways().await;
-    let web = page.app().web.addresses();
+    page.app().web().find_gateways().await;
+    let web = page.app().web().addresses();
     let roles = [
         ("", "Choose one"),
         ("viewer", "Viewer: looks and downloads"),

@@ -32,7 +32,7 @@ pub fn routes() -> Routes {
 
 /// What pages say while this computer has no way to send a message.
 pub fn lack(page: &Page) -> Option<&'static str> {
-    let ways = page.app().notifier.ways();
+    let ways = page.app().notifier().ways();
     if ways.is_empty() {
         return Some("No alerts are set on this computer, so it tells nobody when photos are at risk.");
     }

@@ -54,7 +54,8 @@ fn shoot_and_naming(form: &Form) -> Markup {
 }
 
 fn phones(page: &Page, all: &LandingsDoc) -> Markup {
-    let (web, action) = (page.app().web.addresses(), "/settings/folders/landing");
+    let web = page.app().web().addresses();
+    let action = "/settings/folders/landing";
     let base = web.network.unwrap_or(web.local);
     html! {
         h2 { "A phone's camera roll" }

@@ -25,7 +25,7 @@ pub fn routes() -> Routes {
 
 async fn ask(page: Page) -> Shown {
     page.visitor.must_be(Role::Owner)?;
-    studio_only(page.app(), "end links and sessions")?;
+    studio_only(page.app().engine(), "end links and sessions")?;
     let title = "End all links and sign-ins?";
     let confirm = |_: &Form| {
         html! {

@@ -61,7 +61,7 @@ pub fn routes() -> Routes {
 
 async fn subjects(page: Page) -> Shown {
     let body = html! {
-        (heading("Settings", format!("Safelight {} at {}.", env!("CARGO_PKG_VERSION"), page.app().site)))
+        (heading("Settings", format!("Safelight {} at {}.", env!("CARGO_PKG_VERSION"), page.app().site())))
         (no_alerts(&page))
         section.cards {
             @for (path, title, about, on_vaults) in SUBJECTS {
@@ -84,7 +84,7 @@ async fn all(page: Page) -> Shown {
     settings.retain(|one| one.key != WORKING_FOLDER);
     settings.sort_by_key(|one| labels::position(&one.key));
     let glance = page.glance().await?;
-    let me = page.app().engine.me.to_string();
+    let me = page.app().me().to_string();
     let members: Vec<_> = glance.status.nodes.iter().filter(|node| node.id != me).collect();
     let body = html! {
         (heading("All settings", "They hold for this computer, and work at once."))

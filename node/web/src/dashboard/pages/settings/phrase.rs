@@ -48,7 +48,7 @@ async fn phrase(page: Page) -> Shown {
 
 /// It is no job, so that the words are remembered nowhere.
 async fn kit(page: Page, fields: Fields) -> Shown {
-    phrase_of(&fields.secret("phrase"), page.app())?;
+    phrase_of(&fields.secret("phrase"), page.app().engine())?;
     let status = snapshot(page.app(), Shoots::None).await?;
     page.ask(KitMade {}).await?;
     let body = html! {

@@ -68,7 +68,7 @@ struct Opened {
 
 impl Opened {
     async fn of(page: &Page, id: &str) -> Result<Self, Refusal> {
-        let album = album::open(&page.app().library, id).await?;
+        let album = album::open(page.app().library(), id).await?;
         let id = album.shoot.ids.first().map(ToString::to_string).unwrap_or_default();
         Ok(Self { id, name: album.shoot.name.clone().unwrap_or_default(), album })
     }
@@ -122,7 +122,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
     let doc = status.shoots.first().ok_or(WebError::NoSuchPage)?;
     let drawing = whereabouts::drawing(&page, &shoot.album.shoot, doc, &status).await?;
     let (groups, url, search) = (shoot.groups(), shoot.url(), Search::of(&page.query));
-    let summary = summaries(&page.app().library, vec![shoot.album.shoot.clone()]).await?.pop();
+    let summary = summaries(page.app().library(), vec![shoot.album.shoot.clone()]).await?.pop();
     let date = summary.and_then(|(_, summary)| summary.middle_ms).map(clock);
     let is_choosing = page.is_owner() && page.query.has("choose");
     let body = html! {

@@ -14,7 +14,7 @@ use crate::widgets::{Tone, badge};
 const SQUARES: u32 = 12;
 
 pub async fn drawing(page: &Page, view: &ShootView, shoot: &ShootDoc, status: &StatusDoc) -> Shown {
-    let shares = facts::drive_shares(page.app(), view.ids.clone()).await?;
+    let shares = facts::drive_shares(page.app().engine(), view.ids.clone()).await?;
     Ok(html! {
         small { "A full row is enough to rebuild the shoot. All its pieces take " (bytes(shoot.stored_bytes)) "." }
         @for place in &shoot.sites {
