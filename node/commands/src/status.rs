@@ -78,7 +78,8 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
         document.verdict = document.verdict.max(Verdict::CatchingUp);
         document.warnings.extend(unread);
     }
-    journal::tell(app, &mut document).await?;
+    let setup_problem = app.setup_problem.lock().clone();
+    journal::tell(&app.library, setup_problem, &mut document).await?;
     document.warnings.extend(app.engine.workers.warnings());
     document.workers = app.engine.workers.documents();
     tell_of_buckets(app, &mut document).await?;

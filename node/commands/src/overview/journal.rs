@@ -4,29 +4,32 @@ use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
 use safelight_common::{Failure, Notice, Step, Verdict, notice, timing, wall_millis};
 use safelight_library::folders::alarm::Alarm;
-use safelight_library::journal;
+use safelight_library::{Library, journal};
 
 use super::document::StatusDoc;
-use crate::app::App;
 
 /// Shoots with two edits of a file that are named.
 const MAX_CONFLICTS: usize = 5;
 
-pub async fn tell(app: &App, document: &mut StatusDoc) -> Result<(), Failure> {
+pub async fn tell(
+    library: &Library,
+    setup_problem: Option<Notice>,
+    document: &mut StatusDoc,
+) -> Result<(), Failure> {
     document.damaged_folders =
-        Alarm::all(&app.engine.store).into_iter().filter(|alarm| !alarm.is_accepted).collect();
+        Alarm::all(&library.engine.store).into_iter().filter(|alarm| !alarm.is_accepted).collect();
     document.warnings.splice(..0, document.damaged_folders.iter().map(Alarm::advice));
-    document.warnings.extend(app.library.conflicts(MAX_CONFLICTS).iter().filter_map(conflict));
+    document.warnings.extend(library.conflicts(MAX_CONFLICTS).iter().filter_map(conflict));
     let unwritten = |why: Notice| {
         notice!("setup-unwritten", "the last change of this computer's set-up is not backed up yet: {}", why)
     };
-    document.warnings.extend(app.setup_problem.lock().clone().map(unwritten));
+    document.warnings.extend(setup_problem.map(unwritten));
     // While shoots are not safe, their remedy is that of the journal, too.
-    if document.verdict != Verdict::Safe || document.shoots.is_empty() || !app.engine.has_reading_key() {
+    if document.verdict != Verdict::Safe || document.shoots.is_empty() || !library.engine.has_reading_key() {
         return Ok(());
     }
     let before_ms = wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64);
-    match app.engine.core.ask(move |node| journal::verdict(node, before_ms)).await? {
+    match library.engine.core.ask(move |node| journal::verdict(node, before_ms)).await? {
         Verdict::Safe => {}
         Verdict::CatchingUp => document.warnings.push(notice!(
             "journal-catching-up",
