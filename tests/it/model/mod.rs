@@ -20,9 +20,11 @@ mod told;
 use std::sync::Mutex;
 use std::{env, panic, thread};
 
-/// The seeds of every test run. Release b70e840 fails the first three: by a refusal in the inbox, by a move on a studio that was away,
-/// and by a split while a card waits. Seed 5 has saves that are joined, thinned out and forgotten. Seed 3 has a bucket.
-const KEPT_SEEDS: &str = "11,76,218,5,3";
+/// The seeds of every test run. Seed 5 has saves that are joined, thinned out and forgotten. Seed 3 has a bucket.
+const KEPT_SEEDS: &str = "5,3";
+
+/// Release b70e840 fails these: by a refusal in the inbox, by a move on a studio that was away, and by a split while a card waits.
+const REGRESSION_SEEDS: &str = "11,76,218";
 
 /// Stories that are played side by side; they mostly wait.
 const AT_ONCE: usize = 5;
@@ -39,7 +41,17 @@ fn seeds(kept: &str) -> Vec<u64> {
 
 #[test]
 fn what_was_called_safe_and_nobody_deleted_survives_the_loss_of_any_place() {
-    let due = play_all(KEPT_SEEDS, play::play);
+    play_days(KEPT_SEEDS);
+}
+
+#[test]
+#[ignore = "long; `.ci/full stories` plays it"]
+fn the_stories_in_which_a_release_lost_files_end_well() {
+    play_days(REGRESSION_SEEDS);
+}
+
+fn play_days(kept: &str) {
+    let due = play_all(kept, play::play);
     assert!(due.iter().any(|files| *files > 0), "no file had to come back, so nothing was tested");
 }
 
