@@ -228,7 +228,7 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     }
     if key == inbox::KEY {
         // Each volume's record says it.
-        drives::check_drives(&app.engine, drives::trust_declared()).await?;
+        drives::check_drives(&app.engine).await?;
     }
     // Whoever waits for the old span learns of the new one.
     app.notifier.changed.raise();

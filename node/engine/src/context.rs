@@ -36,6 +36,8 @@ pub struct Engine {
     pub site: Site,
     /// Opens rolls; only a studio has it.
     pub reading_key: Option<ReadingKey>,
+    /// Whether declarations of drives and machines are taken as they are.
+    pub trust_declared: bool,
     /// Sends events and queries to the core.
     pub core: Core,
     pub store: Arc<Store>,

@@ -86,7 +86,6 @@ impl Running {
         name: Option<Endpoint>,
         alert_channels: AlertChannels,
     ) -> Result<Self, StartError> {
-        let trust_declared = drives::trust_declared();
         let loopback = listen.iter().all(|address| address.ip().is_loopback());
         let config = NetConfig {
             secret: loaded.identity.secret,
@@ -106,6 +105,7 @@ impl Running {
             library_id: loaded.identity.library,
             site: loaded.identity.site.clone(),
             reading_key: loaded.identity.reading_key.as_ref().map(ReadingKey::from_secret),
+            trust_declared: loaded.trust_declared,
             core,
             store: Arc::clone(&loaded.store),
             home: HomeDisk::new(loaded.dir.clone(), Arc::clone(loaded.store.reserve())),
@@ -134,7 +134,7 @@ impl Running {
         settings::apply(&engine).await;
         // Before its drives: whoever hears of them knows whose they are. A node that is stopping has nothing to tell.
         let _ = housekeeping::publish_node_record(&engine).await;
-        drives::start(&engine, volumes, trust_declared).await;
+        drives::start(&engine, volumes).await;
         let mut tasks = Tasks::new(engine.workers.clone());
         let network = Job { name: "network", activity: "talking to other computers" };
         tasks.spawn(network, listen_to(Arc::clone(&engine), tokens, events));
@@ -188,6 +188,8 @@ async fn in_time(part: &str, ending: impl Future<Output = ()>) {
 /// A node as it is loaded from its data folder, not yet started.
 pub struct Loaded {
     pub identity: safelight_store::Identity,
+    /// As the environment says; see [`Engine::trust_declared`].
+    pub trust_declared: bool,
     dir: PathBuf,
     pub(crate) store: Arc<Store>,
     pub(crate) tended: Option<Arc<Tended>>,
@@ -228,7 +230,20 @@ impl Loaded {
         let (mut node, first) = Node::new(who, store.records()?, store.invites()?, catalogs.all()?, seed);
         node.remember(store.memory()?);
         let (names, volumes) = (Names::new(store.sizes()?), store.volumes()?);
-        Ok(Self { identity, dir, store, tended: None, notice, catalogs, names, volumes, node, first })
+        let trust_declared = std::env::var_os("SAFELIGHT_TRUST_DECLARED").is_some_and(|value| value == "1");
+        Ok(Self {
+            identity,
+            trust_declared,
+            dir,
+            store,
+            tended: None,
+            notice,
+            catalogs,
+            names,
+            volumes,
+            node,
+            first,
+        })
     }
 }
 

@@ -18,7 +18,6 @@ use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::volumes::State;
 use safelight_engine::resolve::{NameError, nodes_named, unknown_node, unknown_place};
-use safelight_engine::workers::drives;
 use safelight_platform::device::{Device, Space};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
@@ -59,7 +58,9 @@ impl Action for Plan {
         };
         let answer = engine.core.ask(move |node| {
             let (word, what) = match &event {
-                Supposed::Add { site, .. } => ("add", added(node, wanted, site.as_deref())?),
+                Supposed::Add { site, .. } => {
+                    ("add", added(node, wanted, site.as_deref(), worker.trust_declared)?)
+                }
                 Supposed::Lose(target) => {
                     ("lose", WhatIf { lost: volumes_of(node, &here, target)?, ..WhatIf::default() })
                 }
@@ -142,7 +143,12 @@ fn newcomer(text: &str) -> Result<Newcomer, Failure> {
 }
 
 /// The question what came of `wanted` at `site`: on the node that stands there, else on a new one.
-fn added(node: &Node, wanted: Vec<Newcomer>, site: Option<&str>) -> Result<WhatIf, Failure> {
+fn added(
+    node: &Node,
+    wanted: Vec<Newcomer>,
+    site: Option<&str>,
+    trust_declared: bool,
+) -> Result<WhatIf, Failure> {
     if wanted.len() > MAX_ADDED {
         return Err(PlanError::TooMany { most: MAX_ADDED }.into());
     }
@@ -176,7 +182,7 @@ fn added(node: &Node, wanted: Vec<Newcomer>, site: Option<&str>) -> Result<WhatI
             used: 0,
             domain: new.domain.filter(|_| host == node.id()),
             host: machine,
-            trust_declared: drives::trust_declared(),
+            trust_declared,
         });
     }
     Ok(WhatIf { added: volumes, ..WhatIf::default() })

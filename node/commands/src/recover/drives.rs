@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use safelight_common::{Failure, Progress, Reporter};
 use safelight_engine::Engine;
-use safelight_engine::workers::drives::{check_drives, origin, trust_declared};
+use safelight_engine::workers::drives::{check_drives, origin};
 use safelight_engine::workers::intake::take_in_shards;
 
 /// A drive that is still undecided after this is taken up later, by the running node.
@@ -19,7 +19,7 @@ pub(super) async fn take_up(engine: &Arc<Engine>, reporter: &Reporter) -> Result
         let phase = "asking whether another computer uses these drives".into();
         reporter.progress(Progress { phase, ..Progress::default() });
         tokio::time::sleep(ROUND).await;
-        check_drives(engine, trust_declared()).await?;
+        check_drives(engine).await?;
     }
     origin::copies(engine).into_iter().for_each(|copy| reporter.notice(copy));
     Ok(())

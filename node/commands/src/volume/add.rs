@@ -90,7 +90,7 @@ impl Action for VolumeAdd {
                 reason,
             }));
         }
-        drives::check_drives(&app.engine, drives::trust_declared()).await?;
+        drives::check_drives(&app.engine).await?;
         say_retired(&app.engine, Leaver::Volume(id), false).await?;
         stay(&app.engine, id, reporter).await?;
         intake::take_in_shards(&app.engine, id, reporter).await?;

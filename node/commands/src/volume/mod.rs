@@ -128,7 +128,7 @@ impl Action for VolumeRetire {
         if app.engine.volumes.get(&id).is_some() {
             // Its record has to tell of unknown work before anybody can list it as retired.
             strays::tell(&app.library, reporter).await;
-            drives::check_drives(&app.engine, drives::trust_declared()).await?;
+            drives::check_drives(&app.engine).await?;
         }
         bucket::refresh(&app.engine, Leaver::Volume(id), reporter).await?;
         say_retired(&app.engine, Leaver::Volume(id), true).await?;

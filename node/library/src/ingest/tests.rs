@@ -59,7 +59,7 @@ impl Lab {
         found_library(&home, &plan, &phrase).await.expect("founded");
         let home = Home::open(&home).expect("made");
         let (node, library) = start(&home).await;
-        drives::check_drives(&node.engine, true).await.expect("tells its volumes");
+        drives::check_drives(&node.engine).await.expect("tells its volumes");
         fs::create_dir(dir.path().join("card")).expect("a card");
         Self { dir, _node: node, library, phrase }
     }

@@ -43,7 +43,9 @@ pub fn photo(seed: u8, len: usize) -> Vec<u8> {
 
 /// Starts the node of `home` on loopback, with the library's workers.
 pub async fn start(home: &Home) -> (Running, Arc<Library>) {
-    let (loaded, listen) = (Loaded::load(home).await.unwrap(), vec![([127, 0, 0, 1], 0).into()]);
+    let mut loaded = Loaded::load(home).await.unwrap();
+    loaded.trust_declared = true;
+    let listen = vec![([127, 0, 0, 1], 0).into()];
     let mut running = Running::start(loaded, listen, None, Box::new(Vec::new)).await.unwrap();
     let library = Library::open(&running.engine, home, drop).await.unwrap();
     workers::spawn(&mut running.tasks, &library);

@@ -43,7 +43,7 @@ pub(crate) async fn report(engine: &Arc<Engine>) -> Vec<RecordId> {
 
 async fn own_drives(engine: &Arc<Engine>, timeout: Duration) {
     let checks = engine.volumes.open().into_iter().map(|volume| {
-        let check = super::check(Arc::clone(engine), volume.id(), super::trust_declared());
+        let check = super::check(Arc::clone(engine), volume.id());
         // Only a node that is stopping fails.
         engine.probes.run(Target::Drive(volume.id()), timeout, Box::pin(async { _ = check.await }))
     });

@@ -37,7 +37,6 @@ pub(crate) use self::fresh::report;
 pub use self::fresh::{refresh, refresh_fully};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
-pub use self::tell::trust_declared;
 
 /// A node that starts waits so long for its drives to answer; those that do not are opened when they do.
 const ANSWERS: Duration = Duration::from_secs(3);
@@ -45,12 +44,12 @@ const ANSWERS: Duration = Duration::from_secs(3);
 const OPENS: Duration = Duration::from_secs(60);
 
 /// Opens the volumes of a node that starts.
-pub async fn start(engine: &Arc<Engine>, volumes: BTreeMap<VolumeId, PathBuf>, trust_declared: bool) {
+pub async fn start(engine: &Arc<Engine>, volumes: BTreeMap<VolumeId, PathBuf>) {
     for (id, path) in volumes {
         engine.volumes.expect(id, path);
     }
     let looking = Arc::clone(engine);
-    let mut round = tokio::spawn(async move { check_drives(&looking, trust_declared).await });
+    let mut round = tokio::spawn(async move { check_drives(&looking).await });
     if timeout(ANSWERS, &mut round).await.is_err() {
         let opened = async {
             while engine.volumes.is_opening() {
@@ -116,7 +115,7 @@ impl Worker for DriveCheck {
         if std::mem::take(&mut self.is_new) {
             return Ok(Next::After(period.active));
         }
-        check(Arc::clone(&self.engine), self.id, trust_declared()).await?;
+        check(Arc::clone(&self.engine), self.id).await?;
         // No signal tells that a drive was plugged in.
         let is_missed = matches!(self.engine.volumes.all().get(&self.id), Some((_, State::Unavailable(_))));
         Ok(Next::Within(if is_missed { period.active } else { self.engine.period(period) }))
@@ -128,12 +127,12 @@ impl Worker for DriveCheck {
 }
 
 /// One look at every volume, side by side.
-pub async fn check_drives(engine: &Arc<Engine>, trust_declared: bool) -> Result<(), Stopped> {
-    let looks = engine.volumes.ids().into_iter().map(|id| check(Arc::clone(engine), id, trust_declared));
+pub async fn check_drives(engine: &Arc<Engine>) -> Result<(), Stopped> {
+    let looks = engine.volumes.ids().into_iter().map(|id| check(Arc::clone(engine), id));
     join_all(looks).await.into_iter().collect()
 }
 
-async fn check(engine: Arc<Engine>, id: VolumeId, trust_declared: bool) -> Result<(), Stopped> {
+async fn check(engine: Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
     let Some(turn) = engine.volumes.turn(&id).await else { return Ok(()) };
     match engine.volumes.get(&id) {
         Some(volume) => match still_ours(&engine, &volume).await {
@@ -149,7 +148,7 @@ async fn check(engine: Arc<Engine>, id: VolumeId, trust_declared: bool) -> Resul
     drop(turn);
     let Some(volume) = engine.volumes.get(&id) else { return Ok(()) };
     let given_up = engine.core.ask(move |node| node.is_given_up(&id)).await?;
-    tell::volume(&engine, &volume, trust_declared).await?;
+    tell::volume(&engine, &volume).await?;
     if given_up {
         // It is here after all, and stays.
         let stays = Body::Retired(Retired { what: Leaver::Volume(id), retired: false });

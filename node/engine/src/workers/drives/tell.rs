@@ -20,11 +20,6 @@ use crate::settings::inbox;
 /// Room is told anew when it has changed by this part of the capacity.
 const ROOM_CHANGE: u64 = 100;
 
-/// Whether declarations of drives and machines are taken as they are, as the environment says.
-pub fn trust_declared() -> bool {
-    std::env::var_os("SAFELIGHT_TRUST_DECLARED").is_some_and(|value| value == "1")
-}
-
 /// Tells everyone that a volume of this node cannot be found, and since when. Nothing on it is given up by that.
 pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
     let me = engine.me;
@@ -42,11 +37,7 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
 }
 
 /// Tells everyone of a volume and its room, when that is news.
-pub(super) async fn volume(
-    engine: &Arc<Engine>,
-    volume: &Arc<FsVolume>,
-    trust_declared: bool,
-) -> Result<(), Stopped> {
+pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
     let measured = Arc::clone(volume);
     let measure = move || (measured.usage(), Marker::read(measured.dir()));
     // Its own site and the name of its drive may have been given to it since it was opened.
@@ -65,7 +56,7 @@ pub(super) async fn volume(
         site,
         device: volume.device().identity(drive.as_ref()),
         host: host().chars().take(limit::DEVICE_BYTES / 4).collect(),
-        trust_declared,
+        trust_declared: engine.trust_declared,
         since: marker.made,
         absent: 0,
         refuses: 0,
