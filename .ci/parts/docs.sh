@@ -5,5 +5,7 @@ inputs=("${program_sources[@]}" simulations/)
 run() {
   step "compilers" compilers
   step "cache" restore_cache debug
-  step "cargo doc" env RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --keep-going
+  # The crates are not published: their readers have the sources, and can follow a link to a private item.
+  step "cargo doc" env RUSTDOCFLAGS="-D warnings -A rustdoc::private-intra-doc-links" \
+    cargo doc --locked --workspace --no-deps --keep-going
 }

@@ -2,28 +2,28 @@
 //!
 //! `FORMAT.md` beside this crate is the normative text; `golden/` holds frozen vectors.
 
-/// Typed identifiers and hashes.
+// Typed identifiers and hashes.
 pub mod id;
-/// Shared domain types: roles, sites, media and redundancy rules.
+// Shared domain types: roles, sites, media and redundancy rules.
 pub mod vocabulary;
 
-/// Size and count limits for untrusted input.
+// Size and count limits for untrusted input.
 pub mod limit;
 
-/// Catalogs: the list of files in a roll.
+// Catalogs: the list of files in a roll.
 pub mod catalog;
-/// The journal: histories of folders and of a studio's set-up.
+// The journal: histories of folders and of a studio's set-up.
 pub mod journal;
-/// The shard file format.
+// The shard file format.
 pub mod shard;
 
-/// Signed records, the entries of the replicated manifest.
+// Signed records, the entries of the replicated manifest.
 pub mod record;
 
-/// Requests and responses between nodes.
+// Requests and responses between nodes.
 pub mod message;
 
-/// Invite codes for joining a library.
+// Invite codes for joining a library.
 pub mod invite;
 
 /// Protobuf types generated from `schema/*.proto`, for use by the modules above.

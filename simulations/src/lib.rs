@@ -7,35 +7,35 @@
 //! seed ─▶ story (cluster, deeds, faults) ─▶ world (cores, drives, lines) ─▶ checkers ─▶ outcome
 //! ```
 
-/// Planted bugs.
+// Planted bugs.
 pub mod mutant;
 
-/// Who judges.
+// Who judges.
 pub mod checkers;
 
-/// What a seed draws, and how it is played.
+// What a seed draws, and how it is played.
 pub mod story;
 
-/// Stories that are written down.
+// Stories that are written down.
 pub mod scenario;
 
-/// Files that people write.
+// Files that people write.
 pub mod textfile;
 
-/// Panics, caught.
+// Panics, caught.
 pub mod caught;
 
-/// Many stories on all cores.
+// Many stories on all cores.
 pub mod batch;
 
-/// Failing stories, made smaller.
+// Failing stories, made smaller.
 pub mod shrink;
 
-/// Seeds that once failed.
+// Seeds that once failed.
 pub mod kept;
 
-/// The command line.
+// The command line.
 pub mod cli;
 
-/// How often photos are lost, in figures.
+// How often photos are lost, in figures.
 pub mod durability;

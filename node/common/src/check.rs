@@ -13,7 +13,7 @@ pub struct Wanted {
     pub hash: Hash,
     /// Time of last change to set, where it is known.
     pub modified: Option<SystemTime>,
-    /// Who may read and write it, as [`super::rights`] took it; its owner alone where nothing says so.
+    /// Who may read and write it, as the ingest found it; its owner alone where nothing says so.
     pub rights: Option<u32>,
 }
 

@@ -3,51 +3,51 @@
 //!
 //! Start at [`node::Node`] and [`event`]. Each module depends only on those declared before it.
 
-/// Wall, monotonic and hybrid logical time, passed in as arguments.
+// Wall, monotonic and hybrid logical time, passed in as arguments.
 pub mod time;
 
-/// Escaping of untrusted text for display.
+// Escaping of untrusted text for display.
 pub mod shown;
 
-/// Per-node settings.
+// Per-node settings.
 pub mod settings;
 
-/// Key derivation and authenticated encryption.
+// Key derivation and authenticated encryption.
 pub mod seal;
 
-/// Reed-Solomon erasure coding and BLAKE3 hash trees.
+// Reed-Solomon erasure coding and BLAKE3 hash trees.
 pub mod code;
 
-/// The write path: encrypts and encodes files into shards.
+// The write path: encrypts and encodes files into shards.
 pub mod ingest;
 
-/// Compression of what pays.
+// Compression of what pays.
 pub mod frame;
 
-/// Files, their versions and names, and folders at any moment.
+// Files, their versions and names, and folders at any moment.
 pub mod files;
-/// The read path: decodes and decrypts shards into files.
+// The read path: decodes and decrypts shards into files.
 pub mod restore;
 
-/// Sampling of files for restore drills.
+// Sampling of files for restore drills.
 pub mod drill;
 
-/// Membership and permissions.
+// Membership and permissions.
 pub mod members;
 
-/// The replicated set of signed records (a CRDT), and queries on it.
+// The replicated set of signed records (a CRDT), and queries on it.
 pub mod manifest;
 
-/// Shard placement, and evaluation of redundancy against a rule.
+// Shard placement, and evaluation of redundancy against a rule.
 pub mod place;
 
-/// Repair and rebalancing plans.
+// Repair and rebalancing plans.
 pub mod repair;
 
-/// Anti-entropy: set reconciliation between two manifests.
+// Anti-entropy: set reconciliation between two manifests.
 pub mod sync;
 
-/// Events, writes and effects: the interface to the shell.
+// Events, writes and effects: the interface to the shell.
 pub mod event;
 
 pub mod node;

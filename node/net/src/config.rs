@@ -12,7 +12,7 @@ use crate::listen::ListenError;
 pub struct NetConfig {
     /// The seed of the node's ed25519 key.
     pub secret: [u8; 32],
-    /// Where to listen, by QUIC and TCP each; see [`everywhere`]. Port 0 takes a free one.
+    /// Where to listen, by QUIC and TCP each. Port 0 takes a free one.
     pub listen: Vec<SocketAddr>,
     /// What the machine is called in the network: others are told the name beside the addresses.
     pub called: Option<Endpoint>,

@@ -28,7 +28,7 @@ pub async fn matches(hash: String, password: String) -> bool {
     in_turn(password, move |typed| forms(typed).iter().any(is_right)).await
 }
 
-/// Takes as long as [`matches`] does for a wrong password.
+/// Takes as long as [`matches()`] does for a wrong password.
 pub async fn verify_dummy(password: String) {
     in_turn(password, |typed| {
         for form in forms(typed) {

@@ -19,7 +19,7 @@ pub struct Reconciled {
     pub missing: Vec<Hash>,
     /// Recorded as good, and the file has another length: damaged.
     pub damaged: Vec<Hash>,
-    /// A file is there that the ledger does not count: [`FsVolume::adopt`] verifies it and gives the proof
+    /// A file is there that the ledger does not count: [`crate::FsVolume::adopt`] verifies it and gives the proof
     /// for a row.
     pub unrecorded: Vec<Hash>,
     /// Shards being received when the volume was last closed; they go on where they stopped.

@@ -1,6 +1,6 @@
 //! Files as streams of checked bytes, made from the pieces while somebody takes them.
 //!
-//! A stream reads a [window](super::windows) at a time, across as many files as fit into it. Between two readings it holds no
+//! A stream reads a window at a time, across as many files as fit into it. Between two readings it holds no
 //! thread, drive or connection. The faster it is taken, the larger its windows, and the next is read while one is sent.
 
 use std::collections::VecDeque;

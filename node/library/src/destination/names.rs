@@ -4,7 +4,7 @@
 //! cannot exist (`..`, an absolute path, NUL, an empty or over-long name) is always made safe. What only some
 //! file systems refuse (`CON`, `a:b`, a trailing dot) is kept as it was wherever the target can hold it: the
 //! photographer's own names come back byte for byte. Names that differ only in case or Unicode form are no
-//! matter of this page: [`super::restore`] never replaces a file, whatever the file system takes for the same
+//! matter of this page: [`crate::restore`] never replaces a file, whatever the file system takes for the same
 //! name.
 
 use std::ffi::{OsStr, OsString};

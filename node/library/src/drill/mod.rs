@@ -6,7 +6,7 @@
 //!                                              once from the data, once more from parity
 //! ```
 //!
-//! A command ([`drill`]), and once in a while by itself ([`run`]).
+//! A command ([`Drill`]), and once in a while by itself ([`schedule`]).
 
 mod course;
 pub mod document;

@@ -71,7 +71,7 @@ pub struct WantedFile {
     pub parts: Vec<Part>,
     /// Where the same bytes lie too: another ingest took them in without knowing of the first.
     pub elsewhere: Vec<Vec<Part>>,
-    /// Which of the names beside its own it gets in the target: see [`together`].
+    /// Which of the names beside its own it gets in the target.
     pub beside: u32,
     /// What can stand in for it, the oldest first.
     pub earlier: Vec<Earlier>,

@@ -1,7 +1,7 @@
 //! The few system calls that durability is made of.
 //!
 //! On tmpfs all of these succeed and none of them makes anything durable: the bytes live in memory, and what
-//! is "read back" comes from the same pages. [`super::device::Device::volatile`] says when that is so.
+//! is "read back" comes from the same pages. [`crate::device::Device::volatile`] says when that is so.
 
 use std::fs::File;
 use std::io;

@@ -1,4 +1,4 @@
-//! The rows of the [backlog](crate::backlog).
+//! The rows of the backlog.
 
 use redb::TableDefinition;
 use safelight_common::Notice;
