@@ -12,6 +12,7 @@ use axum::extract::{FromRequest, Request};
 use axum::http::Uri;
 use safelight_bucket::access::{Access, Keys};
 use safelight_common::{Failure, PhraseText, RawPath};
+use safelight_drive::arg::parse_size;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
@@ -112,13 +113,19 @@ impl Fields {
 
     /// A folder with the options of [`super::forms::drive_options`], as commands take a drive.
     pub fn drive(&self, name: &str) -> Result<String, Refusal> {
-        Ok(self.path(name)?.as_path().display().to_string() + &self.drive_options())
+        Ok(self.path(name)?.as_path().display().to_string() + &self.drive_options()?)
     }
 
-    pub fn drive_options(&self) -> String {
+    pub fn drive_options(&self) -> Result<String, Refusal> {
+        self.size("capacity")?;
         let options =
             ["media", "capacity"].into_iter().filter_map(|key| Some(format!(",{key}={}", self.text(key)?)));
-        options.collect()
+        Ok(options.collect())
+    }
+
+    /// A size such as `2TB`, in bytes.
+    pub fn size(&self, name: &str) -> Result<Option<u64>, Refusal> {
+        self.text(name).map(|text| parse_size(&text).map_err(|error| wrong(name, error))).transpose()
     }
 
     pub fn bucket_keys(&self) -> Result<Keys, Refusal> {

@@ -86,10 +86,11 @@ fn fields_of(code: &str) -> &'static [&'static str] {
         "not-a-bucket-address" | "no-such-bucket" | "not-s3" | "no-library" => &["bucket"],
         "wrong-keys" => &["key_id"],
         "wrong-region" => &["region"],
-        "not-a-drive" => &["capacity"],
         "bad-naming" => &["naming_rule"],
         "folder-unwritable" => &["working"],
-        "folder" | "drive" | "cannot-be-added" | "target" | "no-photos" => &["folder", "target"],
+        "folder" | "drive" | "not-a-drive" | "cannot-be-added" | "target" | "no-photos" => {
+            &["folder", "target"]
+        }
         _ => &[],
     }
 }

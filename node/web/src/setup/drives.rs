@@ -93,12 +93,13 @@ pub fn fieldset(form: &Form, home: &Path, offered: &[DriveChoice], typed: &Field
 /// The drives that the form asks for, as commands take them.
 pub fn chosen(fields: &Fields) -> Result<Vec<String>, Refusal> {
     let (first, others) = Preset::all();
+    let options = fields.drive_options()?;
     let ticked = |folder: String| match others.iter().find(|one| one.folder == folder) {
         // What was proposed for the first drive says nothing about this one.
         Some(own) => own.at(folder, |key| {
             fields.text(key).filter(|typed| own.option(key).is_none() && first.option(key) != Some(typed))
         }),
-        None => folder + &fields.drive_options(),
+        None => folder + &options,
     };
     let mut drives: Vec<_> = fields.all("drive").into_iter().map(ticked).collect();
     if fields.has("folder") {

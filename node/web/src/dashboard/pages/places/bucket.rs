@@ -10,7 +10,6 @@ use safelight_commands::bucket::{
 };
 use safelight_commands::overview::buckets::BucketDoc;
 use safelight_common::units::{bytes, counted};
-use safelight_drive::arg::parse_size;
 use safelight_engine::settings::parse_percent;
 
 use super::member::{case, retire};
@@ -82,10 +81,7 @@ async fn new(page: Page) -> Shown {
 /// What is not ticked is left as it is.
 fn terms(fields: &Fields) -> Result<NewTerms, Refusal> {
     Ok(NewTerms {
-        capacity: fields
-            .text("capacity")
-            .map(|text| parse_size(&text).map_err(|error| wrong("size", error)))
-            .transpose()?,
+        capacity: fields.size("capacity")?,
         lock_seconds: fields.optional("lock")?,
         whole: fields.has("whole").then_some(true),
         checks_percent: fields
