@@ -133,6 +133,25 @@ fn a_studio_tells_of_shoots_drives_and_cards_once_and_remembers_it() {
 }
 
 #[test]
+fn a_late_message_calls_no_card_safe_whose_photos_were_deleted_meanwhile() {
+    let mut cluster = Cluster::new();
+    let hook = WebServer::start();
+    cluster.found("studio", &["ssd", "hdd"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-0"]).done();
+    webhook(&cluster, "studio", &hook);
+    hook.answer(500);
+    handful(&cluster.place("card"), 610);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    hook.until("the first attempt", |arrived| arrived.body.contains("card-safe"));
+
+    cluster.ask("studio", &words!["delete", "Smith"]).done();
+    cluster.ask("studio", &words!["config", "volume.age", "1s"]).done();
+    hook.answer(200);
+    let late = hook.until("a later attempt", |arrived| arrived.body.contains("drive-old"));
+    assert!(!late.body.contains("card-safe"), "{}", late.body);
+}
+
+#[test]
 fn a_failed_rehearsal_and_a_full_drive_are_told_and_when_they_are_over() {
     let (cluster, hook) = (Cluster::three_sites(), WebServer::start());
     let card = cluster.place("card");

@@ -1,7 +1,7 @@
 //! Looks what people are to be told of, and sends it. Each way has at most one message under way, so a dead server keeps nobody else
 //! waiting. While nobody is to be told of anything it does not even look.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Failure, NodeError, Signal, blocking, catch_panic, wall_millis};
@@ -118,17 +118,15 @@ async fn look(app: &Arc<App>) -> Result<Vec<Parcel>, Failure> {
 
 /// Cards that may be formatted, and are news.
 async fn cards(app: &Arc<App>, now: u64) -> Result<Vec<Card>, Failure> {
-    let mut safe = Vec::new();
-    for card in app.notifier.waiting_cards() {
+    let mut judged = BTreeMap::new();
+    for card in app.notifier.untold_cards() {
         let mut files = match card.places {
             Some(files) => files,
             None => files_of(&app.engine, card.shoot_ids(), card.taken_in).await?,
         };
-        if judge(&app.engine, &mut files).await?.may_format {
-            safe.push(card.number);
-        }
+        judged.insert(card.number, judge(&app.engine, &mut files).await?.may_format);
     }
-    Ok(app.notifier.settle_cards(&safe, now))
+    Ok(app.notifier.settle_cards(&judged, now))
 }
 
 /// The computers of the library, and whom they reach.

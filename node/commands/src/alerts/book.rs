@@ -174,6 +174,13 @@ impl Book {
         trim(words);
     }
 
+    /// Whether `target` was told that the card with this number may be formatted.
+    pub fn has_told_card(&self, target: u32, number: u64) -> bool {
+        let about = number.to_string();
+        let seen = self.events.iter().find(|seen| seen.id.kind == Kind::CardSafe && seen.id.about == about);
+        seen.and_then(|seen| self.told.get(&target)?.get(&seen.id.mark)).is_some_and(|word| word.times > 0)
+    }
+
     /// What `target` was told, for the other computers.
     pub fn told(&self, target: u32) -> Vec<Told> {
         let own =

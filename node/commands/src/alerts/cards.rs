@@ -1,6 +1,6 @@
 //! Memory cards that were taken in and may not be formatted yet. Names are not kept.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::Places;
 use safelight_proto::id::ShootId;
@@ -48,20 +48,21 @@ impl Cards {
         self.0.push(card);
     }
 
-    /// Those that may not be formatted yet, as far as is known.
-    pub fn waiting(&self) -> impl Iterator<Item = &Card> {
-        self.0.iter().filter(|card| card.safe_since.is_none())
+    pub fn all(&self) -> &[Card] {
+        &self.0
     }
 
-    /// Those that may.
+    /// Those that may be formatted, as they were last judged.
     pub fn safe(&self) -> impl Iterator<Item = &Card> {
         self.0.iter().filter(|card| card.safe_since.is_some())
     }
 
-    /// Takes note of cards that are safe to format, and forgets old ones.
-    pub fn settle(&mut self, safe: &[u64], now: u64) {
-        for card in self.0.iter_mut().filter(|card| safe.contains(&card.number)) {
-            card.safe_since = card.safe_since.or(Some(now));
+    /// Takes note of whether the cards with these numbers may be formatted, and forgets old ones.
+    pub fn settle(&mut self, judged: &BTreeMap<u64, bool>, now: u64) {
+        for card in &mut self.0 {
+            if let Some(may_format) = judged.get(&card.number) {
+                card.safe_since = may_format.then(|| card.safe_since.unwrap_or(now));
+            }
         }
         self.0.retain(|card| match card.safe_since {
             Some(since) => now < since.saturating_add(NEWS),
@@ -80,12 +81,12 @@ mod tests {
         for number in 0..40 {
             cards.add(Card { number, files: 1, ..Card::default() });
         }
-        assert_eq!(cards.waiting().map(|card| card.number).min(), Some(8), "the oldest made room");
-        cards.settle(&[9], NEWS);
-        assert_eq!((cards.safe().count(), cards.waiting().count()), (1, 31));
-        cards.settle(&[9], 2 * NEWS);
-        assert_eq!((cards.safe().count(), cards.waiting().count()), (0, 31));
-        cards.settle(&[], FORGOTTEN);
-        assert_eq!(cards.waiting().count(), 0);
+        assert_eq!(cards.all().iter().map(|card| card.number).min(), Some(8), "the oldest made room");
+        cards.settle(&[(9, true)].into(), NEWS);
+        assert_eq!((cards.safe().count(), cards.all().len()), (1, 32));
+        cards.settle(&[(9, true)].into(), 2 * NEWS);
+        assert_eq!((cards.safe().count(), cards.all().len()), (0, 31));
+        cards.settle(&BTreeMap::new(), FORGOTTEN);
+        assert_eq!(cards.all().len(), 0);
     }
 }

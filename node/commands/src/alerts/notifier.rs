@@ -210,15 +210,20 @@ impl Notifier {
         }
     }
 
-    /// Cards that may not be formatted yet.
-    pub fn waiting_cards(&self) -> Vec<Card> {
-        self.papers.lock().notes.cards.waiting().cloned().collect()
+    /// Cards of which somebody has yet to be told. A message can be hours late, so they are judged anew until it arrives.
+    pub fn untold_cards(&self) -> Vec<Card> {
+        let Papers { ways, notes, .. } = &*self.papers.lock();
+        let is_untold = |card: &&Card| {
+            let mut ways = ways.iter().filter(|way| way.how.carries_messages());
+            card.safe_since.is_none() || ways.any(|way| !notes.book.has_told_card(way.target, card.number))
+        };
+        notes.cards.all().iter().filter(is_untold).cloned().collect()
     }
 
-    /// Takes note of cards that may be formatted now; gives all that are news.
-    pub fn settle_cards(&self, safe: &[u64], now: u64) -> Vec<Card> {
+    /// Takes note of which cards may be formatted now; gives all that are news.
+    pub fn settle_cards(&self, judged: &BTreeMap<u64, bool>, now: u64) -> Vec<Card> {
         let mut papers = self.papers.lock();
-        papers.notes.cards.settle(safe, now);
+        papers.notes.cards.settle(judged, now);
         papers.notes.cards.safe().cloned().collect()
     }
 
