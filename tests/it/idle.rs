@@ -70,6 +70,26 @@ fn a_card_gets_no_green_light_from_a_drive_that_left_a_resting_node() {
 }
 
 #[test]
+fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_tidied_away() {
+    let cluster = at_rest();
+    let may_format = || {
+        let again = cluster.ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Smith"]);
+        again.json()["safe_to_format"] == true
+    };
+    for (node, media) in [("friend", "nas"), ("studio", "hdd")] {
+        let shards = disk::shards(&cluster.volume(node, media));
+        let largest =
+            shards.iter().max_by_key(|shard| shard.metadata().expect("there").len()).expect("a shard");
+        fs::remove_file(largest).expect("removed");
+        std::thread::sleep(Timing::QUICK.drive_freshness);
+        assert!(!may_format() || largest.exists(), "{node}");
+        eventually(|| {
+            if largest.exists() && may_format() { Ok(()) } else { Err(format!("{node} is not repaired")) }
+        });
+    }
+}
+
+#[test]
 fn asking_for_the_verdict_has_a_resting_vault_check_its_drive() {
     let cluster = at_rest();
     fs::rename(cluster.volume("friend", "nas"), cluster.place("drawer")).expect("unplugged");

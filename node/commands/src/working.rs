@@ -9,6 +9,7 @@ use safelight_common::{Failure, Notice, Outcome, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
 use safelight_engine::settings::working_folder;
+use safelight_engine::workers::drives;
 use safelight_library::Library;
 use safelight_library::catalogs::local_catalogs;
 use safelight_library::folders::alarm::Alarm;
@@ -273,6 +274,7 @@ async fn free_shoots(
     while Instant::now() < patience && library.engine.core.ask(|node| node.is_behind()).await? {
         tokio::time::sleep(CATCHING_UP / 50).await;
     }
+    drives::refresh_fully(&library.engine).await;
     for text in shoots {
         let (shoot, members) = (find_shoot(&all, text)?, Members::of(library, text).await?);
         let (lists, is_shown) = (local_catalogs(&library.engine, &shoot.rolls).await?, shown(&shoot));

@@ -12,8 +12,17 @@ use tokio_util::sync::CancellationToken;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Target {
-    Drive(VolumeId),
-    Peer(NodeId),
+    Drive(VolumeId, Depth),
+    Peer(NodeId, Depth),
+}
+
+/// What a check of drives finds out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Depth {
+    /// That they are there. The page cache can answer.
+    Presence,
+    /// Also that they have the file of each shard.
+    Files,
 }
 
 #[derive(Default)]
@@ -61,7 +70,9 @@ mod tests {
         let waited = async |takes, timeout| {
             let begun = Instant::now();
             let check = Box::pin(tokio::time::sleep(Duration::from_secs(takes)));
-            probes.run(Target::Peer(NodeId([1; 32])), Duration::from_secs(timeout), check).await;
+            probes
+                .run(Target::Peer(NodeId([1; 32]), Depth::Presence), Duration::from_secs(timeout), check)
+                .await;
             begun.elapsed().as_secs()
         };
         assert_eq!(waited(20, 2).await, 2, "it hangs");

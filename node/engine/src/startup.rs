@@ -28,6 +28,7 @@ use crate::effect::{EffectRunner, Tokens, Waiting};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
+use crate::probes::Depth;
 use crate::scrubs::Scrubs;
 use crate::tasks::{Job, Tasks};
 use crate::workers::{awake, drives, errands, home, housekeeping};
@@ -317,7 +318,7 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
 async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: Request, reply: ReplyHandle) {
     // The peer gives up its own shard for this promise.
     if matches!(request, Request::Promise(_)) {
-        drives::report(&engine).await;
+        drives::report(&engine, Depth::Presence).await;
     }
     let answer = match request {
         Request::Fetch(ids) => Some(errands::records(&engine, ids).await),

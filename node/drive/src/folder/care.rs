@@ -9,6 +9,7 @@ use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
 use super::durable::Durable;
+use super::marker::hash_of;
 use super::volume::{FsVolume, Inner};
 use crate::bao::tree::read_tree;
 use crate::error::{Damage, DriveError, Result};
@@ -56,6 +57,32 @@ impl FsVolume {
             true => Err(self.0.all_bad(hash, len)),
             false => Err(Damage { hash, bad }.into()),
         }
+    }
+
+    /// Whether the file of a held shard is gone. Costs one listing of names, and reads no shard.
+    pub async fn has_lost_files(&self) -> Result<bool> {
+        let list = |inner: &Arc<Inner>| {
+            let mut unlisted = inner.state().held.clone();
+            for entry in
+                std::fs::read_dir(inner.folders.shards()).into_iter().flatten().map_while(io::Result::ok)
+            {
+                if let Some(hash) = hash_of(&entry.path(), ".shard") {
+                    unlisted.remove(&hash);
+                }
+            }
+            Ok(unlisted)
+        };
+        let unlisted = self.0.work(list).await?;
+        if unlisted.is_empty() {
+            return Ok(false);
+        }
+        // They may have been removed in order meanwhile, or the listing was stale.
+        let _one = self.0.placing.lock().await;
+        let confirm = move |inner: &Arc<Inner>| {
+            let is_gone = |hash: Hash| matches!(inner.folders.shard(hash).try_exists(), Ok(false));
+            Ok(unlisted.into_keys().any(|hash| is_gone(hash) && inner.held(hash).is_ok()))
+        };
+        self.0.work(confirm).await
     }
 
     /// Moves a bad shard that was released to `bad/`, durably, unless a good one has taken its place. Its room stays used

@@ -151,9 +151,12 @@ pub async fn fetch_catalog(engine: Arc<Engine>, hash: Hash, from: NodeId) {
     engine.core.tell(Event::Catalog { hash, kept }).await;
 }
 
-/// Answers a request for records. One that names none asks for a check of this node's drives, and gets their records.
+/// Answers a request for records. One that asks for a check of this node's drives gets their records.
 pub async fn records(engine: &Arc<Engine>, ids: Vec<RecordId>) -> Response {
-    let ids = if ids.is_empty() { drives::report(engine).await } else { ids };
+    let ids = match drives::depth_asked(&ids) {
+        Some(depth) => drives::report(engine, depth).await,
+        None => ids,
+    };
     let store = Arc::clone(&engine.store);
     match tokio::task::spawn_blocking(move || store.record_bytes(&ids, limit::ANSWER_BYTES)).await {
         Ok(Ok(records)) => Response::Records(records),

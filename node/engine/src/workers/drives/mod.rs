@@ -33,7 +33,7 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Tasks, Worker};
 
-pub(crate) use self::fresh::report;
+pub(crate) use self::fresh::{depth_asked, report};
 pub use self::fresh::{refresh, refresh_fully};
 pub use self::open::{Claim, eject, open, user_elsewhere};
 pub(crate) use self::tell::publish;
@@ -118,7 +118,14 @@ impl Worker for DriveCheck {
         check(Arc::clone(&self.engine), self.id).await?;
         // No signal tells that a drive was plugged in.
         let is_missed = matches!(self.engine.volumes.all().get(&self.id), Some((_, State::Unavailable(_))));
-        Ok(Next::Within(if is_missed { period.active } else { self.engine.period(period) }))
+        // Versions before 0.6 ask for no check before they call a card safe.
+        let is_mixed = self
+            .engine
+            .net
+            .connected()
+            .values()
+            .any(|peer| peer.version() != Some(env!("CARGO_PKG_VERSION")));
+        Ok(Next::Within(if is_missed || is_mixed { period.active } else { self.engine.period(period) }))
     }
 
     fn pause(_cost: Duration) -> Duration {
