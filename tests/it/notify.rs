@@ -142,7 +142,7 @@ fn a_late_message_calls_no_card_safe_whose_photos_were_deleted_meanwhile() {
     hook.answer(500);
     handful(&cluster.place("card"), 610);
     cluster.ingest("studio", &cluster.place("card"), "Smith");
-    hook.until("the first attempt", |arrived| arrived.body.contains("card-safe"));
+    cluster.until("studio", "the first attempt fails", |_| cluster.said("studio").contains("did not arrive"));
 
     cluster.ask("studio", &words!["delete", "Smith"]).done();
     cluster.ask("studio", &words!["config", "volume.age", "1s"]).done();
