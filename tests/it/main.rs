@@ -101,6 +101,7 @@ mod ransomware;
 mod released;
 #[cfg(target_os = "linux")]
 mod remainder;
+#[cfg(target_os = "linux")]
 mod removal;
 #[cfg(target_os = "linux")]
 mod reused;
