@@ -195,7 +195,8 @@ mod tests {
                     signals.push_back((arrives, now, sent));
                     rate.waits(now, now - signals[0].1);
                 }
-                while let Some((_, begun, bytes)) = signals.pop_front_if(|signal| signal.0 <= now) {
+                while let Some(&(_, begun, bytes)) = signals.front().filter(|signal| signal.0 <= now) {
+                    signals.pop_front();
                     rate.echoed(now, now - begun, bytes as u64);
                 }
             }
