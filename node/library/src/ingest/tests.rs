@@ -58,7 +58,7 @@ impl Lab {
         let home = dir.path().join("home");
         found_library(&home, &plan, &phrase).await.expect("founded");
         let home = Home::open(&home).expect("made");
-        let (node, library) = start(&home).await;
+        let (node, library) = start(&home, true).await;
         drives::check_drives(&node.engine).await.expect("tells its volumes");
         fs::create_dir(dir.path().join("card")).expect("a card");
         Self { dir, _node: node, library, phrase }

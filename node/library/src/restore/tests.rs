@@ -42,9 +42,9 @@ pub fn photo(seed: u8, len: usize) -> Vec<u8> {
 }
 
 /// Starts the node of `home` on loopback, with the library's workers.
-pub async fn start(home: &Home) -> (Running, Arc<Library>) {
+pub async fn start(home: &Home, trust_declared: bool) -> (Running, Arc<Library>) {
     let mut loaded = Loaded::load(home).await.unwrap();
-    loaded.trust_declared = true;
+    loaded.trust_declared = trust_declared;
     let listen = vec![([127, 0, 0, 1], 0).into()];
     let mut running = Running::start(loaded, listen, None, Box::new(Vec::new)).await.unwrap();
     let library = Library::open(&running.engine, home, drop).await.unwrap();
@@ -93,7 +93,8 @@ impl Studio {
         let plan = NodePlan::parse("studio", &Site::new("Studio").unwrap(), &volumes).unwrap();
         let home = dir.path().join("home");
         found_library(&home, &plan, &phrase()).await.unwrap();
-        let (running, _) = start(&Home::open(&home).unwrap()).await;
+        // The volumes count as one drive, so repair leaves the shards where a test has put them.
+        let (running, _) = start(&Home::open(&home).unwrap(), false).await;
         let mut open = running.engine.volumes.open();
         open.sort_by_key(|volume| volume.dir().to_owned());
         let volumes = open.iter().map(|volume| volume.id()).collect();
