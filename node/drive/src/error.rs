@@ -97,8 +97,8 @@ pub enum Unavailable {
     /// An empty directory where a volume was: most likely a drive that is not mounted.
     #[error("{0} has no photos of Safelight in it; is its drive mounted?")]
     NotMounted(PathBuf),
-    /// Somebody else has removed shard files. Opening it again tells which.
-    #[error("pieces have vanished from {0}; what is left is being counted")]
+    /// Somebody else has removed or truncated shard files. Opening it again tells which.
+    #[error("pieces on {0} are missing or damaged; what is left is being counted")]
     LostFiles(PathBuf),
     /// The file system cannot be written.
     #[error("{0} is read-only")]

@@ -8,8 +8,8 @@ use safelight_platform::fs::durable::sync_dir;
 use safelight_platform::fs::file;
 use safelight_proto::id::Hash;
 
+use super::condition::shard_files;
 use super::durable::Durable;
-use super::marker::hash_of;
 use super::volume::{FsVolume, Inner};
 use crate::bao::tree::read_tree;
 use crate::error::{Damage, DriveError, Result};
@@ -59,28 +59,24 @@ impl FsVolume {
         }
     }
 
-    /// Whether the file of a held shard is gone. Costs one listing of names, and reads no shard.
+    /// Whether the file of a held shard cannot be found, or has another length. Costs one listing, and reads no shard.
     pub async fn has_lost_files(&self) -> Result<bool> {
         let list = |inner: &Arc<Inner>| {
-            let mut unlisted = inner.state().held.clone();
-            for entry in
-                std::fs::read_dir(inner.folders.shards()).into_iter().flatten().map_while(io::Result::ok)
-            {
-                if let Some(hash) = hash_of(&entry.path(), ".shard") {
-                    unlisted.remove(&hash);
-                }
-            }
-            Ok(unlisted)
+            let mut suspects = inner.state().held.clone();
+            let files = shard_files(&inner.folders).unwrap_or_default();
+            suspects.retain(|hash, len| files.get(hash) != Some(len));
+            Ok(suspects)
         };
-        let unlisted = self.0.work(list).await?;
-        if unlisted.is_empty() {
+        let suspects = self.0.work(list).await?;
+        if suspects.is_empty() {
             return Ok(false);
         }
-        // They may have been removed in order meanwhile, or the listing was stale.
+        // They may have been removed in order meanwhile, or the listing was stale or failed.
         let _one = self.0.placing.lock().await;
         let confirm = move |inner: &Arc<Inner>| {
-            let is_gone = |hash: Hash| matches!(inner.folders.shard(hash).try_exists(), Ok(false));
-            Ok(unlisted.into_keys().any(|hash| is_gone(hash) && inner.held(hash).is_ok()))
+            let is_whole =
+                |hash, len| inner.folders.shard(hash).metadata().is_ok_and(|file| file.len() == len);
+            Ok(suspects.into_iter().any(|(hash, len)| !is_whole(hash, len) && inner.held(hash).is_ok()))
         };
         self.0.work(confirm).await
     }

@@ -11,7 +11,6 @@ use safelight_proto::vocabulary::Role;
 
 use super::{origin, tell};
 use crate::context::Engine;
-use crate::transfer;
 
 pub(super) fn copy_of(path: &Path, original: String) -> DriveError {
     Unavailable::Copy { path: path.to_owned(), original }.into()
@@ -70,14 +69,18 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
         Ok((volume, shards, found)) => {
             tracing::info!(volume = %id, path = %path.display(), shards = shards.len(), "volume open");
             let volume = Arc::new(volume);
+            found.damaged.iter().for_each(|hash| volume.release(*hash));
             engine.volumes.set_open(id, Arc::clone(&volume));
             engine.core.tell(Event::VolumeOpened { volume: id, shards }).await;
             // What is missing counts no longer. Should it turn up again, it is read and counts anew.
-            for hash in found.missing {
+            // All are reported before any file is moved, so that no verdict counts them meanwhile.
+            for &hash in found.missing.iter().chain(&found.damaged) {
                 engine.core.tell(Event::ShardBad { volume: id, hash }).await;
             }
             for hash in found.damaged {
-                transfer::set_aside(engine, &volume, hash).await;
+                if let Err(error) = volume.quarantine(hash).await {
+                    tracing::warn!(%hash, "a shard of the wrong length could not be moved aside: {error}");
+                }
             }
             let hashes: Vec<Hash> =
                 [found.unrecorded, found.partial, found.aside].into_iter().flatten().collect();
