@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use safelight_common::Timing;
@@ -71,6 +71,15 @@ fn a_card_gets_no_green_light_from_a_drive_that_left_a_resting_node() {
 
 #[test]
 fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_tidied_away() {
+    is_green_only_after_repair(|shard| fs::remove_file(shard).expect("removed"));
+}
+
+#[test]
+fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_emptied() {
+    is_green_only_after_repair(|shard| fs::write(shard, "").expect("emptied"));
+}
+
+fn is_green_only_after_repair(damage: fn(&Path)) {
     let cluster = at_rest();
     let may_format = || {
         let again = cluster.ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Smith"]);
@@ -80,13 +89,29 @@ fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_tidied_away() {
         let shards = disk::shards(&cluster.volume(node, media));
         let largest =
             shards.iter().max_by_key(|shard| shard.metadata().expect("there").len()).expect("a shard");
-        fs::remove_file(largest).expect("removed");
+        let sound = fs::read(largest).expect("readable");
+        let is_repaired = || fs::read(largest).is_ok_and(|now| now == sound);
+        damage(largest);
         std::thread::sleep(Timing::QUICK.drive_freshness);
-        assert!(!may_format() || largest.exists(), "{node}");
+        assert!(!may_format() || is_repaired(), "{node}");
         eventually(|| {
-            if largest.exists() && may_format() { Ok(()) } else { Err(format!("{node} is not repaired")) }
+            if is_repaired() && may_format() { Ok(()) } else { Err(format!("{node} is not repaired")) }
         });
     }
+}
+
+#[test]
+fn a_drive_that_filled_up_at_rest_is_named_once_a_shoot_is_at_risk() {
+    let cluster = at_rest();
+    let is_named = |status: &Value| status["warnings"].to_string().contains("is full");
+    let limited = format!("{},capacity=1kB", cluster.volume("friend", "nas").display());
+    cluster.ask("friend", &words!["volume", "add", limited]).done();
+    cluster.until("studio", "the drive is full, which harms no shoot", |status| {
+        status["volumes"].to_string().contains("\"full\"") && !is_named(status)
+    });
+    handful(&cluster.place("second"), 43);
+    cluster.ingest("studio", &cluster.place("second"), "Jones");
+    cluster.until("studio", "the full drive is named", is_named);
 }
 
 #[test]

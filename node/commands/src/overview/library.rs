@@ -16,7 +16,7 @@ use super::local::Local;
 use super::nodes::nodes;
 use super::transfers::transfers;
 use super::volumes::volumes;
-use super::warnings::{aged, warnings};
+use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
 
 use crate::board::{Board, Row};
@@ -79,6 +79,7 @@ pub fn status(
         }),
         warnings: warnings(node, &sight.judged, local)
             .into_iter()
+            .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))
             .chain(behind)
             .collect(),
@@ -107,9 +108,11 @@ fn tell_of_trash(node: &Node, shoots: &mut [Arc<ShootDoc>]) {
     let advised = shoots.iter_mut().filter(|shoot| bytes > 0 && shoot.remedy.is_some());
     for remedy in advised.filter_map(|shoot| Arc::make_mut(shoot).remedy.as_mut()) {
         let bytes = units::bytes(bytes);
+        let full_stop = if remedy.ends_with('.') { "" } else { "." };
         *remedy = notice!(
-            "{} The trash takes {}, which are freed in time (`{}`).",
+            "{}{} The trash takes {}, which are freed in time (`{}`).",
             *remedy,
+            public(&full_stop),
             public(&bytes),
             Step::Trash
         );

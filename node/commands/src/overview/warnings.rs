@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::notice::public;
-use safelight_common::{Notice, Step, notice, units, wall_millis};
+use safelight_common::{Notice, Step, Verdict, notice, units, wall_millis};
 use safelight_core::node::{Node, TurnedAway};
 use safelight_core::place::Topology;
 use safelight_drive::FsVolume;
@@ -17,7 +17,7 @@ use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
 
 use super::local::Local;
-use super::volumes::{VolumeDoc, drive_name};
+use super::volumes::{VolumeDoc, VolumeState, drive_name};
 use super::{collisions, consent, members, newcomers, parcels};
 
 /// Clocks that differ by more than this are worth a word.
@@ -43,7 +43,6 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(clocks(node, wall_millis()));
     warnings.extend(scrubs(node, local, wall_millis()));
     warnings.extend(stuck(node).filter(|_| node.belongs()).map(|text| text.offering(Step::Volumes)));
-    warnings.extend(full(node, local));
     let missing = node.missing_catalogs();
     if missing > 0 {
         warnings.push(notice!(
@@ -214,7 +213,8 @@ pub fn clocks(node: &Node, now: u64) -> Vec<Notice> {
 }
 
 /// Volumes with no room for what belongs there, where no other has room for it either: one sentence for each.
-fn full(node: &Node, local: &Local) -> Vec<Notice> {
+/// While a shoot is at risk, also the drives that were known to be full, so that no shard was planned for them.
+pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict) -> Vec<Notice> {
     let sentence = |(id, waits): (VolumeId, TurnedAway)| {
         let (host, info) = node.manifest().volume(&id)?;
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
@@ -245,7 +245,17 @@ fn full(node: &Node, local: &Local) -> Vec<Notice> {
             Step::PlanAdd
         ))
     };
-    node.turned_away().into_iter().filter_map(sentence).collect()
+    let turned_away = node.turned_away();
+    let named: Vec<String> = turned_away.keys().map(ToString::to_string).collect();
+    let passed_over = volumes
+        .iter()
+        .filter(|drive| verdict >= Verdict::AtRisk && drive.state == VolumeState::Full)
+        .filter(|drive| drive.bucket.is_none() && !named.contains(&drive.id))
+        .map(|drive| {
+            notice!("drive-full", "{} is full. Free room on that drive, or add another", public(&drive.name))
+                .offering(Step::Volumes)
+        });
+    turned_away.into_iter().filter_map(sentence).chain(passed_over).collect()
 }
 
 /// Drives of this node on which nothing can be read any more: one sentence for each.
