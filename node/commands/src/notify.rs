@@ -33,7 +33,7 @@ impl Action for NotifyAdd {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<NotifyDoc>, Failure> {
-        self.how.check().map_err(|why| Failure::caused(why, |reason| NotifyError::NotAWay { reason }))?;
+        self.how.check().map_err(not_a_way)?;
         let adder = Arc::clone(app);
         let added = blocking(move || {
             let target = self.how.target(&adder.engine.library_id, &adder.me());
@@ -135,6 +135,12 @@ fn list(app: &App, wanted: impl Fn(&WayState) -> bool) -> NotifyDoc {
         waiting: state.waiting,
     };
     NotifyDoc { ways: states.into_iter().filter(wanted).map(document).collect() }
+}
+
+/// The message keeps the code of `why`, by which a form finds the field.
+fn not_a_way(why: Notice) -> Failure {
+    let failure = NotifyError::NotAWay { reason: why.to_string() }.into();
+    Failure { message: why.then(&notice!("; nothing was changed")), ..failure }
 }
 
 fn no_such_way(app: &App, name: String) -> Failure {

@@ -38,7 +38,7 @@ impl Mistake {
         self.is_shown.load(Ordering::Relaxed)
     }
 
-    /// The field that the failure names, that its code is about, whose value is among its arguments, or the only one.
+    /// The field that the failure names, that its code or its message's is about, whose value is among its arguments, or the only one.
     pub fn culprit<'a>(&self, fields: &'a [String]) -> Option<&'a String> {
         let Failure { message, code, details, .. } = &self.failure;
         let called = |name: &str| fields.iter().find(|field| *field == name);
@@ -53,7 +53,7 @@ impl Mistake {
         details["field"]
             .as_str()
             .and_then(|field| called(&field.replace(' ', "_")))
-            .or_else(|| fields_of(code).iter().find_map(|name| called(name)))
+            .or_else(|| fields_of(message.code()).iter().chain(fields_of(code)).find_map(|name| called(name)))
             .or_else(|| fields.iter().find(is_argument))
             .or_else(|| fields.first().filter(|_| fields.len() == 1))
     }
@@ -84,6 +84,9 @@ fn fields_of(code: &str) -> &'static [&'static str] {
         "bad-code" | "code-expired" | "needs-invite" => &["code", "invite"],
         "bad-address" | "no-peer" => &["address"],
         "not-a-bucket-address" | "no-such-bucket" | "not-s3" | "no-library" => &["bucket"],
+        "bad-certificate" => &["certificate"],
+        "bad-secret" => &["secret"],
+        "bad-interval" => &["minutes"],
         "wrong-keys" => &["key_id"],
         "wrong-region" => &["region"],
         "bad-naming" => &["naming_rule"],

@@ -56,6 +56,18 @@ fn a_wrong_value_leads_back_to_its_field_and_secrets_are_not_kept() {
         assert!(!page.contains("hunter2") && !url.contains("hunter2"));
     }
 
+    let url = "http://127.0.0.1:9/";
+    for (field, typed) in [
+        ("certificate", [("kind", "webhook"), ("address", url), ("certificate", "junk")]),
+        ("secret", [("kind", "webhook"), ("address", url), ("secret", "")]),
+        ("secret", [("kind", "ntfy"), ("server", url), ("secret", "two words")]),
+        ("minutes", [("kind", "ping"), ("secret", url), ("minutes", "0")]),
+    ] {
+        let (_, page) =
+            send(&owner, "/settings/alerts", "/settings/alerts", &[&typed[..], &[filled]].concat());
+        assert!(marked(&page).contains(&format!("name=\"{field}\"")), "{page}");
+    }
+
     let fields = [filled, ("name", "Ada"), ("role", "owner"), ("password", "heron")];
     let (url, page) = send(&owner, "/settings/access", "/settings/access", &fields);
     assert!(

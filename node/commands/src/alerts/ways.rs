@@ -167,8 +167,11 @@ impl How {
         if let Some(certificate) = self.certificate() {
             let fits = certificate.len() <= MAX_CERTIFICATE;
             let read = safelight_net::tls::certificates(certificate).is_ok_and(|found| !found.is_empty());
-            (fits && read).then_some(()).ok_or("the certificate is no PEM file of certificates")?;
+            if !(fits && read) {
+                return Err(notice!("bad-certificate", "the certificate is no PEM file of certificates"));
+            }
         }
+        let secret = |what, value: &Secret| text(what, value.as_str()).map_err(|why| why.coded("bad-secret"));
         match self {
             Self::Desktop => Ok(()),
             Self::Mail { to, from, server, user, password, .. } => {
@@ -177,23 +180,27 @@ impl How {
                 }
                 text("the mail server", server)?;
                 text("the user", user)?;
-                text("the password", password.as_str())
+                secret("the password", password)
             }
             Self::Ntfy { server, topic, token, .. } => {
                 url(server)?;
                 let plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_');
                 let topic = topic.as_str();
                 if !topic.chars().all(plain) || !(1..=MAX_NAME).contains(&topic.len()) {
-                    return Err("the topic may have up to 64 letters without accents, digits, - and _".into());
+                    return Err(notice!(
+                        "bad-secret",
+                        "the topic may have up to 64 letters without accents, digits, - and _"
+                    ));
                 }
                 token.as_ref().map_or(Ok(()), |token| text("the token", token.as_str()))
             }
-            Self::Webhook { url: to, key, .. } => url(to).and(text("the key", key.as_str())),
+            Self::Webhook { url: to, key, .. } => url(to).and(secret("the key", key)),
             Self::Ping { url: to, every_seconds, .. } => {
                 // What is wrong with it must not show the address itself.
-                url(to.as_str()).map_err(|_| "the address to ping is no web address".to_owned())?;
+                url(to.as_str())
+                    .map_err(|_| notice!("bad-secret", "the address to ping is no web address"))?;
                 if *every_seconds == 0 {
-                    return Err(notice!("a ping needs some time between two"));
+                    return Err(notice!("bad-interval", "a ping needs some time between two"));
                 }
                 Ok(())
             }
