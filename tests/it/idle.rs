@@ -79,6 +79,19 @@ fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_emptied() {
     is_green_only_after_repair(|shard| fs::write(shard, "").expect("emptied"));
 }
 
+#[test]
+fn a_card_sets_no_piece_aside_that_has_all_its_bytes() {
+    let cluster = at_rest();
+    for (node, media) in [("friend", "nas"), ("studio", "hdd")] {
+        for shard in disk::shards(&cluster.volume(node, media)) {
+            fs::write(&shard, [fs::read(&shard).expect("readable"), vec![0]].concat()).expect("lengthened");
+        }
+    }
+    let again = cluster.ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Smith"]).json();
+    assert_eq!(again["safe_to_format"], true, "{again}");
+    cluster.ask("studio", &words!["restore", "Smith", "--to", cluster.place("back")]).done();
+}
+
 fn is_green_only_after_repair(damage: fn(&Path)) {
     let cluster = at_rest();
     let may_format = || {

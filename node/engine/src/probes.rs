@@ -21,7 +21,7 @@ pub(crate) enum Target {
 pub(crate) enum Depth {
     /// That they are there. The page cache can answer.
     Presence,
-    /// Also that they have the file of each shard, at its length.
+    /// Also that they have the file of each shard, at its full length.
     Files,
 }
 

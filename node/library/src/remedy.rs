@@ -18,10 +18,12 @@ pub fn advise(remedy: &Remedy) -> Notice {
             notice!("add {}", public(&additions.iter().map(drive).collect::<Vec<_>>().join(", and ")))
                 .offering(step)
         }
-        Remedy::BringBack => {
-            notice!("turn on your computers and plug in all drives: what is missing may be on them")
-                .offering(Step::Nodes)
-        }
+        Remedy::BringBack => notice!(
+            "turn on your computers and plug in all drives: what is missing may be on them. If not, `{}` \
+             also reads damaged pieces.",
+            Step::Salvage
+        )
+        .offering(Step::Nodes),
         Remedy::TurnOn(names) => {
             let whom = named(names, "any drive of this library that you can find");
             notice!("Turn on or plug in: {}.", public(&whom)).offering(Step::Nodes)

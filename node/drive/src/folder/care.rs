@@ -59,12 +59,12 @@ impl FsVolume {
         }
     }
 
-    /// Whether the file of a held shard cannot be found, or has another length. Costs one listing, and reads no shard.
+    /// Whether the file of a held shard cannot be found, or is too short. Costs one listing, and reads no shard.
     pub async fn has_lost_files(&self) -> Result<bool> {
         let list = |inner: &Arc<Inner>| {
             let mut suspects = inner.state().held.clone();
             let files = shard_files(&inner.folders).unwrap_or_default();
-            suspects.retain(|hash, len| files.get(hash) != Some(len));
+            suspects.retain(|hash, len| files.get(hash).is_none_or(|found| found < len));
             Ok(suspects)
         };
         let suspects = self.0.work(list).await?;
@@ -75,7 +75,7 @@ impl FsVolume {
         let _one = self.0.placing.lock().await;
         let confirm = move |inner: &Arc<Inner>| {
             let is_whole =
-                |hash, len| inner.folders.shard(hash).metadata().is_ok_and(|file| file.len() == len);
+                |hash, len| inner.folders.shard(hash).metadata().is_ok_and(|file| file.len() >= len);
             Ok(suspects.into_iter().any(|(hash, len)| !is_whole(hash, len) && inner.held(hash).is_ok()))
         };
         self.0.work(confirm).await

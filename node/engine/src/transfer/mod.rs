@@ -307,6 +307,11 @@ pub async fn set_aside(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
         engine.volumes.changed.raise();
         return false;
     }
+    withdraw(engine, volume, hash).await
+}
+
+/// [`set_aside`] for a drive that is known to answer.
+pub(crate) async fn withdraw(engine: &Engine, volume: &FsVolume, hash: Hash) -> bool {
     volume.release(hash);
     let bad = || Event::ShardBad { volume: volume.id(), hash };
     if let Err(unsettled) = engine.core.settle(bad()).await {

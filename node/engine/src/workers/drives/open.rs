@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use futures::future::join_all;
 use safelight_common::{blocking, timing};
 use safelight_core::event::{Event, Shard};
 use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
@@ -11,6 +12,7 @@ use safelight_proto::vocabulary::Role;
 
 use super::{origin, tell};
 use crate::context::Engine;
+use crate::transfer;
 
 pub(super) fn copy_of(path: &Path, original: String) -> DriveError {
     Unavailable::Copy { path: path.to_owned(), original }.into()
@@ -69,19 +71,14 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
         Ok((volume, shards, found)) => {
             tracing::info!(volume = %id, path = %path.display(), shards = shards.len(), "volume open");
             let volume = Arc::new(volume);
-            found.damaged.iter().for_each(|hash| volume.release(*hash));
             engine.volumes.set_open(id, Arc::clone(&volume));
             engine.core.tell(Event::VolumeOpened { volume: id, shards }).await;
             // What is missing counts no longer. Should it turn up again, it is read and counts anew.
-            // All are reported before any file is moved, so that no verdict counts them meanwhile.
-            for &hash in found.missing.iter().chain(&found.damaged) {
+            for hash in found.missing {
                 engine.core.tell(Event::ShardBad { volume: id, hash }).await;
             }
-            for hash in found.damaged {
-                if let Err(error) = volume.quarantine(hash).await {
-                    tracing::warn!(%hash, "a shard of the wrong length could not be moved aside: {error}");
-                }
-            }
+            // All at once, so that no verdict counts the last while the first is being moved.
+            join_all(found.damaged.iter().map(|hash| transfer::withdraw(engine, &volume, *hash))).await;
             let hashes: Vec<Hash> =
                 [found.unrecorded, found.partial, found.aside].into_iter().flatten().collect();
             if !hashes.is_empty() {
