@@ -12,6 +12,7 @@ seaweedfs() {
 run() {
   step "tools" test_tools darktable-cli:darktable
   step "tests are built" build_tests
-  step "ignored tests" cargo test --workspace --test it -- --ignored --skip web::
+  # Each of them keeps the processor busy, so side by side they miss their deadlines.
+  step "ignored tests" cargo test --workspace --test it -- --ignored --skip web:: --test-threads 1
   step "buckets on SeaweedFS" seaweedfs
 }
