@@ -6,12 +6,14 @@ use std::fs::{self, File, OpenOptions};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::skip::skip;
-use crate::support::photos::wedding;
-use crate::support::{Cluster, assert_same};
+use crate::support::photos::{handful, wedding};
+use crate::support::{Cluster, assert_same, eventually, warns};
 use crate::words;
 
 /// What a node keeps for a full disk, beside its database.
@@ -189,4 +191,62 @@ fn a_node_that_can_write_nothing_down_answers_and_goes_on_when_there_is_room() {
     let back = cluster.restore_all("studio", "all", &[]);
     assert_same(&went, &back.join("Smith"));
     assert_same(&came, &back.join("Jones"));
+}
+
+/// A safe card that needs the drive of the vault "friend".
+fn card_at_a_friend(cluster: &mut Cluster) {
+    cluster.found("studio", &["hdd"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("studio", 2);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    handful(&cluster.place("card"), 320);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+}
+
+#[test]
+fn a_vault_that_cannot_report_a_lost_drive_counts_for_no_card() {
+    let mut cluster = Cluster::new();
+    let Some(disk) = small_disk(&cluster, "friend") else { return };
+    card_at_a_friend(&mut cluster);
+    disk.fill(0);
+    File::create(disk.0.join(RESERVE)).expect("emptied");
+    let mut rules = ["2-2-1", "2-1-1"].into_iter().cycle();
+    eventually(|| {
+        disk.fill(0);
+        for rule in rules.by_ref().take(10) {
+            cluster.ask("studio", &words!["rule", "set", rule]).json();
+        }
+        let home = &cluster.status("friend")["home"];
+        if home["state"] == "held-up" { Ok(()) } else { Err(home.to_string()) }
+    });
+    let (drive, drawer) = (cluster.volume("friend", "nas"), cluster.place("drawer"));
+    fs::rename(&drive, &drawer).expect("unplugged");
+    let again = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
+    assert_eq!(cluster.ask("studio", &again).exit(3)["safe_to_format"], false);
+    cluster.until("studio", "it is named", |status| warns(status, "friend cannot report on its drives"));
+
+    fs::rename(&drawer, &drive).expect("plugged in");
+    disk.clear();
+    eventually(|| {
+        let taken = cluster.ask("studio", &again).json();
+        if taken["safe_to_format"] == true { Ok(()) } else { Err(taken.to_string()) }
+    });
+    cluster.until("studio", "the warning ends", |status| !warns(status, "cannot report"));
+}
+
+#[test]
+fn a_card_waits_for_a_vault_that_is_slow_to_report() {
+    let mut cluster = Cluster::new();
+    card_at_a_friend(&mut cluster);
+    let vault = Pid::from_raw(cluster.process("friend").id() as i32).expect("it runs");
+    kill_process(vault, Signal::STOP).expect("ours");
+    let again = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
+    let mut waiting = cluster.begin("studio", &again);
+    // Long enough for it to count as silent, and for a hopeless card to be given up.
+    std::thread::sleep(Duration::from_secs(15));
+    let has_ended = waiting.has_ended();
+    kill_process(vault, Signal::CONT).expect("ours");
+    let taken = waiting.finish().done();
+    assert!(!has_ended && taken["safe_to_format"] == true, "{taken}");
 }

@@ -6,7 +6,7 @@ use safelight_common::notice::public;
 use safelight_common::units::plain;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_engine::phrase_quiz::{self, PhraseDoc};
-use safelight_engine::workers::drives::origin;
+use safelight_engine::workers::drives::{origin, unable_to_report};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
 
@@ -87,6 +87,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.engine.notice.clone());
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.library.watches.warnings()));
     document.warnings.extend(landing);
+    document.warnings.extend(unconfirmed(app, &document));
     document.warnings.extend(recover::remainder::warning(&app.engine.store));
     document.warnings.extend(TakeoverDoc::unwatched(&app.engine.store));
     document.warnings.extend(gone_for_good(&document));
@@ -103,6 +104,24 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
         document.warnings.insert(0, warning);
     }
     Ok(document)
+}
+
+/// Names the computers whose drives count for no card.
+fn unconfirmed(app: &App, document: &StatusDoc) -> Vec<Notice> {
+    let unable: Vec<String> = unable_to_report(&app.engine).iter().map(ToString::to_string).collect();
+    let computers = document.nodes.iter().filter(|node| document.bucket_of(node).is_none());
+    computers
+        .filter(|node| node.state == NodeState::Online && unable.contains(&node.id))
+        .map(|node| {
+            notice!(
+                "drives-unconfirmed",
+                "{} cannot report on its drives, so they count for no card. The disk with its data folder may \
+                 be full. Look on that computer: {}",
+                public(&plain(&node.name)),
+                Step::Status.there()
+            )
+        })
+        .collect()
 }
 
 /// The way out where files cannot be read, and no computer is expected back.

@@ -23,7 +23,7 @@ use crate::driver::{Core, Stopped};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
-use crate::probes::Probes;
+use crate::probes::{Depth, Doubt, Probes};
 use crate::scrubs::Scrubs;
 use crate::tasks::Health;
 
@@ -63,6 +63,8 @@ pub struct Engine {
     /// How the background work fares, that of the tended buckets included.
     pub workers: Health,
     pub(crate) probes: Probes,
+    /// The peers whose last check of this depth failed.
+    pub(crate) doubts: Mutex<BTreeMap<(NodeId, Depth), Doubt>>,
     /// Whether this computer has files that the library lacks. Known only while it is being retired.
     pub(crate) has_backlog: Mutex<Option<bool>>,
     pub(crate) alert_channels: AlertChannels,

@@ -25,6 +25,15 @@ pub(crate) enum Depth {
     Files,
 }
 
+/// Why a node did not confirm what its records say of its drives.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// It has no result yet. Asking again may help.
+    Late,
+    /// It cannot record a result before somebody helps it.
+    Unable,
+}
+
 #[derive(Default)]
 pub(crate) struct Probes(Mutex<BTreeMap<Target, Probe>>);
 
@@ -36,10 +45,10 @@ struct Probe {
 
 impl Probes {
     /// Starts `check`, unless another of this target is fresh or under way, and waits for it. The timeout counts from the start
-    /// of the check, so a target that hangs does not delay every caller anew.
-    pub(crate) async fn run(&self, target: Target, timeout: Duration, check: BoxFuture<'static, ()>) {
+    /// of the check, so a target that hangs does not delay every caller anew. Returns whether it has ended.
+    pub(crate) async fn run(&self, target: Target, timeout: Duration, check: BoxFuture<'static, ()>) -> bool {
         let probe = self.join_or_start(target, check);
-        let _ = timeout_at(probe.begun + timeout, probe.ended.cancelled()).await;
+        timeout_at(probe.begun + timeout, probe.ended.cancelled()).await.is_ok()
     }
 
     fn join_or_start(&self, target: Target, check: BoxFuture<'static, ()>) -> Probe {

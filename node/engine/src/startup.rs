@@ -28,7 +28,6 @@ use crate::effect::{EffectRunner, Tokens, Waiting};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
-use crate::probes::Depth;
 use crate::scrubs::Scrubs;
 use crate::tasks::{Job, Tasks};
 use crate::workers::{awake, drives, errands, home, housekeeping};
@@ -122,6 +121,7 @@ impl Running {
             scrubs: Scrubs::default(),
             workers: loaded.tended.as_ref().map(|tended| tended.tender.workers.clone()).unwrap_or_default(),
             probes: Default::default(),
+            doubts: Default::default(),
             has_backlog: None.into(),
             alert_channels,
             tended: loaded.tended.take(),
@@ -318,10 +318,10 @@ async fn listen_to(engine: Arc<Engine>, tokens: Arc<Tokens>, mut events: mpsc::R
 async fn asked(engine: Arc<Engine>, tokens: Arc<Tokens>, from: NodeId, request: Request, reply: ReplyHandle) {
     // The peer gives up its own shard for this promise.
     if matches!(request, Request::Promise(_)) {
-        drives::report(&engine, Depth::Presence).await;
+        drives::check_presence(&engine).await;
     }
     let answer = match request {
-        Request::Fetch(ids) => Some(errands::records(&engine, ids).await),
+        Request::Fetch(ids) => errands::records(&engine, ids).await,
         Request::GetCatalog { hash, offset } => Some(errands::catalog(&engine, hash, offset).await),
         Request::Prove { volume, hash, groups } => errands::proof(&engine, volume, hash, &groups).await,
         Request::Reconcile(_) | Request::Push(_) | Request::Promise(_) => {

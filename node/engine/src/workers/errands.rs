@@ -14,6 +14,7 @@ use safelight_proto::message::{JoinReply, Request, Response};
 use super::drives;
 use crate::context::Engine;
 use crate::holder::Holder;
+use crate::probes::Doubt;
 use crate::transfer;
 
 /// An answer is waited for so long.
@@ -151,17 +152,22 @@ pub async fn fetch_catalog(engine: Arc<Engine>, hash: Hash, from: NodeId) {
     engine.core.tell(Event::Catalog { hash, kept }).await;
 }
 
-/// Answers a request for records. One that asks for a check of this node's drives gets their records.
-pub async fn records(engine: &Arc<Engine>, ids: Vec<RecordId>) -> Response {
+/// Answers a request for records. One that asks for a check of this node's drives gets their records, or no answer
+/// while there is no result.
+pub async fn records(engine: &Arc<Engine>, ids: Vec<RecordId>) -> Option<Response> {
     let ids = match drives::depth_asked(&ids) {
-        Some(depth) => drives::report(engine, depth).await,
+        Some(depth) => match drives::report(engine, depth).await {
+            Ok(ids) => ids,
+            Err(Doubt::Late) => return None,
+            Err(Doubt::Unable) => return Some(Response::Refused("the records cannot be written now".into())),
+        },
         None => ids,
     };
     let store = Arc::clone(&engine.store);
-    match tokio::task::spawn_blocking(move || store.record_bytes(&ids, limit::ANSWER_BYTES)).await {
+    Some(match tokio::task::spawn_blocking(move || store.record_bytes(&ids, limit::ANSWER_BYTES)).await {
         Ok(Ok(records)) => Response::Records(records),
         _ => Response::Refused("the records cannot be read now".into()),
-    }
+    })
 }
 
 /// Answers a request for a piece of a catalog.

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, Places, Verdict};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_engine::workers::drives;
-use safelight_proto::id::{RollId, ShootId};
+use safelight_engine::workers::drives::{self, Unconfirmed};
+use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::Rule;
 
@@ -36,20 +36,33 @@ pub struct CardVerdict {
 /// Judges the `files` of a card, and updates the places of those that were moved. A green light rests on a fresh check of the drives.
 pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdict, Failure> {
     follow_moves(engine, files).await?;
-    let ask = || {
+    let ask = |unconfirmed: Unconfirmed| {
         let shared = Arc::clone(engine);
         let files = files.clone();
-        engine.core.ask(move |node| decide(node, &shared, &files))
+        engine.core.ask(move |node| decide_despite(node, &shared, &files, &unconfirmed))
     };
-    let verdict = ask().await?;
+    let verdict = ask(Unconfirmed::default()).await?;
     if !verdict.may_format {
         return Ok(verdict);
     }
-    drives::refresh_fully(engine).await;
-    Ok(ask().await?)
+    let unconfirmed = drives::refresh_fully(engine).await;
+    Ok(ask(unconfirmed).await?)
 }
 
-fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
+/// A card that lacks only a late answer is catching up, so that whoever waits for it asks again.
+fn decide_despite(node: &Node, engine: &Engine, files: &Places, unconfirmed: &Unconfirmed) -> CardVerdict {
+    let mut judged = decide(node, engine, files, &unconfirmed.all);
+    if !judged.may_format && !unconfirmed.all.is_empty() {
+        if decide(node, engine, files, &unconfirmed.unable).may_format {
+            judged.verdict = Verdict::CatchingUp;
+        } else if decide(node, engine, files, &BTreeSet::new()).may_format {
+            judged.verdict = Verdict::AtRisk;
+        }
+    }
+    judged
+}
+
+fn decide(node: &Node, engine: &Engine, files: &Places, doubted: &BTreeSet<NodeId>) -> CardVerdict {
     let manifest = node.manifest();
     // A list that only repeats known files has no places, but decides which version has the name.
     let mut lists: BTreeSet<RollId> =
@@ -73,7 +86,7 @@ fn decide(node: &Node, engine: &Engine, files: &Places) -> CardVerdict {
         0 if engine.core.is_held_up() || node.is_behind() => Verdict::CatchingUp,
         0 => Verdict::Safe,
     };
-    let (sight, mut rolls) = (node.staying_drives(), BTreeSet::new());
+    let (sight, mut rolls) = (node.doubting(node.staying_drives(), doubted), BTreeSet::new());
     let mut may_format = verdict == Verdict::Safe && !by_rule.is_empty();
     for (rule, lists) in by_rule {
         let views = node.with_references(&lists);

@@ -89,6 +89,19 @@ impl State {
         VisibleDrives { judged: self.without_leaving(&all.judged), ..all }
     }
 
+    /// `sight`, in which no card may be formatted by the drives at `hosts`. Drives that were taken elsewhere still count.
+    pub fn doubting(&self, sight: VisibleDrives, hosts: &BTreeSet<NodeId>) -> VisibleDrives {
+        let counts = |view: &&VolumeView| {
+            self.manifest()
+                .volume(&view.id)
+                .is_some_and(|(host, info)| info.absent != 0 || !hosts.contains(&host))
+        };
+        VisibleDrives {
+            lately: Topology::new(sight.lately.volumes().iter().filter(counts).cloned()),
+            ..sight
+        }
+    }
+
     /// Assesses the shoot `name` (none where names cannot be read), by its rolls and all they refer to.
     pub fn find(
         &self,

@@ -1,5 +1,6 @@
 //! An idle node seldom checks its drives. So whoever is about to judge has them checked first, here and on the other nodes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,13 +15,23 @@ use safelight_proto::message::{Request, Response};
 use safelight_proto::record::Key;
 
 use crate::context::Engine;
-use crate::probes::{Depth, Target};
+use crate::probes::{Depth, Doubt, Target};
 
 /// For an answer that somebody waits for. What a slow drive or line says later shows in the next one.
 const BRIEFLY: Duration = Duration::from_secs(2);
 /// Long enough for a drive that hangs to be closed.
 const FULLY: Duration = DRIVE_TIMEOUT.saturating_add(Duration::from_secs(2));
 const PEER_TIMEOUT: Duration = FULLY.saturating_add(Duration::from_secs(3));
+/// A check for a peer may outlast its request: the next request gets the result.
+const FOR_A_PEER: Duration = Duration::from_secs(300);
+
+/// The peers that failed a full check. No card may be formatted by their drives.
+#[derive(Debug, Clone, Default)]
+pub struct Unconfirmed {
+    pub all: BTreeSet<NodeId>,
+    /// Those of them that refused, so that waiting does not help.
+    pub unable: BTreeSet<NodeId>,
+}
 
 /// Has all drives within reach checked, and waits briefly for the core to know the results.
 pub async fn refresh(engine: &Arc<Engine>) {
@@ -28,26 +39,61 @@ pub async fn refresh(engine: &Arc<Engine>) {
 }
 
 /// The same before a card is formatted or originals are removed: looks for every shard's file, and waits for every result.
-pub async fn refresh_fully(engine: &Arc<Engine>) {
-    join(own_drives(engine, Depth::Files, FULLY), peers(engine, Depth::Files, PEER_TIMEOUT)).await;
+pub async fn refresh_fully(engine: &Arc<Engine>) -> Unconfirmed {
+    let (_, late) =
+        join(own_drives(engine, Depth::Files, FULLY), peers(engine, Depth::Files, PEER_TIMEOUT)).await;
+    // A refusal outlasts the connection: leaving must not make a node count again.
+    let unable = refused(engine, Depth::Files);
+    Unconfirmed { all: &late | &unable, unable }
 }
 
-/// Checks this node's drives for a peer, and returns the ids of their records.
-pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Vec<RecordId> {
-    own_drives(engine, depth, FULLY).await;
+/// The peers that said at their last [`refresh`] that they cannot report on their drives.
+pub fn unable_to_report(engine: &Engine) -> BTreeSet<NodeId> {
+    refused(engine, Depth::Presence)
+}
+
+fn refused(engine: &Engine, depth: Depth) -> BTreeSet<NodeId> {
+    let doubts = engine.doubts.lock();
+    let refusals = doubts.iter().filter(|((_, at), doubt)| *at == depth && **doubt == Doubt::Unable);
+    refusals.map(|((peer, _), _)| *peer).collect()
+}
+
+/// Checks that this node's drives are there.
+pub(crate) async fn check_presence(engine: &Arc<Engine>) {
+    own_drives(engine, Depth::Presence, FULLY).await;
+}
+
+/// Checks this node's drives for a peer, and returns the ids of their records, provided that these tell the result.
+pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<RecordId>, Doubt> {
+    let has_ended = own_drives(engine, depth, if depth == Depth::Files { FOR_A_PEER } else { FULLY }).await;
     let volumes = engine.volumes.ids();
+    let core = engine.core.clone();
     let asked = engine.core.ask(move |node| {
-        volumes.iter().filter_map(|id| Some(node.manifest().get(&Key::Volume(*id, node.id()))?.id)).collect()
+        let is_outdated = |id: &VolumeId| {
+            let said = node.manifest().volume(id);
+            said.is_some_and(|(host, info)| host == node.id() && info.absent == 0) && !node.answers(id)
+        };
+        if core.is_held_up() {
+            return Err(Doubt::Unable);
+        }
+        if depth == Depth::Files && (!has_ended || volumes.iter().any(is_outdated)) {
+            return Err(Doubt::Late);
+        }
+        Ok(volumes
+            .iter()
+            .filter_map(|id| Some(node.manifest().get(&Key::Volume(*id, node.id()))?.id))
+            .collect())
     });
-    asked.await.unwrap_or_default()
+    asked.await.unwrap_or(Err(Doubt::Late))
 }
 
-async fn own_drives(engine: &Arc<Engine>, depth: Depth, timeout: Duration) {
+/// Returns whether all checks have ended.
+async fn own_drives(engine: &Arc<Engine>, depth: Depth, timeout: Duration) -> bool {
     let checks = engine.volumes.open().into_iter().map(|volume| {
         let check = check(Arc::clone(engine), volume.id(), depth);
         engine.probes.run(Target::Drive(volume.id(), depth), timeout, Box::pin(check))
     });
-    join_all(checks).await;
+    !join_all(checks).await.contains(&false)
 }
 
 /// A volume that has lost files is closed, so it counts for no card. Its next check opens it, and corrects the ledger.
@@ -65,12 +111,15 @@ async fn check(engine: Arc<Engine>, id: VolumeId, depth: Depth) {
     }
 }
 
-async fn peers(engine: &Arc<Engine>, depth: Depth, timeout: Duration) {
+/// Returns the connected peers that did not confirm their drives in time.
+async fn peers(engine: &Arc<Engine>, depth: Depth, timeout: Duration) -> BTreeSet<NodeId> {
     let connected = engine.core.ask(|node| node.connected().clone()).await.unwrap_or_default();
-    let checks = connected.into_iter().map(|peer| {
-        engine.probes.run(Target::Peer(peer, depth), timeout, Box::pin(ask(Arc::clone(engine), peer, depth)))
+    let checks = connected.into_iter().map(|peer| async move {
+        let check = Box::pin(ask(Arc::clone(engine), peer, depth));
+        let has_ended = engine.probes.run(Target::Peer(peer, depth), timeout, check).await;
+        (!has_ended || engine.doubts.lock().contains_key(&(peer, depth))).then_some(peer)
     });
-    join_all(checks).await;
+    join_all(checks).await.into_iter().flatten().collect()
 }
 
 /// The check that a `fetch` of these ids asks for.
@@ -90,10 +139,19 @@ async fn ask(engine: Arc<Engine>, peer: NodeId, depth: Depth) {
     let request = Bytes::from(Request::Fetch(ids_for(depth).to_vec()).encode());
     let answer = tokio::select! {
         biased;
-        () = engine.net.silence(&peer) => return,
-        answer = engine.net.request(peer, Channel::Member, request, PEER_TIMEOUT) => answer,
+        () = engine.net.silence(&peer) => None,
+        answer = engine.net.request(peer, Channel::Member, request, PEER_TIMEOUT) => answer.ok(),
     };
-    if let Some(Response::Records(records)) = answer.ok().and_then(|answer| Response::decode(&answer).ok()) {
-        let _ = engine.core.mention(Event::Told(records)).await;
+    match answer.and_then(|answer| Response::decode(&answer).ok()) {
+        Some(Response::Records(records)) => {
+            let _ = engine.core.mention(Event::Told(records)).await;
+            engine.doubts.lock().remove(&(peer, depth));
+        }
+        Some(_) => {
+            engine.doubts.lock().insert((peer, depth), Doubt::Unable);
+        }
+        None => {
+            engine.doubts.lock().entry((peer, depth)).or_insert(Doubt::Late);
+        }
     }
 }
