@@ -66,6 +66,8 @@ delays! {
     dead_drive_retry: Duration = secs(60), secs(5);
     /// A node that starts waits so long to hear whether another has its drives in use.
     drive_claim: Duration = secs(15), secs(6);
+    /// A listing of a bucket is fresh enough for a card for so long.
+    bucket_freshness: Duration = secs(60), secs(5);
     /// A bucket's node checks its own state. That costs no request.
     bucket_check: Period = period(secs(2), secs(20)), period(millis(500), secs(2));
 

@@ -23,7 +23,7 @@ use crate::driver::{Core, Stopped};
 use crate::hints::Hints;
 use crate::home_disk::HomeDisk;
 use crate::names::Names;
-use crate::probes::{Depth, Doubt, Probes};
+use crate::probes::{CardSurvey, Depth, Doubt, Probes};
 use crate::scrubs::Scrubs;
 use crate::tasks::Health;
 
@@ -85,6 +85,7 @@ pub struct Tended {
     /// Asks for a survey, after a read has failed.
     pub(crate) suspicion: Signal,
     pub(crate) surveying: tokio::sync::Mutex<()>,
+    pub(crate) card_survey: tokio::sync::Mutex<Option<CardSurvey>>,
     pub(crate) archiving: tokio::sync::Mutex<()>,
 }
 
@@ -108,6 +109,7 @@ impl Tended {
             unmerged: Mutex::default(),
             suspicion,
             surveying,
+            card_survey: None.into(),
             archiving,
         }
     }

@@ -34,6 +34,15 @@ pub(crate) enum Doubt {
     Unable,
 }
 
+/// A survey of a bucket that a card asked for.
+#[derive(Clone, Copy)]
+pub(crate) struct CardSurvey {
+    /// By the wall clock, which also runs while the computer sleeps.
+    pub ended_ms: u64,
+    /// No shard was missing.
+    pub was_complete: bool,
+}
+
 #[derive(Default)]
 pub(crate) struct Probes(Mutex<BTreeMap<Target, Probe>>);
 

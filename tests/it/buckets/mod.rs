@@ -1,6 +1,7 @@
 //! A storage bucket is a place: the real program against a real S3 server.
 
 mod adding;
+mod cards;
 mod contract;
 mod faults;
 mod merging;

@@ -1,5 +1,6 @@
 //! What the node of a bucket does by the clock. Every request is paid for, so all of it has a period, and retries slow down.
 
+mod fresh;
 mod merge;
 mod parts;
 mod survey;
@@ -13,6 +14,7 @@ use safelight_bucket::BucketError;
 use safelight_common::{Failure, Signal, timing};
 use safelight_core::node::Node;
 
+pub(crate) use self::fresh::confirm;
 pub(crate) use self::parts::Parts;
 pub use self::survey::{survey, unmended};
 pub use self::tell::describe;

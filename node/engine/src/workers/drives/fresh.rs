@@ -16,6 +16,7 @@ use safelight_proto::record::Key;
 
 use crate::context::Engine;
 use crate::probes::{Depth, Doubt, Target};
+use crate::workers::bucket;
 
 /// For an answer that somebody waits for. What a slow drive or line says later shows in the next one.
 const BRIEFLY: Duration = Duration::from_secs(2);
@@ -66,7 +67,13 @@ pub(crate) async fn check_presence(engine: &Arc<Engine>) {
 /// Checks this node's drives for a peer, and returns the ids of their records, provided that these tell the result.
 pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<RecordId>, Doubt> {
     let has_ended = own_drives(engine, depth, if depth == Depth::Files { FOR_A_PEER } else { FULLY }).await;
-    let volumes = engine.volumes.ids();
+    let mut volumes = Vec::from_iter(engine.volumes.ids());
+    if let Some(tended) =
+        engine.tended.as_ref().filter(|_| depth == Depth::Files && !engine.core.is_held_up())
+    {
+        bucket::confirm(engine, tended).await?;
+        volumes.push(tended.volume);
+    }
     let core = engine.core.clone();
     let asked = engine.core.ask(move |node| {
         let is_outdated = |id: &VolumeId| {
