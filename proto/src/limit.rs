@@ -82,6 +82,8 @@ pub const ADDRESS_BYTES: usize = 256;
 
 /// Most ways in which a node sends messages to people.
 pub const WAYS: usize = 16;
+/// Studios that a node record names as replaced.
+pub const PREDECESSORS: usize = 16;
 /// Most events that a node says of one way that it told them.
 pub const TOLD: usize = 64;
 

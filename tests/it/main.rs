@@ -32,6 +32,8 @@ mod archives;
 #[cfg(target_os = "linux")]
 mod backlog;
 #[cfg(target_os = "linux")]
+mod backlog_elsewhere;
+#[cfg(target_os = "linux")]
 mod badinput;
 #[cfg(target_os = "linux")]
 mod buckets;

@@ -22,7 +22,7 @@ const SCHEMAS: [&str; 2] =
 const ROWS: [(&str, &str); 13] = [
     ("photos", "Chunk.total Chunk.bytes"),
     ("sizes", "Roll.data_bytes Roll.catalog_bytes Roll.bytes Coding.shard_bytes ShardReply.bytes"),
-    ("numbers", "Roll.files Drill.of_files Drill.rolls"),
+    ("numbers", "Roll.files Drill.of_files Drill.rolls Node.backlog_files Node.backlog_under_way"),
     ("shoots", "Roll.shoot Roll.shoot_name Roll.references"),
     (
         "deletions",
@@ -34,7 +34,7 @@ const ROWS: [(&str, &str); 13] = [
         "machines",
         "Head.format Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
          Node.may_have_backlog Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
-         JoinReply.refused Confirm.attended Confirm.site Refused.reason",
+         Predecessor.node Predecessor.since JoinReply.refused Confirm.attended Confirm.site Refused.reason",
     ),
     (
         "drives",

@@ -12,6 +12,7 @@ mod alerting;
 pub mod alerts;
 mod app;
 pub mod archive;
+mod backlog_report;
 mod board;
 pub mod bucket;
 pub mod cards;

@@ -16,7 +16,7 @@ use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
 use crate::web_server::WebServer;
-use crate::{alerting, departure, lockout, takeover, thin, trash};
+use crate::{alerting, backlog_report, departure, lockout, takeover, thin, trash};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -64,6 +64,7 @@ impl RunningApp {
         tasks.start(departure::Departure::new(&app.library));
         // A vault reads neither catalogs nor the journal.
         if running.engine.has_reading_key() {
+            tasks.start(backlog_report::BacklogReport::new(&app.library));
             tasks.start(thin::ages::AgeCounter::new(&app));
             tasks.start(thin::Thinner::new(&app));
             tasks.start(trash::doubles::Doubles::new(&app));

@@ -20,7 +20,7 @@ use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
 use crate::overview::local::local_state;
 use crate::overview::nodes::NodeState;
-use crate::overview::{buckets, home, journal, library, warnings};
+use crate::overview::{buckets, elsewhere, home, journal, library, warnings};
 use crate::takeover::TakeoverDoc;
 use crate::{links, recover, thin, trash, unreadable};
 
@@ -53,7 +53,13 @@ impl Action for Status {
 pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failure> {
     // First, so that a file which is stored meanwhile counts on one side at least.
     let backlog = app.library.backlog.document(None);
-    Ok(with_backlog(snapshot_of_stored(app, shoots).await?, backlog))
+    let others = app.engine.core.ask(elsewhere::backlogs).await?;
+    let mut document = with_backlog(snapshot_of_stored(app, shoots).await?, backlog);
+    for other in &others {
+        document.verdict = document.verdict.max(other.verdict());
+        document.warnings.push(other.warning());
+    }
+    Ok(StatusDoc { not_backed_up_elsewhere: others, ..document })
 }
 
 pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {

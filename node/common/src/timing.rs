@@ -75,6 +75,10 @@ delays! {
     file_settled: Duration = secs(5), secs(1);
     /// A file is usually in the library so long after it was first seen. From then on it counts in the verdict.
     file_overdue: Duration = secs(30), secs(15);
+    /// Other computers hear of files that are under way once there have been some for so long.
+    backlog_lasting: Duration = secs(30), secs(10);
+    /// They hear so much later of a count that changes no verdict.
+    backlog_recount: Duration = secs(300), secs(10);
     /// The shortest pause between two scans of a folder.
     folder_pause: Duration = secs(1), millis(250);
     /// A small folder is scanned although the system has reported no change.

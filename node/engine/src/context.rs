@@ -14,7 +14,7 @@ use safelight_net::NetHandle;
 use safelight_net::meter::Meter;
 use safelight_net::pace::Pace;
 use safelight_proto::id::{LibraryId, NodeId, VolumeId};
-use safelight_proto::record::Way;
+use safelight_proto::record::{BacklogCounts, Way};
 use safelight_proto::vocabulary::Site;
 use safelight_store::Store;
 use safelight_store::catalogs::Catalogs;
@@ -67,11 +67,20 @@ pub struct Engine {
     pub(crate) doubts: Mutex<BTreeMap<(NodeId, Depth), Doubt>>,
     /// Whether this computer has files that the library lacks. Known only while it is being retired.
     pub(crate) has_backlog: Mutex<Option<bool>>,
+    /// `None` until the library has counted. So long the node record keeps what it said before the start.
+    pub(crate) studio_report: Mutex<Option<StudioReport>>,
     pub(crate) alert_channels: AlertChannels,
     /// Set on the node of a bucket.
     pub(crate) tended: Option<Arc<Tended>>,
     /// The nodes of the buckets that this one tends.
     pub(crate) bucket_nodes: RwLock<BTreeMap<NodeId, Arc<Engine>>>,
+}
+
+/// The parts of a studio's node record that the layers above supply.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StudioReport {
+    pub backlog: BacklogCounts,
+    pub predecessors: Vec<(NodeId, u64)>,
 }
 
 /// What the node of a bucket has in place of drives.

@@ -122,6 +122,7 @@ impl Running {
             workers: loaded.tended.as_ref().map(|tended| tended.tender.workers.clone()).unwrap_or_default(),
             probes: Default::default(),
             doubts: Default::default(),
+            studio_report: None.into(),
             has_backlog: None.into(),
             alert_channels,
             tended: loaded.tended.take(),

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use safelight_common::{Notice, Verdict, blocking};
+use safelight_common::{Notice, Signal, Verdict, blocking};
 use safelight_engine::names::normal_name;
 use safelight_store::db::backlog::{Gap, Inlet};
 use safelight_store::{Store, StoreError};
@@ -24,6 +24,8 @@ const MAX_NAMED: usize = 1000;
 pub type Gaps = BTreeMap<String, Gap>;
 
 pub struct Backlog {
+    /// Raised when a gap has come, changed or gone.
+    pub changed: Signal,
     /// None on a vault.
     store: Option<Arc<Store>>,
     state: Mutex<State>,
@@ -92,7 +94,12 @@ impl Backlog {
                 // What was under way has ended with the process.
                 state.inlets.entry(inlet).or_default().insert(path, Gap { is_under_way: false, ..gap });
             }
-            Ok(Arc::new(Self { store, state: Mutex::new(state), saving: Mutex::default() }))
+            Ok(Arc::new(Self {
+                changed: Signal::default(),
+                store,
+                state: Mutex::new(state),
+                saving: Mutex::default(),
+            }))
         })
         .await
     }
@@ -134,7 +141,11 @@ impl Backlog {
     pub async fn report(self: &Arc<Self>, news: Vec<(Inlet, Gaps)>) {
         {
             let mut state = self.state.lock();
+            let before = state.version;
             news.into_iter().for_each(|(inlet, gaps)| state.replace(inlet, gaps));
+            if state.version != before {
+                self.changed.raise();
+            }
         }
         if let Err(error) = self.save().await {
             tracing::debug!(%error, "the backlog is written with the next report");
@@ -161,6 +172,7 @@ impl Backlog {
                 state.replace(inlet, gaps);
             }
         }
+        self.changed.raise();
         self.save().await.map(|()| files)
     }
 

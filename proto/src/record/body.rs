@@ -95,6 +95,26 @@ pub struct NodeInfo {
     pub phrase_checked: u64,
     /// It may have files that the library lacks. A studio says so until it is being retired and has found none.
     pub may_have_backlog: bool,
+    /// Its files that the library lacks. Only studios tell.
+    pub backlog: BacklogCounts,
+    /// The studios whose place it has taken, each with since when, milliseconds since 1970.
+    pub predecessors: Vec<(NodeId, u64)>,
+}
+
+/// How many files were handed to a studio and are not in the library.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct BacklogCounts {
+    /// All of them.
+    pub files: u64,
+    /// Those that will come in by themselves.
+    pub under_way: u64,
+}
+
+impl BacklogCounts {
+    /// Whether some will not come in by themselves.
+    pub fn needs_owner(self) -> bool {
+        self.files > self.under_way
+    }
 }
 
 /// A way in which a node sends messages to people.

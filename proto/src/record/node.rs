@@ -1,7 +1,8 @@
 //! What a node says of itself, on the wire.
 
 use super::convert::within;
-use super::{Hlc, NodeInfo, Process, RecordError, Told, Way};
+use super::{BacklogCounts, Hlc, NodeInfo, Process, RecordError, Told, Way};
+use crate::id::NodeId;
 use crate::{limit, schema};
 
 type Result<T> = std::result::Result<T, RecordError>;
@@ -15,6 +16,8 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
     });
     let told = |told: &Told| schema::Told { event: told.event, at: told.at, times: told.times };
     let way = |way: &Way| schema::Way { target: way.target, told: way.told.iter().map(told).collect() };
+    let predecessor =
+        |(node, since): &(NodeId, u64)| schema::Predecessor { node: node.0.to_vec(), since: *since };
     schema::Node {
         name: b.name.clone(),
         addresses: b.addresses.clone(),
@@ -22,6 +25,9 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         ways: b.ways.iter().map(way).collect(),
         phrase_checked: b.phrase_checked,
         may_have_backlog: b.may_have_backlog,
+        backlog_files: b.backlog.files,
+        backlog_under_way: b.backlog.under_way,
+        predecessors: b.predecessors.iter().map(predecessor).collect(),
     }
 }
 
@@ -49,6 +55,8 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
     });
     within(b.ways.len(), limit::WAYS, "number of ways")?;
     let ways = b.ways.into_iter().map(way_from_schema).collect::<Result<_>>()?;
+    // Versions that do not know this field accept the record whatever it holds, so this one has to as well.
+    let predecessor = |one: &schema::Predecessor| Some((NodeId(one.node[..].try_into().ok()?), one.since));
     Ok(NodeInfo {
         name: b.name,
         addresses: b.addresses,
@@ -56,5 +64,7 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
         ways,
         phrase_checked: b.phrase_checked,
         may_have_backlog: b.may_have_backlog,
+        backlog: BacklogCounts { files: b.backlog_files, under_way: b.backlog_under_way },
+        predecessors: b.predecessors.iter().filter_map(predecessor).take(limit::PREDECESSORS).collect(),
     })
 }

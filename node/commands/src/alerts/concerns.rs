@@ -298,7 +298,7 @@ impl Picture<'_> {
     fn photos(&self) -> &'static str {
         let unreadable = self.status.shoots.iter().any(|shoot| !shoot.readable_now);
         match self.status.verdict {
-            Verdict::CatchingUp | Verdict::AtRisk if !unreadable && self.status.not_backed_up.files > 0 => {
+            Verdict::CatchingUp | Verdict::AtRisk if !unreadable && self.status.has_backlog() => {
                 "No photo is lost, but some files are not backed up."
             }
             Verdict::Safe => "All photos are safe.",

@@ -15,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::buckets::BucketDoc;
+use super::elsewhere::OtherBacklogDoc;
 use super::links::LinkDoc;
 use super::nodes::NodeDoc;
 use super::volumes::VolumeDoc;
@@ -26,11 +27,14 @@ pub struct StatusDoc {
     pub library: String,
     /// The library's rule, `C-M-S`.
     pub rule: String,
-    /// The worst verdict of its shoots and of `not_backed_up`; `safe` when there is nothing.
+    /// The worst verdict of its shoots, `not_backed_up` and `not_backed_up_elsewhere`; `safe` when there is nothing.
     pub verdict: Verdict,
     /// What was handed to this computer and is not in the library.
     #[serde(default)]
     pub not_backed_up: BacklogDoc,
+    /// The other studios that have such files; none where one shoot was asked for. They are among the warnings, too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_backed_up_elsewhere: Vec<OtherBacklogDoc>,
     /// The shoots, newest first.
     pub shoots: Vec<Arc<ShootDoc>>,
     /// The nodes, this one included.
@@ -91,6 +95,11 @@ pub struct StatusDoc {
 }
 
 impl StatusDoc {
+    /// Whether any computer has files that are not backed up.
+    pub fn has_backlog(&self) -> bool {
+        self.not_backed_up.files > 0 || !self.not_backed_up_elsewhere.is_empty()
+    }
+
     /// Whether a bucket holds work that the library does not have.
     pub fn has_unknown_work(&self) -> bool {
         self.buckets.iter().any(|bucket| bucket.unknown_bytes > 0)

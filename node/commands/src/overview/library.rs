@@ -89,6 +89,7 @@ pub fn status(
         silent: silence::silent(node, local),
         last_answer: silence::last_answer(node, chosen.iter().filter(|row| row.was_safe).count() as u64),
         // The shell knows these.
+        not_backed_up_elsewhere: Vec::new(),
         not_backed_up: BacklogDoc::default(),
         buckets: Vec::new(),
         home: None,

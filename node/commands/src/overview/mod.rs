@@ -5,6 +5,7 @@ mod certificates;
 mod collisions;
 mod consent;
 pub mod document;
+pub mod elsewhere;
 pub(crate) mod home;
 pub(crate) mod journal;
 pub(crate) mod library;

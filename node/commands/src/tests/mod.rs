@@ -152,6 +152,7 @@ fn status() {
         library: "11".into(),
         rule: "3-2-1".into(),
         verdict: Verdict::CatchingUp,
+        not_backed_up_elsewhere: Vec::new(),
         not_backed_up: Default::default(),
         shoots: vec![shoot().into()],
         nodes: vec![node()],

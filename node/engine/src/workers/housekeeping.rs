@@ -9,6 +9,7 @@ use safelight_proto::limit;
 use safelight_proto::record::{Body, Leaver, NodeInfo};
 
 use crate::context::Engine;
+pub use crate::context::StudioReport;
 use crate::driver::Stopped;
 use crate::tasks::{Job, Next, Worker};
 use crate::{phrase_quiz, settings};
@@ -43,12 +44,15 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let addresses = all.filter(|text| text.len() <= limit::ADDRESS_BYTES).take(limit::ADDRESSES).collect();
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let may_have_backlog = may_have_backlog(engine).await?;
+    let StudioReport { backlog, predecessors } = studio_report(engine).await?;
     let info = NodeInfo {
         name: engine.name.clone(),
         addresses,
         ways,
         phrase_checked,
         may_have_backlog,
+        backlog,
+        predecessors,
         process: None,
     };
     let body = Body::from(info.clone());
@@ -74,4 +78,20 @@ async fn may_have_backlog(engine: &Engine) -> Result<bool, Stopped> {
         false => is_studio,
     });
     asked.await
+}
+
+/// What this node tells of its backlog and its predecessors.
+pub async fn studio_report(engine: &Engine) -> Result<StudioReport, Stopped> {
+    let recorded = engine.core.ask(|node| {
+        let info = node.manifest().node(&node.id())?;
+        Some(StudioReport { backlog: info.backlog, predecessors: info.predecessors.clone() })
+    });
+    let recorded = recorded.await?;
+    Ok(engine.studio_report.lock().clone().or(recorded).unwrap_or_default())
+}
+
+/// Tells everyone of these, when that is news.
+pub async fn publish_studio_report(engine: &Arc<Engine>, report: StudioReport) -> Result<(), Stopped> {
+    *engine.studio_report.lock() = Some(report);
+    publish_node_record(engine).await
 }

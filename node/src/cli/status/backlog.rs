@@ -1,5 +1,6 @@
 //! The first lines of `status` while files are not backed up.
 
+use safelight_commands::overview::elsewhere::OtherBacklogDoc;
 use safelight_common::units::{counted, number, plain};
 use safelight_library::backlog::BacklogDoc;
 
@@ -25,6 +26,12 @@ pub fn not_backed_up(backlog: &BacklogDoc) -> String {
         text += &format!("  and {} more: safelight status --json\n", number(more));
     }
     text + "  If they need no backup: safelight watch leave-out\n"
+}
+
+/// The next step is among the warnings.
+pub fn elsewhere(other: &OtherBacklogDoc) -> String {
+    let when = if other.online { "" } else { ", as last heard" };
+    format!("NOT BACKED UP: {} on {}{when}.\n", counted(other.files, "file", "files"), plain(&other.name))
 }
 
 pub fn left_out(backlog: &BacklogDoc) -> Option<String> {

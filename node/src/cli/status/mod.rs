@@ -39,6 +39,7 @@ pub fn status(args: StatusArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 /// One sentence, who is silent, and what needs attention.
 pub(super) fn page(document: &StatusDoc) -> String {
     let mut text = backlog::not_backed_up(&document.not_backed_up);
+    text.extend(document.not_backed_up_elsewhere.iter().map(backlog::elsewhere));
     text += &match &document.last_answer {
         Some(last) if !document.shoots.is_empty() => silence::alone(document, last),
         _ => sentence(document),
@@ -88,7 +89,7 @@ fn sentence(document: &StatusDoc) -> String {
             "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
         ),
         (0, _, _) => "No photos yet. Take some in: safelight ingest CARD --shoot NAME".into(),
-        _ if safe == all && document.not_backed_up.files > 0 => {
+        _ if safe == all && document.has_backlog() => {
             format!("What the library has is protected ({shoots}, {what}).")
         }
         (1, 0, 0) if safe == 1 => format!("Your shoot is safe ({what})."),

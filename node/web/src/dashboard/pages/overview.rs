@@ -36,8 +36,10 @@ pub async fn overview(page: Page) -> Shown {
         true => of_vault(&page, &glance.status),
         false => with_uploads(&page, of_library(&glance)),
     };
-    let Sentence { tone, lead, answer, about } =
-        with_backlog(&glance.status, with_unreadable(&glance.status, sentence));
+    let Sentence { tone, lead, answer, about } = with_other_backlogs(
+        &glance.status,
+        with_backlog(&glance.status, with_unreadable(&glance.status, sentence)),
+    );
     let latest: Vec<&Shoot> =
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
@@ -141,6 +143,24 @@ fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
     Sentence { tone, lead, answer: "not backed up", about }
 }
 
+/// Names the other studio that is worst off, unless the sentence is as grave already.
+fn with_other_backlogs(status: &StatusDoc, sentence: Sentence) -> Sentence {
+    let worst = status.not_backed_up_elsewhere.iter().max_by_key(|other| other.verdict());
+    let Some(other) = worst else { return sentence };
+    let tone = verdict_words(other.verdict()).0;
+    if sentence.tone == Tone::Risk || sentence.tone == tone {
+        return sentence;
+    }
+    let when = if other.online { "has" } else { "last had" };
+    let lead = format!("{} {when} {}", other.name, counted(other.files, "file", "files"));
+    Sentence {
+        tone,
+        lead,
+        answer: "not backed up",
+        about: "Keep the originals, and see below what to do.".into(),
+    }
+}
+
 /// Received files count in the verdict only once they are late.
 fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
     let landing = page.app().landing();
@@ -214,7 +234,7 @@ fn without(glance: &Glance, place: &str) -> Markup {
                 strong { "Photos of " (counted(fallen.len() as u64, "shoot", "shoots")) " would be missing: " }
                 (fallen[..fallen.len().min(MAX_NAMED)].join(", ")) @if fallen.len() > MAX_NAMED { " and more" } "."
             }
-        } @else if glance.status.not_backed_up.files > 0 {
+        } @else if glance.status.has_backlog() {
             p.busy { strong { "What your library has comes back." } " The files that are not backed up may not." }
         } @else if glance.status.silent.iter().any(|silent| silent.site != place) {
             p.busy { strong { "Every file comes back, if what is silent now answers again." } }

@@ -1,0 +1,93 @@
+//! No computer is green while a studio has files that are not backed up.
+
+use std::os::unix::fs::symlink;
+
+use crate::notify::{until_told, webhook};
+use crate::support::folders::{text, until_files};
+use crate::support::http::Http;
+use crate::support::photos::{handful, write};
+use crate::support::web::WebServer;
+use crate::support::{Cluster, eventually, warns};
+use crate::words;
+
+const KEY: &str = "not_backed_up_elsewhere";
+
+/// Two studios and a vault. The laptop watches a folder with a photo, and with a link, which cannot be backed up.
+fn laptop_with_a_gap() -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1"]).done();
+    cluster.join("friend", &["nas"]);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until_online("laptop", 3);
+    let folder = cluster.place("Tether");
+    write(&folder, "t.jpg", b"tethered");
+    cluster.ask("laptop", &words!["watch", "add", folder]).done();
+    until_files(&cluster, "Tether", 1);
+    cluster.until("laptop", "all is safe", |status| status["verdict"] == "safe");
+    symlink(cluster.place("nowhere"), folder.join("link.CR3")).expect("linked");
+    until_warned(&cluster, "laptop has 1 file not backed up");
+    cluster
+}
+
+#[track_caller]
+fn until_warned(cluster: &Cluster, warning: &str) {
+    for node in ["studio", "friend"] {
+        let status = cluster.until(node, warning, |status| warns(status, warning));
+        assert!(status["verdict"] == "at-risk" && status[KEY][0]["files"] == 1, "{status:#}");
+        assert!(!status.to_string().contains("link.CR3"), "{status:#}");
+    }
+}
+
+#[track_caller]
+fn until_over(cluster: &Cluster) {
+    for node in ["studio", "friend"] {
+        cluster.until(node, "it is safe", |status| status[KEY].is_null() && status["verdict"] == "safe");
+    }
+}
+
+#[test]
+fn every_computer_names_the_laptop_and_only_the_laptop_sends_the_alert() {
+    let (cluster, of_studio, of_laptop) = (laptop_with_a_gap(), WebServer::start(), WebServer::start());
+    webhook(&cluster, "studio", &of_studio);
+    let sent = of_studio.arrived().len();
+    webhook(&cluster, "laptop", &of_laptop);
+    let said = text(&cluster, &words!["status"]);
+    assert!(said.starts_with("NOT BACKED UP: 1 file on laptop."), "{said}");
+    let page = Http::of(&cluster, "studio").get("/").text();
+    assert!(page.contains("laptop has 1 file") && !page.contains("Every shoot is"), "{page}");
+    until_told(&of_laptop, "files-not-backed-up", "begins");
+    assert_eq!(of_studio.arrived().len(), sent);
+
+    handful(&cluster.place("card"), 1);
+    let ingest = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+    cluster.ask("laptop", &words!["watch", "leave-out"]).done();
+    until_over(&cluster);
+}
+
+#[test]
+fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
+    const LAST_HEARD: &str = "laptop had 1 file not backed up when it was last heard from";
+    let mut cluster = laptop_with_a_gap();
+    cluster.stop("laptop");
+    until_warned(&cluster, LAST_HEARD);
+    // Else the studio would watch the same folder.
+    std::fs::remove_dir_all(cluster.place("Tether")).expect("ours");
+    eventually(|| {
+        let reply = cluster.ask("studio", &words!["takeover", "laptop"]);
+        if reply.code == Some(0) { Ok(()) } else { Err(format!("{reply:?}")) }
+    });
+    until_over(&cluster);
+
+    cluster.start("laptop");
+    for node in ["studio", "friend"] {
+        cluster.until(node, "it counts again", |status| status[KEY][0]["online"] == true);
+    }
+    cluster.until_safe("laptop", "Tether");
+    cluster.stop("laptop");
+    cluster.until("studio", "it still counts", |status| status[KEY][0]["online"] == false);
+    cluster.ask("studio", &words!["lost", "laptop"]).done();
+    until_over(&cluster);
+}
