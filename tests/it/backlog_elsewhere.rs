@@ -1,6 +1,8 @@
 //! No computer is green while a studio has files that are not backed up.
 
 use std::os::unix::fs::symlink;
+use std::sync::mpsc;
+use std::time::{Duration, SystemTime};
 
 use crate::notify::{until_told, webhook};
 use crate::support::folders::{text, until_files};
@@ -89,5 +91,23 @@ fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
     cluster.stop("laptop");
     cluster.until("studio", "it still counts", |status| status[KEY][0]["online"] == false);
     cluster.ask("studio", &words!["lost", "laptop"]).done();
+    until_over(&cluster);
+}
+
+#[test]
+fn a_file_that_stays_under_way_has_the_others_catching_up() {
+    let cluster = laptop_with_a_gap();
+    cluster.ask("laptop", &words!["watch", "leave-out"]).done();
+    until_over(&cluster);
+    let (folder, (recording, ended)) = (cluster.place("Tether"), mpsc::channel::<()>());
+    std::thread::spawn(move || {
+        while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
+            write(&folder, "stream.MOV", format!("{:?}", SystemTime::now()).as_bytes());
+        }
+    });
+    let status =
+        cluster.until("studio", "it is told", |status| warns(status, "laptop is still backing up 1 file"));
+    assert_eq!(status["verdict"], "catching-up");
+    drop(recording);
     until_over(&cluster);
 }

@@ -36,8 +36,18 @@ fn at_rest() -> Cluster {
     let activity = || {
         let [studio, friend] = ["studio", "friend"].map(|node| Http::of(&cluster, node).command("status"));
         (
-            ["drive-check", "index", "journal", "cache", "moves", "setup", "doubles", "strays"]
-                .map(|name| runs(&studio, name)),
+            [
+                "drive-check",
+                "index",
+                "journal",
+                "cache",
+                "moves",
+                "setup",
+                "doubles",
+                "strays",
+                "backlog-report",
+            ]
+            .map(|name| runs(&studio, name)),
             ["drive-check", "home", "scrub", "uploads"].map(|name| runs(&friend, name)),
             modified([cluster.home("friend"), cluster.volume("friend", "nas")]),
         )

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::adoption::Adopt;
+use super::node::BacklogCounts;
 use super::{BucketInfo, Hlc, Tombstone, Trash};
 use crate::id::{CodingId, Hash, NodeId, RecordId, RollId, ShootId, VolumeId};
 use crate::vocabulary::{Media, Role, Rule, Site};
@@ -99,22 +100,6 @@ pub struct NodeInfo {
     pub backlog: BacklogCounts,
     /// The studios whose place it has taken, each with since when, milliseconds since 1970.
     pub predecessors: Vec<(NodeId, u64)>,
-}
-
-/// How many files were handed to a studio and are not in the library.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct BacklogCounts {
-    /// All of them.
-    pub files: u64,
-    /// Those that will come in by themselves.
-    pub under_way: u64,
-}
-
-impl BacklogCounts {
-    /// Whether some will not come in by themselves.
-    pub fn needs_owner(self) -> bool {
-        self.files > self.under_way
-    }
 }
 
 /// A way in which a node sends messages to people.

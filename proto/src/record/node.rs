@@ -1,11 +1,27 @@
 //! What a node says of itself, on the wire.
 
 use super::convert::within;
-use super::{BacklogCounts, Hlc, NodeInfo, Process, RecordError, Told, Way};
+use super::{Hlc, NodeInfo, Process, RecordError, Told, Way};
 use crate::id::NodeId;
 use crate::{limit, schema};
 
 type Result<T> = std::result::Result<T, RecordError>;
+
+/// How many files were handed to a studio and are not in the library.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct BacklogCounts {
+    /// All of them.
+    pub files: u64,
+    /// Those that will come in by themselves.
+    pub under_way: u64,
+}
+
+impl BacklogCounts {
+    /// Whether some will not come in by themselves.
+    pub fn needs_owner(self) -> bool {
+        self.files > self.under_way
+    }
+}
 
 pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
     let process = b.process.map(|process| schema::Process {
