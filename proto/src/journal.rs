@@ -3,12 +3,13 @@
 //! A history is a map from keys to items, and each moment lists what changed in it. A page of the journal travels in the catalog of a
 //! roll without files, so the rule, repair and `salvage` cover it, and vaults need to know nothing of it.
 
+mod item;
+
 use prost::Message as _;
 
-use crate::catalog::RIGHTS;
-use crate::id::{Hash, HistoryId, NodeId, ShootId};
-use crate::limit::{PATH_MAX, SHOOT_NAME_MAX};
-use crate::schema::journal_item::Kind;
+pub use self::item::{Doubt, FOLDER_MODE, FileItem, FolderItem, Item, Presence, Saves, Suspicion, Tags};
+use crate::id::{HistoryId, NodeId, ShootId};
+use crate::limit::PATH_MAX;
 use crate::schema::{self, JournalSubject};
 
 /// The shoot of pages about folders and shoot names.
@@ -20,9 +21,6 @@ pub const SETUP_SHOOT: ShootId = ShootId(*b"safelight set-up");
 pub fn is_journal(shoot: ShootId) -> bool {
     shoot == HISTORY_SHOOT || shoot == SETUP_SHOOT
 }
-
-/// Of a folder's mode: rights, and the bits that pass on its group and guard its files.
-const FOLDER_MODE: u32 = 0o3777;
 
 /// Bytes that are no page, moment or item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -61,59 +59,25 @@ pub struct Moment {
     /// The number of an earlier moment that is to be kept for good; 0 for none.
     pub pins: u64,
     pub changes: Vec<Change>,
+    /// Without it, the moment builds on the one with the number before.
+    pub ancestry: Option<Ancestry>,
+}
+
+/// What a moment of a folder builds on.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Ancestry {
+    /// Tells it from other moments of its number.
+    pub hash: u32,
+    /// The id of the moment that its changes apply to; 0 for none.
+    pub parent: u64,
+    /// The history and moment that this history goes on from.
+    pub follows: Option<(HistoryId, u64)>,
+    /// Each job in the folder is a shoot.
+    pub has_jobs: bool,
 }
 
 /// A key and what it has from now on.
 pub type Change = (Vec<u8>, Option<Item>);
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Item {
-    File(FileItem),
-    /// With its mode.
-    Folder(u32),
-    /// It is there and is not kept, such as a cache.
-    LeftOut,
-    Value(Vec<u8>),
-}
-
-/// A file by its content. Catalogs say where that lies.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FileItem {
-    pub bytes: u64,
-    pub head: [u8; 16],
-    pub hash: Hash,
-    pub modified_ns: i64,
-    pub rights: Option<u32>,
-    /// Its shoot at that time.
-    pub shoot: String,
-    /// Its path in that shoot.
-    pub name: Vec<u8>,
-    pub presence: Presence,
-    /// It was brought here from the folder of another shoot.
-    pub is_guest: bool,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Presence {
-    There = 0,
-    /// It went with many others, and people have not said whether that was meant.
-    Missing = 1,
-    /// People removed it, so it is not put back.
-    Removed = 2,
-    /// It was removed to free space, and comes back to this path with its shoot. Version 0.3.0 reads it as removed.
-    Freed = 3,
-}
-
-impl Presence {
-    pub fn from_number(number: u32) -> Self {
-        match number {
-            0 => Self::There,
-            1 => Self::Missing,
-            3 => Self::Freed,
-            _ => Self::Removed,
-        }
-    }
-}
 
 const SUBJECTS: [(Subject, JournalSubject); 5] = [
     (Subject::Working, JournalSubject::Working),
@@ -144,6 +108,20 @@ impl Page {
 }
 
 impl Moment {
+    /// Unique in its history, also among branches.
+    pub fn id(&self) -> u64 {
+        self.ancestry.map_or(self.number, |ancestry| self.number << 32 | u64::from(ancestry.hash))
+    }
+
+    /// Sets the hash of its ancestry, from its parent and all else in it.
+    pub fn hashed(mut self) -> Self {
+        let hash = blake3::hash(&self.to_message().encode_to_vec());
+        if let Some(ancestry) = &mut self.ancestry {
+            ancestry.hash = u32::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
+        }
+        self
+    }
+
     /// The id of its history. It depends on the studio, so no studio can write into another's.
     pub fn history(&self, studio: NodeId) -> HistoryId {
         let mut hasher = blake3::Hasher::new_derive_key("safelight history id v1");
@@ -166,6 +144,11 @@ impl Moment {
             continued: self.continued,
             pins: self.pins,
             changes: self.changes.iter().map(change).collect(),
+            ancestry: self.ancestry.map(|Ancestry { hash, parent, follows, has_jobs }| {
+                let (follows, follows_moment) =
+                    follows.map(|(id, at)| (id.0.to_vec(), at)).unwrap_or_default();
+                schema::JournalAncestry { hash, parent, follows, follows_moment, has_jobs }
+            }),
         }
     }
 
@@ -177,7 +160,13 @@ impl Moment {
         };
         let changes: Result<_, _> = message.changes.into_iter().map(change).collect();
         let schema::JournalMoment { folder, began_ms, number, time_ms, continued, pins, .. } = message;
-        if number == 0 || folder.len() > PATH_MAX {
+        let ancestry = message.ancestry.map(|told| Ancestry {
+            hash: told.hash,
+            parent: told.parent,
+            follows: HistoryId::from_slice(&told.follows).ok().map(|id| (id, told.follows_moment)),
+            has_jobs: told.has_jobs,
+        });
+        if !(1..=u32::MAX.into()).contains(&number) || folder.len() > PATH_MAX {
             return Some(Err(Unreadable));
         }
         Some(changes.map(|changes| Self {
@@ -189,69 +178,8 @@ impl Moment {
             continued,
             pins,
             changes,
+            ancestry,
         }))
-    }
-}
-
-impl Item {
-    pub fn encode(&self) -> Vec<u8> {
-        self.to_message().encode_to_vec()
-    }
-
-    pub fn decode(bytes: &[u8]) -> Result<Self, Unreadable> {
-        Self::from_message(schema::JournalItem::decode(bytes).map_err(|_| Unreadable)?)
-    }
-
-    /// Bytes that it takes in a page at most.
-    pub fn page_bytes(&self) -> usize {
-        match self {
-            Self::File(file) => 112 + file.shoot.len() + file.name.len(),
-            Self::Value(value) => 16 + value.len(),
-            Self::Folder(_) | Self::LeftOut => 16,
-        }
-    }
-
-    fn to_message(&self) -> schema::JournalItem {
-        let kind = match self {
-            Self::File(file) => Kind::File(schema::JournalFile {
-                bytes: file.bytes,
-                head: file.head.to_vec(),
-                hash: file.hash.0.to_vec(),
-                modified_ns: file.modified_ns,
-                rights: file.rights,
-                shoot: file.shoot.clone(),
-                name: file.name.clone(),
-                presence: file.presence as u32,
-                is_guest: file.is_guest,
-            }),
-            Self::Folder(mode) => Kind::Folder(*mode),
-            Self::LeftOut => Kind::LeftOut(true),
-            Self::Value(value) => Kind::Value(value.clone()),
-        };
-        schema::JournalItem { kind: Some(kind) }
-    }
-
-    /// A kind that only a later version knows is left out.
-    fn from_message(message: schema::JournalItem) -> Result<Self, Unreadable> {
-        Ok(match message.kind {
-            Some(Kind::File(file)) if file.shoot.len() > SHOOT_NAME_MAX || file.name.len() > PATH_MAX => {
-                return Err(Unreadable);
-            }
-            Some(Kind::File(file)) => Self::File(FileItem {
-                bytes: file.bytes,
-                head: file.head.try_into().map_err(|_| Unreadable)?,
-                hash: Hash::from_slice(&file.hash).map_err(|_| Unreadable)?,
-                modified_ns: file.modified_ns,
-                rights: file.rights.map(|rights| rights & RIGHTS),
-                shoot: file.shoot,
-                name: file.name,
-                presence: Presence::from_number(file.presence),
-                is_guest: file.is_guest,
-            }),
-            Some(Kind::Folder(mode)) => Self::Folder(mode & FOLDER_MODE),
-            Some(Kind::Value(value)) => Self::Value(value),
-            Some(Kind::LeftOut(_)) | None => Self::LeftOut,
-        })
     }
 }
 
@@ -260,6 +188,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::id::Hash;
 
     fn page() -> Page {
         let file = FileItem {
@@ -272,10 +201,11 @@ mod tests {
             name: b"1.NEF".to_vec(),
             presence: Presence::Missing,
             is_guest: true,
+            ..FileItem::default()
         };
         let items = [
             Some(Item::File(file)),
-            Some(Item::Folder(0o2775)),
+            Some(Item::folder(0o2775)),
             Some(Item::LeftOut),
             Some(Item::Value(vec![7])),
             None,
@@ -289,6 +219,7 @@ mod tests {
             time_ms: 9,
             continued: true,
             pins: 1,
+            ancestry: None,
             changes,
         };
         Page { studio: NodeId([1; 32]), moments: vec![moment] }
@@ -301,6 +232,27 @@ mod tests {
             (data_encoding::HEXLOWER.encode(&page().encode()), page().moments[0].history(page().studio));
         assert_eq!(format!("{bytes}\n{id}\n"), frozen);
         assert_eq!(Page::decode(&page().encode()), Ok(page()));
+    }
+
+    #[test]
+    fn lineage_tags_links_and_ancestry_keep_their_bytes() {
+        let tags = vec![(b"user.a".to_vec(), vec![1])];
+        let file = FileItem {
+            lineage: vec![Saves { id: 4, count: 5 }],
+            tags: tags.clone(),
+            doubt: Some(Doubt { kind: Suspicion::Older, since_ms: 6 }),
+            other: Some(Box::default()),
+            ..FileItem::default()
+        };
+        let folder = Item::Folder(FolderItem { mode: 0o700, tags, is_mount: true });
+        let items = [Item::File(file), Item::Awaited(folder.into()), Item::Link(b"../a".to_vec())];
+        let mut page = page();
+        page.moments[0].changes = items.map(|item| (b"a".to_vec(), Some(item))).into();
+        let follows = Some((HistoryId([7; 16]), 8));
+        page.moments[0].ancestry = Some(Ancestry { hash: 9, parent: 1, follows, has_jobs: true });
+        let bytes = data_encoding::HEXLOWER.encode(&page.encode());
+        assert_eq!(bytes, include_str!("../golden/trees.txt").trim());
+        assert_eq!(Page::decode(&page.encode()), Ok(page));
     }
 
     proptest! {

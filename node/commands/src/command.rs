@@ -142,6 +142,7 @@ commands! {
     WatchAccept(watch::WatchAccept),
     WatchAdd(watch::WatchAdd),
     WatchCards(watch::WatchCards),
+    WatchExclude(crate::exclude::WatchExclude),
     WatchLeaveOut(watch::WatchLeaveOut),
     WatchList(watch::WatchList),
     WatchRemove(watch::WatchRemove),

@@ -1,6 +1,5 @@
 //! `config`: this node's settings.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +19,9 @@ use safelight_engine::settings::{
     DAY_MS, MAX_SPAN, apply, check, inbox, parse_percent, parse_rate, parse_span, web, working_folder,
 };
 use safelight_engine::workers::drives;
+use safelight_library::checkout::error::WorkingError;
+use safelight_library::folders::succession;
 use safelight_library::store::with_store;
-use safelight_library::working::{WorkingError, fill, staging};
 use safelight_proto::record::{Body, Grace};
 use safelight_store::KEYRING;
 use schemars::JsonSchema;
@@ -63,7 +63,7 @@ impl Action for ConfigSet {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ConfigDoc>, Failure> {
         let gateway = || WebSettings::of(&app.engine.store).gateway;
         let before = gateway();
-        let done = set(app, &self.key, &self.value).await?;
+        let done = set(app, &self.key, &self.value, reporter).await?;
         if let Some(former) = before.filter(|_| gateway() != before) {
             with_store(&app.engine, move |store| recall::record_all(store, former)).await?;
             recall::follow_change(app, reporter).await?;
@@ -185,15 +185,18 @@ fn understand(setting: &Setting, value: &str) -> Option<Interpretation> {
 }
 
 /// Changes a setting, durably, and puts it to work.
-pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<ConfigDoc>, Failure> {
+async fn set(
+    app: &Arc<App>,
+    key: &str,
+    value: &str,
+    reporter: &Reporter,
+) -> Result<Outcome<ConfigDoc>, Failure> {
     let setting = SETTINGS.iter().find(|setting| setting.key == key).ok_or_else(|| unknown(key))?;
     check(setting.kind, value).map_err(|reason| SettingError::NotAValue { reason })?;
     // An empty text clears hours, too.
     let value = if setting.kind == Kind::Hours && value.trim().is_empty() { NONE } else { value };
     if key == WORKING_FOLDER && value != NONE {
         studio_only(&app.engine, "keep a working folder: it cannot read photos")?;
-        let folder = PathBuf::from(value);
-        blocking(move || staging::mark(&folder)).await.map_err(fill::unwritable)?;
     }
     if key == KEYRING {
         let store = Arc::clone(&app.engine.store);
@@ -206,7 +209,9 @@ pub async fn set(app: &Arc<App>, key: &str, value: &str) -> Result<Outcome<Confi
     {
         return Err(WorkingError::NoWorkingFolder.into());
     }
-    if key != BRAKE || value != RELEASE {
+    if key == WORKING_FOLDER {
+        succession::choose(&app.library, value).await?.into_iter().for_each(|told| reporter.notice(told));
+    } else if key != BRAKE || value != RELEASE {
         let is_gateway = key == web::GATEWAY && value != NONE;
         let text = if is_gateway { gateway_id(&app.engine, value).await? } else { value.to_owned() };
         let store = Arc::clone(&app.engine.store);

@@ -77,6 +77,12 @@ pub struct FoundDoc {
     pub shoot: String,
     /// Its path there.
     pub path: String,
+    /// Its path in the folder of its job now, if it was renamed or sorted there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub today: Option<String>,
+    /// It was removed from that folder.
+    #[serde(default)]
+    pub culled: bool,
     /// Its size.
     pub bytes: u64,
     /// What it is.
@@ -185,6 +191,8 @@ impl Find {
                 found.files.push(FoundDoc {
                     shoot: shoot.to_owned(),
                     path: index.path(&row),
+                    culled: row.is_culled,
+                    today: index.today(&row),
                     bytes: row.bytes,
                     kind: row.kind,
                     taken: format_clock(clock(row.taken_ms)),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::units::rfc3339;
 use safelight_common::{Failure, Outcome, Reporter, blocking};
-use safelight_core::files::history::{History, Mark};
+use safelight_folders::history::{History, Mark};
 use safelight_library::folders::{self, FolderChoice, FolderError, Studios, left_out};
 use safelight_library::listing::as_of::AsOf;
 use safelight_proto::journal::{FileItem, Subject};
@@ -92,7 +92,7 @@ fn document(history: &History, studios: &Studios, until: Option<AsOf>) -> Histor
     let moment = |parts: &[Mark]| MomentDoc {
         time: AsOf(parts[parts.len() - 1].time_ms),
         changes: parts.iter().map(|part| part.changes).sum(),
-        pinned: parts.iter().any(|part| pinned.contains(&part.number)),
+        pinned: parts.iter().any(|part| pinned.contains(&part.number())),
     };
     let moments = marks.chunk_by(|part, _| part.continued).rev().map(moment).enumerate();
     let kind = match history.subject {

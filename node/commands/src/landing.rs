@@ -8,12 +8,12 @@ use safelight_engine::names::normal_name;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;
+use safelight_library::checkout::error::WorkingError;
 use safelight_library::destination::names::tame_name;
 use safelight_library::ingest::shoot_name;
 use safelight_library::landing::folders::Folder;
 use safelight_library::naming::template::Template;
 use safelight_library::tally::FileTally;
-use safelight_library::working::WorkingError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -21,6 +21,7 @@ pub mod config;
 mod departure;
 pub mod doctor;
 pub mod eject;
+pub mod exclude;
 pub mod files;
 pub mod find;
 pub mod history;

@@ -154,7 +154,7 @@ impl Worker for Withdrawals {
             store.histories(|history| history.subject == Subject::Setup, 1)
         })
         .await?;
-        let now = Some(setups.iter().map(|setup| setup.moments.last().map(|last| last.number)).collect());
+        let now = Some(setups.iter().map(|setup| setup.moments.last().map(|last| last.id)).collect());
         if now != self.done {
             enforce(&self.app).await?;
             self.done = now;

@@ -8,9 +8,9 @@ use safelight_common::units::{counted, plain};
 use safelight_common::{Failure, NodeError, Notice, blocking, notice};
 use safelight_engine::settings::{self, web};
 use safelight_engine::tending;
+use safelight_library::checkout::origins::Bequest;
 use safelight_library::deletions::pending::PendingMove;
 use safelight_library::folders::alarm::{self, Alarm};
-use safelight_library::folders::refill::Goal;
 use safelight_library::journal::{self, PREDECESSORS};
 use safelight_library::store::with_store;
 use safelight_library::thinning::{self, Chosen};
@@ -41,7 +41,7 @@ pub const WAYS: &str = "alerts";
 pub(crate) fn describe(key: &str) -> Notice {
     let known = match key {
         watches::KEY => "the list of watched folders",
-        alarm::KEY => "the ransomware alarms (so changes in folders are held back)",
+        alarm::KEY => "the ransomware alarms",
         naming::KEY => "the naming rules",
         landing::folders::KEY => "the list of landing folders",
         thinning::KEY => "the choice of old versions to keep",
@@ -63,7 +63,7 @@ pub(crate) fn read_all(library: &Library) {
     WatchSettings::of(store);
     Alarm::all(store);
     Chosen::of(store);
-    Goal::of(store);
+    Bequest::of(store, None);
     Withdrawn::here(store);
     Recall::all(store);
     PendingMove::all(store);

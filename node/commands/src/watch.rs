@@ -1,6 +1,11 @@
 //! `watch`: folders whose new files are taken in by themselves. The work is done in `safelight_library::workers`.
 
+use safelight_folders::tree::files;
+use safelight_library::checkout::folder::Folder;
 use safelight_library::folders::alarm::Alarm;
+use safelight_library::folders::refill::forget;
+use safelight_library::listing::as_of::AsOf;
+use safelight_proto::journal::{FileItem, Item, Presence};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -9,11 +14,11 @@ use safelight_engine::rights::studio_only;
 use safelight_engine::settings::working_folder;
 use safelight_library::Library;
 use safelight_library::backlog::BacklogDoc;
+use safelight_library::checkout::error::WorkingError;
 use safelight_library::tally::FileTally;
 use safelight_library::watches::{
     CardWatch, MAX_WATCHED, WatchSettings, WatchState, WatchTarget, WatchedFolder,
 };
-use safelight_library::working::WorkingError;
 use safelight_store::db::backlog::Inlet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -44,6 +49,14 @@ impl Action for WatchAdd {
             return Err(WorkingError::NoWorkingFolder.into());
         }
         self.folder.name_template.iter().for_each(|template| reporter.notice(template.explained()));
+        let before =
+            WatchSettings::of(&app.engine.store).folders.into_iter().find(|one| one.path == self.folder.path);
+        let shoot = Some(self.folder.shoot.clone()).filter(|shoot| {
+            !self.folder.shoot_per_folder && before.is_none_or(|before| before.shoot != *shoot)
+        });
+        Folder::at(&app.library, self.folder.path.as_path())
+            .with(move |folder| prepare(folder, shoot))
+            .await?;
         change(&app.library, |WatchSettings { folders, .. }| {
             folders.retain(|folder| folder.path != self.folder.path);
             folders.push(self.folder);
@@ -53,6 +66,46 @@ impl Action for WatchAdd {
             Ok(())
         })
         .await
+    }
+}
+
+/// What lies at the path is the folder from now on. Files that went to another shoot than its one `shoot` are taken in again. Blocks.
+fn prepare(folder: &Folder, shoot: Option<String>) -> Result<(), Failure> {
+    // Its watcher tells if it cannot be read.
+    let _ = folder.mount(true);
+    let Some(shoot) = shoot.filter(|_| !folder.is_working()) else { return Ok(()) };
+    let _alone = folder.lock();
+    let others = folder.recorded(|_, item| {
+        item.file().is_some_and(|file| file.presence == Presence::There && file.shoot != shoot)
+    })?;
+    let unlabelled =
+        |file: &FileItem| Item::File(FileItem { shoot: String::new(), changed_ns: None, ..file.clone() });
+    folder.record(&files(&others).map(|(path, file)| (path.clone(), Some(unlabelled(file)))).collect())
+}
+
+/// The working folder and the watched ones.
+pub(crate) fn all_folders(library: &Arc<Library>) -> Vec<Folder> {
+    let watched = WatchSettings::of(&library.engine.store)
+        .folders
+        .into_iter()
+        .map(|one| Folder::at(library, one.path.as_path()));
+    Folder::working(library).into_iter().chain(watched.filter(|folder| !folder.is_working())).collect()
+}
+
+/// One of those, by its path or its last name. A path means what lies there now.
+pub(crate) fn folder_named(library: &Arc<Library>, typed: &str) -> Result<Folder, Failure> {
+    let (here, others): (Vec<_>, Vec<_>) =
+        all_folders(library).into_iter().partition(|folder| folder.now_at().ends_with(typed));
+    let named = if here.is_empty() {
+        others.into_iter().filter(|folder| folder.path.ends_with(typed)).collect()
+    } else {
+        here
+    };
+    match &named[..] {
+        [folder] => Ok(folder.clone()),
+        [] => Err(WatchError::NotWatched { path: typed.to_owned() }.into()),
+        _ => Err(Failure::usage(format!("several folders are called {typed}; give the whole path"))
+            .next(Step::Watches)),
     }
 }
 
@@ -113,11 +166,9 @@ impl Action for WatchAccept {
         let folders: Vec<String> = all
             .filter(|path| self.folder.as_ref().is_none_or(|meant| Path::new(path) == Path::new(meant)))
             .collect();
-        let accepted = folders.clone();
-        Alarm::change(&app.engine, move |all| {
-            all.iter_mut().for_each(|alarm| alarm.is_accepted |= accepted.contains(&alarm.folder))
-        })
-        .await?;
+        for path in &folders {
+            forget(&Folder::at(&app.library, Path::new(path)), true).await?;
+        }
         Ok(Outcome::done(AcceptedDoc { folders, unreadable: Vec::new() }))
     }
 }
@@ -147,17 +198,19 @@ impl Action for WatchRemove {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<WatchDoc>, Failure> {
-        let path = self.path.as_path().display().to_string();
+        let typed = self.path.as_path();
+        let meant = folder_named(&app.library, &typed.to_string_lossy())
+            .map_or(typed.to_owned(), |folder| folder.path);
+        let path = meant.display().to_string();
         let left = change(&app.library, |WatchSettings { folders, .. }| {
-            let at = folders.iter().position(|folder| folder.path == self.path);
+            let at = folders.iter().position(|folder| folder.path.as_path() == meant);
             folders.remove(at.ok_or(WatchError::NotWatched { path: path.clone() })?);
             Ok(())
         })
         .await?;
-        let store = Arc::clone(&app.engine.store);
+
         let removed = Inlet::Watched(path);
         app.library.backlog.close(|inlet| *inlet == removed).await;
-        blocking(move || store.forget_watched_files(self.path.as_path())).await?;
         Ok(left)
     }
 }
@@ -209,9 +262,17 @@ fn list(library: &Library) -> WatchDoc {
     let document = |folder: WatchedFolder| {
         let target = WatchTarget::Folder(folder.path.as_path().to_owned());
         let course = WatchState::of_folder(&library.watches, &library.backlog, &target);
-        WatchedDoc { folder, files: course.taken, problem: course.problem, tally: course.tally }
+        WatchedDoc {
+            now_at: library.watches.now_at(folder.path.as_path()).display().to_string(),
+            folder,
+            files: course.taken,
+            problem: course.problem,
+            tally: course.tally,
+            missing: course.missing,
+            last_seen: course.unplugged_since_ms.map(AsOf),
+        }
     };
-    let WatchSettings { folders, cards } = WatchSettings::of(&library.engine.store);
+    let WatchSettings { folders, cards, .. } = WatchSettings::of(&library.engine.store);
     WatchDoc { folders: folders.into_iter().map(document).collect(), cards }
 }
 
@@ -230,6 +291,9 @@ pub struct WatchedDoc {
     /// The folder, and what becomes of its files.
     #[serde(flatten)]
     pub folder: WatchedFolder,
+    /// Where it is: at its path, unless its drive has another name.
+    #[serde(default)]
+    pub now_at: String,
     /// Files taken in since this node started.
     pub files: u64,
     /// What keeps files from being taken in; null when nothing does.
@@ -237,6 +301,12 @@ pub struct WatchedDoc {
     /// Its files, as of the last look.
     #[serde(default)]
     pub tally: FileTally,
+    /// Files that went many at once.
+    #[serde(default)]
+    pub missing: u64,
+    /// When it was last seen, while its drive is unplugged.
+    #[serde(default)]
+    pub last_seen: Option<AsOf>,
 }
 
 /// Why a folder is not watched.

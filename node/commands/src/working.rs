@@ -1,42 +1,50 @@
 //! `working`: how the working folder stands, and what becomes of files that are missing there.
 
-use std::collections::BTreeMap;
 use std::collections::HashSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use safelight_common::{Failure, Notice, Outcome, Reporter, blocking};
-use safelight_engine::Engine;
-use safelight_engine::names::normal_name;
-use safelight_engine::settings::working_folder;
+use safelight_common::notice::public;
+use safelight_common::units::counted;
+use safelight_common::{Failure, Notice, Outcome, Reporter, Step, notice};
+use safelight_core::files::is_litter;
 use safelight_engine::workers::drives;
-use safelight_library::Library;
-use safelight_library::catalogs::local_catalogs;
-use safelight_library::folders::alarm::Alarm;
-use safelight_library::folders::back::{ChangesDoc, go_back, preview};
+
+use safelight_folders::tree::{files, is_within};
+use safelight_library::checkout::account::{CopiedDoc, text};
+use safelight_library::checkout::error::WorkingError;
+use safelight_library::checkout::folder::Folder;
+use safelight_library::checkout::job::Part;
+use safelight_library::checkout::origins::history_path;
+use safelight_library::checkout::{Checkout, Manner};
+use safelight_library::folders::FolderChoice;
+use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
 use safelight_library::folders::free::{FreedDoc, free};
-use safelight_library::folders::refill::{Goal, Refilled, inherit, refill};
-use safelight_library::folders::{FolderChoice, stand_ins};
+use safelight_library::folders::refill::{Totals, ask_for_removed, count, forget, refill};
+use safelight_library::folders::succession::fill_from_former;
+use safelight_library::layout::Members;
 use safelight_library::listing::as_of::AsOf;
-use safelight_library::listing::shown;
+use safelight_library::listing::{Listing, shown};
 use safelight_library::naming::Rules;
-use safelight_library::shoots::find_shoot;
-use safelight_library::shoots::{guess_shoot, list_shoots, title};
+use safelight_library::shoots::{ShootView, find_shoot, guess_shoot, list_shoots, title};
 use safelight_library::tally::FileTally;
 use safelight_library::watches::{WatchState, WatchTarget};
-use safelight_library::working::WorkingError;
-use safelight_library::working::fill::{CopiedDoc, WorkingCopy};
-use safelight_library::working::plan::WorkingCopyOptions;
-use safelight_store::db::working::{Presence, WorkingFile};
+use safelight_library::{Library, moments};
+use safelight_proto::journal::Presence;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::watch::folder_named;
 
 /// Tells how the working folder stands, after doing what is asked.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Working {
+    /// A watched folder instead, by its path or last name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
     /// What to do first.
     #[serde(default)]
     pub first: Option<WorkingStep>,
@@ -64,7 +72,7 @@ pub enum WorkingStep {
     },
 }
 
-/// Without a time or a computer it puts back the missing files. After an alarm it goes back to the last good moment.
+/// Without a time or a computer it puts back the missing files, and the good states of damaged ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct WorkingRestore {
@@ -74,6 +82,9 @@ pub struct WorkingRestore {
     pub as_of: Option<AsOf>,
     /// It becomes as the working folder of this computer was.
     pub from: Option<String>,
+    /// Only these files or folders, by their paths in the folder.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub only: Vec<String>,
     /// Only says what would change.
     pub dry_run: bool,
 }
@@ -83,6 +94,12 @@ pub struct WorkingRestore {
 pub struct WorkingDoc {
     /// Where it is.
     pub folder: String,
+    /// It is a watched folder.
+    #[serde(default)]
+    pub is_watched: bool,
+    /// When it was last seen, while its drive is unplugged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_seen: Option<AsOf>,
     /// Files in it that the library has.
     pub files: u64,
     /// Their bytes.
@@ -115,55 +132,64 @@ impl Action for Working {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<WorkingDoc>, Failure> {
-        let folder = working_folder(&app.engine.store).ok_or(WorkingError::NoWorkingFolder)?;
-        inherit(&app.library).await?;
-        if self.first.is_some() {
-            app.library.watches.send_gathered().await;
-        }
+        let library = &app.library;
+        let folder = match &self.folder {
+            Some(typed) => folder_named(library, typed)?,
+            None => Folder::working(library)?,
+        };
         let (mut done, mut changes, mut freed) = (Refilled::default(), None, None);
-        // Who asks for one shoot or for a preview knows that files are missing.
-        let wants_all = !matches!(
-            self.first,
-            Some(
-                WorkingStep::Shoot(_)
-                    | WorkingStep::Free { .. }
-                    | WorkingStep::Restore(WorkingRestore { dry_run: true, .. })
-            )
-        );
-        let alarm = Alarm::of(&app.engine.store, &folder).filter(|alarm| !alarm.is_accepted);
-        match self.first {
-            None => {}
-            Some(WorkingStep::Free { shoots, dry_run }) => {
-                freed = Some(free_shoots(&app.library, &shoots, dry_run, reporter).await?)
+        // Who asks for a part or for a preview knows that files are missing.
+        let mut wants_all = true;
+        if let Some(step) = self.first {
+            library.watches.send_gathered().await;
+            let _in_use = (app.engine.scrubs.busy(), app.engine.volumes.begin("a restore"));
+            match step {
+                WorkingStep::ForgetMissing => {
+                    // What it takes over from a lost computer is meant, too. One that is away can be answered for all the same.
+                    let _ = Checkout::begin(&folder, Manner::Preview, reporter).await;
+                    forget(&folder, false).await?
+                }
+                WorkingStep::Free { shoots, dry_run } => {
+                    (wants_all, freed) =
+                        (false, Some(free_shoots(&folder, &shoots, dry_run, reporter).await?))
+                }
+                WorkingStep::Shoot(text) => {
+                    (wants_all, done) = (false, restore_shoot(&folder, &text, reporter).await?)
+                }
+                WorkingStep::RestoreMissing => {
+                    done = WorkingRestore::default().run(&folder, reporter).await?
+                }
+                WorkingStep::Restore(restore) => {
+                    wants_all = !restore.dry_run && restore.only.is_empty();
+                    done = restore.run(&folder, reporter).await?;
+                    changes = restore.dry_run.then(|| done.changes.clone());
+                }
             }
-            Some(WorkingStep::ForgetMissing) => forget_missing(&app.library).await?,
-            Some(WorkingStep::RestoreMissing) => {
-                (changes, done) = WorkingRestore::default().run(&app.library, alarm, reporter).await?
-            }
-            Some(WorkingStep::Restore(restore)) => {
-                (changes, done) = restore.run(&app.library, alarm, reporter).await?
-            }
-            Some(WorkingStep::Shoot(text)) => {
-                (done.copied, done.renamed) = restore_shoot(&app.library, &text, reporter).await?
-            }
+            moments::written(library).await;
         }
-        let there = files(&app.engine, Presence::There).await?;
-        let missing = files(&app.engine, Presence::Missing).await?.len() as u64;
-        app.library.watches.note_missing(missing);
-        let WatchState { problem, tally, .. } =
-            WatchState::of_folder(&app.library.watches, &app.library.backlog, &WatchTarget::Working);
+        let Refilled { changes: made, copied, left_out, renamed } = done;
+        let changes = changes.or(Some(made)
+            .filter(|made| made.moment.is_some() || !made.set_aside.is_empty() || !made.replaced.is_empty()));
+        let Totals { files, bytes, missing } = folder.with(count).await?;
+        let target =
+            if folder.is_working() { WatchTarget::Working } else { WatchTarget::Folder(folder.path.clone()) };
+        let WatchState { problem, tally, unplugged_since_ms, .. } =
+            WatchState::of_folder(&library.watches, &library.backlog, &target);
+        library.watches.note_missing(target, missing);
         // What was found before going back is out of date.
         let (problem, tally) = if changes.is_none() { (problem, tally) } else { Default::default() };
         let is_whole = changes.as_ref().is_none_or(|changes| changes.unavailable.is_empty())
-            && freed.as_ref().is_none_or(|freed| freed.not_rebuilt == 0)
-            && done.copied.iter().all(|copy| copy.problem.is_none());
+            && freed.as_ref().is_none_or(|freed| freed.not_rebuilt + freed.failed == 0)
+            && copied.iter().all(|copy| copy.problem.is_none());
         let is_well = (missing == 0 || !wants_all) && problem.is_none() && is_whole;
-        let (files, bytes) = (there.len() as u64, there.iter().map(|file| file.content.bytes).sum());
-        let (folder, Refilled { copied, left_out, renamed }) = (folder.display().to_string(), done);
+        let (is_watched, folder, last_seen) =
+            (!folder.is_working(), folder.now_at().display().to_string(), unplugged_since_ms.map(AsOf));
         Ok(Outcome::judged(
             is_well,
             WorkingDoc {
                 folder,
+                is_watched,
+                last_seen,
                 files,
                 bytes,
                 missing,
@@ -180,151 +206,170 @@ impl Action for Working {
 }
 
 impl WorkingRestore {
-    async fn run(
-        self,
-        library: &Arc<Library>,
-        alarm: Option<Alarm>,
-        reporter: &Reporter,
-    ) -> Result<(Option<ChangesDoc>, Refilled), Failure> {
+    async fn run(&self, folder: &Folder, reporter: &Reporter) -> Result<Refilled, Failure> {
+        let (engine, manner) =
+            (&folder.library.engine, if self.dry_run { Manner::Preview } else { Manner::Asked });
         let mut first = Vec::new();
-        for shoot in &self.first {
-            first.push(Members::of(library, shoot).await?);
+        for text in &self.first {
+            first.push(members(&folder.library, &guess_shoot(&list_shoots(engine).await?, text)?).await?);
         }
-        let turn =
-            |file: &WorkingFile| Some(first.iter().position(|shoot| shoot.has(file)).unwrap_or(first.len()));
-        let as_of = self.as_of.or(alarm.filter(|_| self.from.is_none()).map(|alarm| alarm.last_good));
-        if as_of.is_none() && self.from.is_none() {
-            if !self.dry_run {
-                return Ok((None, refill(library, Vec::new(), &turn, reporter).await?));
+        let below = |typed: &String| {
+            history_path(Path::new(typed).strip_prefix(folder.now_at()).unwrap_or(Path::new(typed)))
+        };
+        let only: Vec<Vec<u8>> = self.only.iter().map(below).collect();
+        let paths = only.clone();
+        let is_meant = move |path: &[u8]| only.is_empty() || only.iter().any(|meant| is_within(path, meant));
+        if self.as_of.is_some() || self.from.is_some() {
+            moments::written(&folder.library).await;
+            let choice = FolderChoice { folder: None, from: self.from.clone(), as_of: self.as_of };
+            let (at, studios) = choice.of_own(engine, &folder.path, folder.is_working()).await?;
+            at.announce(&studios, reporter);
+            if studios.names.keys().any(|studio| !studios.own.contains(studio)) {
+                reporter.notice("Going back counts as an edit: other studios that keep these files get the earlier contents, too.");
             }
-            let added = files(&library.engine, Presence::Missing)
-                .await?
-                .iter()
-                .map(|file| String::from_utf8_lossy(&file.path).into_owned())
-                .collect();
-            return Ok((Some(ChangesDoc { added, ..ChangesDoc::default() }), Refilled::default()));
-        }
-        let (at, studios) =
-            FolderChoice { folder: None, from: self.from, as_of }.of_working_folder(&library.engine).await?;
-        at.announce(&studios, reporter);
-        match self.dry_run {
-            true => Ok((Some(preview(library, &at).await?), Refilled::default())),
-            false => {
-                go_back(library, &at, &turn, reporter).await.map(|(changes, done)| (Some(changes), done))
+            let then = at.tree(engine).await?;
+            if let Some(path) = paths.iter().find(|meant| !then.keys().any(|path| is_within(path, meant))) {
+                return Err(Failure::usage(format!(
+                    "the folder had nothing at '{}' then; nothing was changed",
+                    text(path)
+                ))
+                .next(Step::History));
             }
+            return go_back(
+                &Checkout::begin(folder, manner, reporter).await?,
+                &at,
+                then,
+                Arc::new(move |path, _| is_meant(path)),
+            )
+            .await;
         }
+        let checkout = match begin_refill(folder, manner, reporter).await {
+            Ok(checkout) => checkout,
+            Err(failed) => return Ok(*failed),
+        };
+        if folder.is_working() && !self.dry_run {
+            folder.with(fill_from_former).await?;
+        }
+        let with_freed = !paths.is_empty();
+        if !self.dry_run && !folder.with(move |folder| ask_for_removed(folder, &paths)).await? {
+            return Err(Failure::usage("the folder has had nothing at such a path").next(Step::History));
+        }
+        refill(
+            &checkout,
+            Arc::new(move |path, item| {
+                is_meant(path)
+                    && (with_freed || item.file().is_none_or(|file| file.presence != Presence::Freed))
+            }),
+            &first,
+        )
+        .await
     }
 }
 
-/// Tells which records are of one shoot.
-struct Members {
-    name: String,
-    /// Of all shoots.
-    names: HashSet<String>,
-    contents: HashSet<safelight_proto::id::Hash>,
+/// First has the latest changes recorded, since they tell what is missing.
+async fn begin_refill(
+    folder: &Folder,
+    manner: Manner,
+    reporter: &Reporter,
+) -> Result<Checkout, Box<Refilled>> {
+    let failed = |failure| Refilled { copied: vec![CopiedDoc::failed(failure)], ..Refilled::default() };
+    let checkout = Checkout::begin(folder, manner, reporter).await.map_err(failed)?;
+    folder.shared.catch_up().await;
+    Ok(checkout)
 }
 
-impl Members {
-    async fn of(library: &Library, text: &str) -> Result<Self, Failure> {
-        let all = list_shoots(&library.engine).await?;
-        let shoot = guess_shoot(&all, text)?;
-        let lists = local_catalogs(&library.engine, &shoot.rolls).await?;
-        let contents = lists.iter().flat_map(|(_, list)| &list.entries).map(|entry| entry.hash).collect();
-        Ok(Self { name: title(&shoot), names: all.iter().map(title).collect(), contents })
-    }
-
-    /// A record keeps the name that its shoot had before a rename or a merge.
-    fn has(&self, file: &WorkingFile) -> bool {
-        let name = normal_name(&file.shoot);
-        name == self.name || (!self.names.contains(&name) && self.contents.contains(&file.content.hash))
-    }
-}
-
-async fn files(engine: &Engine, presence: Presence) -> Result<Vec<WorkingFile>, Failure> {
-    let store = Arc::clone(&engine.store);
-    Ok(blocking(move || store.working_files(|file| file.presence == presence)).await?)
-}
-
-async fn forget_missing(library: &Library) -> Result<(), Failure> {
-    let mut fillings = library.working.lock().await;
-    *fillings += 1;
-    let mut missing = files(&library.engine, Presence::Missing).await?;
-    let store = Arc::clone(&library.engine.store);
-    missing.iter_mut().for_each(|file| file.presence = Presence::Removed);
-    blocking(move || store.note_working_files(&missing, &[])).await?;
-    stand_ins::forget(library).await?;
-    Goal::keep(library, None).await
+async fn members(library: &Library, shoot: &ShootView) -> Result<Members, Failure> {
+    Ok(Members::of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?))
 }
 
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
 /// Frees nothing unless every one of the shoots is safe on drives that answered lately.
 async fn free_shoots(
-    library: &Arc<Library>,
+    folder: &Folder,
     shoots: &[String],
     dry_run: bool,
     reporter: &Reporter,
 ) -> Result<FreedDoc, Failure> {
-    let all = list_shoots(&library.engine).await?;
-    let there = files(&library.engine, Presence::There).await?;
-    let mut chosen = BTreeMap::new();
-    let mut kept = Vec::new();
+    let (engine, mut safe) = (&folder.library.engine, Vec::new());
+    let all = list_shoots(engine).await?;
     // A computer that has just come back has not told yet what it knows.
     let patience = Instant::now() + CATCHING_UP;
-    while Instant::now() < patience && library.engine.core.ask(|node| node.is_behind()).await? {
+    while Instant::now() < patience && engine.core.ask(|node| node.is_behind()).await? {
         tokio::time::sleep(CATCHING_UP / 50).await;
     }
-    drives::refresh_fully(&library.engine).await;
+    let unconfirmed = drives::refresh_fully(engine).await.all;
     for text in shoots {
-        let (shoot, members) = (find_shoot(&all, text)?, Members::of(library, text).await?);
-        let (lists, is_shown) = (local_catalogs(&library.engine, &shoot.rolls).await?, shown(&shoot));
-        if !library
-            .engine
+        let (shoot, unconfirmed) = (find_shoot(&all, text)?, unconfirmed.clone());
+        let name = title(&shoot);
+        safe.push(members(&folder.library, &shoot).await?);
+        if !engine
             .core
-            .ask(move |node| !node.is_behind() && shoot.find(node, &node.visible_drives()).may_format)
+            .ask(move |node| {
+                !node.is_behind()
+                    && shoot.find(node, &node.doubting(node.visible_drives(), &unconfirmed)).may_format
+            })
             .await?
         {
-            return Err(WorkingError::NotSafeYet { shoot: members.name }.into());
-        }
-        let entries = lists.iter().flat_map(|(roll, list)| {
-            (0..).zip(&list.entries).map(move |(place, entry)| (roll, place, entry))
-        });
-        let safe: HashSet<_> =
-            entries.filter(|(roll, place, _)| is_shown(roll, *place)).map(|(.., entry)| entry.hash).collect();
-        for file in there.iter().filter(|file| members.has(file)) {
-            match safe.contains(&file.content.hash) {
-                true => drop(chosen.insert(&file.path, file.clone())),
-                false => {
-                    kept.push(format!("{}: the shoot does not have it", String::from_utf8_lossy(&file.path)))
-                }
-            }
+            return Err(WorkingError::NotSafeYet { shoot: name }.into());
         }
     }
-    let mut freed = free(library, chosen.into_values().collect(), dry_run, reporter).await?;
-    freed.kept.extend(kept);
+    let checkout =
+        Checkout::begin(folder, if dry_run { Manner::Rehearsal } else { Manner::Asked }, reporter).await?;
+    let named = safe.clone();
+    let strays = folder
+        .with(move |folder| {
+            folder.recorded(|_, item| {
+                item.file().is_some_and(|file| {
+                    file.presence == Presence::There
+                        && named.iter().any(|shoot| shoot.is_named_by(file) && !shoot.has(file))
+                })
+            })
+        })
+        .await?;
+    let mut freed = free(
+        &checkout,
+        Arc::new(move |_, item| item.file().is_some_and(|file| safe.iter().any(|shoot| shoot.has(file)))),
+    )
+    .await?;
+    freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
     Ok(freed)
 }
 
-/// First the missing files, to their paths; then all that the shoot has besides.
-async fn restore_shoot(
-    library: &Arc<Library>,
-    text: &str,
-    reporter: &Reporter,
-) -> Result<(Vec<CopiedDoc>, Vec<String>), Failure> {
-    let shoot = Members::of(library, text).await?;
-    let freed =
-        files(&library.engine, Presence::Freed).await?.into_iter().filter(|file| shoot.has(file)).collect();
-    let Refilled { mut copied, renamed, .. } =
-        refill(library, freed, &|file| shoot.has(file).then_some(0), reporter).await?;
-    if copied.iter().all(|copy| copy.problem.is_none()) {
-        let _busy = library.engine.scrubs.busy();
-        let _reading = library.engine.volumes.begin("a restore");
-        let copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-        let options =
-            WorkingCopyOptions { rules: Rules::of(&library.engine.store, None), only: None, again: true };
-        let rest = copy.finish(library, &shoot.name, options, reporter).await;
-        copied
-            .extend(Some(rest).filter(|rest| rest.files > 0 || rest.problem.is_some() || copied.is_empty()));
+/// First the missing and freed files, to their paths; then what other folders and the shoot have besides.
+async fn restore_shoot(folder: &Folder, text: &str, reporter: &Reporter) -> Result<Refilled, Failure> {
+    let engine = &folder.library.engine;
+    let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
+    let listing = Listing::of(engine, &shoot, Vec::new()).await?;
+    let members = Members::of(engine, &shoot, &listing);
+    let checkout = match begin_refill(folder, Manner::Asked, reporter).await {
+        Ok(checkout) => checkout,
+        Err(failed) => return Ok(*failed),
+    };
+    let chosen: Chosen = Arc::new(move |_, item| {
+        item.file().is_some_and(|file| {
+            members.has(file) || (file.presence == Presence::Missing && members.is_named_by(file))
+        })
+    });
+    let mut done = refill(&checkout, Arc::clone(&chosen), &[]).await?;
+    if done.copied.iter().all(|copy| copy.problem.is_none()) {
+        safelight_library::journal::read_new(engine).await?;
+        let rest = checkout.bring(&title(&shoot), Part::All, Rules::of(&engine.store, None)).await;
+        done.copied.extend(Some(rest).filter(|rest| *rest != CopiedDoc::default() || done.copied.is_empty()));
     }
-    Ok((copied, renamed))
+    let own = folder.with(move |folder| folder.recorded(|path, item| chosen(path, item))).await?;
+    let here: HashSet<_> =
+        files(&own).filter(|(_, file)| file.presence == Presence::There).map(|(_, file)| file.hash).collect();
+    let absent = listing
+        .files(shown(&shoot))
+        .filter(|file| !file.is_earlier && !is_litter(file.path) && !here.contains(&file.entry().hash))
+        .count();
+    if absent > 0 && done.copied.iter().all(|copy| copy.problem.is_none()) {
+        reporter.notice(notice!(
+            "Left out, as culled or replaced in your folders: {}. `{}` gives all of a shoot.",
+            public(&counted(absent as u64, "file", "files")),
+            Step::Restore
+        ));
+    }
+    Ok(done)
 }

@@ -10,7 +10,7 @@
 mod api_paths;
 mod check;
 mod clock;
-pub mod clutter;
+
 pub mod container;
 mod content;
 pub mod failure;
@@ -33,6 +33,8 @@ mod timing;
 pub mod typed;
 pub mod units;
 mod verdict;
+
+pub use safelight_core::files::clutter;
 
 pub use crate::api_paths::ApiPaths;
 pub use crate::check::{Check, Wanted};

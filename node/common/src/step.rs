@@ -109,6 +109,8 @@ steps! {
     Takeover => "takeover STUDIO",
     Lockout => "lockout",
     WatchFolder { shoot } => format!("watch add FOLDER {}", option("--shoot", shoot)),
+    RefillFolder { path } => format!("working restore --folder {path}"),
+    ForgetInFolder { path } => format!("working forget --folder {path}"),
     RestoreFolder { path, time } => format!("restore --folder {path} --as-of {time} --to DIR"),
     Versions { shoot, file } => format!("versions -- {} {}", quoted(shoot), quoted(file)),
     Config => "config",

@@ -98,6 +98,16 @@ impl Names {
         self.with_name(node, roll, str::to_owned)
     }
 
+    /// The rolls of the shoot of this name, deleted ones too, by id. It looks at no others.
+    pub fn rolls<'a>(&self, node: &'a Node, name: &str) -> Vec<&'a Roll> {
+        let (name, mut ids) = (normal_name(name), node.rolls_saying(name));
+        for (shoot, _) in self.renamed.lock().iter().filter(|(_, new)| new.name == name) {
+            ids.extend(node.manifest().rolls_of(*shoot).map(|roll| roll.roll));
+        }
+        let rolls = ids.iter().filter_map(|id| Some(node.manifest().roll(id)?.0));
+        rolls.filter(|roll| self.is_named(node, roll, &name)).collect()
+    }
+
     /// Whether `roll` belongs to the shoot of this [normal name](normal_name).
     pub fn is_named(&self, node: &Node, roll: &Roll, name: &str) -> bool {
         // Few names need to be made normal first.

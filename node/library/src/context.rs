@@ -12,7 +12,6 @@ use safelight_engine::Engine;
 use safelight_proto::id::ShootId;
 use safelight_store::StoreError;
 use safelight_store::home::Home;
-use tokio::sync::Mutex;
 
 use crate::backlog::Backlog;
 use crate::cache::Cache;
@@ -30,8 +29,6 @@ pub struct Library {
     pub backlog: Arc<Backlog>,
     /// Files from phones and browsers that wait for their ingest.
     pub landing: Arc<Landing>,
-    /// Locked while the working folder or its records change. Counts how often the folder was filled.
-    pub working: Mutex<u64>,
     pub(crate) conflicts: parking_lot::Mutex<BTreeMap<String, Vec<String>>>,
     /// For files that are needed for a moment.
     pub(crate) scratch: PathBuf,
@@ -71,7 +68,7 @@ impl Library {
             watches: Watches::default(),
             backlog: Backlog::open(key.map(|_| Arc::clone(store))).await?,
             landing: Landing::open(home.landing(), Arc::clone(store)).await?,
-            working: Mutex::default(),
+
             conflicts: Default::default(),
             scratch,
             gathered: home.gathered(),

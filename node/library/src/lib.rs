@@ -3,17 +3,19 @@
 //! - In: [`ingest`], fed by [`cards`], [`watches`] and [`landing`]. [`backlog`] lists the files that are not in yet.
 //! - Contents: [`shoots`], [`catalogs`], [`listing`], [`lookup`], and [`browse`] for search indexes and thumbnails.
 //! - Changes: [`deletions`], [`rewrite`], and the [`journal`], which has the history of [`folders`].
-//! - Out: [`restore`], [`salvage`], [`drill`], and plain copies in the [`working`] folder.
+//! - Out: [`restore`], [`salvage`], [`drill`], and a [`checkout`] into a folder that is watched.
 //!
 //! Functions take the engine if that is all they need, else the [`Library`].
 
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
+pub mod archive;
 pub mod backlog;
 pub mod browse;
 pub mod cache;
 pub mod cards;
 pub mod catalogs;
+pub mod checkout;
 mod chunks;
 mod context;
 pub mod deletions;
@@ -25,9 +27,11 @@ mod index;
 pub mod ingest;
 pub mod journal;
 pub mod landing;
+pub mod layout;
 pub mod listing;
 pub mod lookup;
 pub mod media;
+pub mod moments;
 pub mod naming;
 pub mod pending;
 pub mod remedy;
@@ -44,7 +48,6 @@ pub mod thinning;
 pub mod walk;
 pub mod watches;
 pub mod workers;
-pub mod working;
 
 pub use crate::context::{Library, StoredCard};
 pub use crate::index::catch_up;

@@ -171,9 +171,7 @@ pub fn rolls_named<'a>(
     engine: &'a Engine,
     name: &str,
 ) -> impl Iterator<Item = &'a Roll> + use<'a> {
-    let name = normal_name(name);
-    let rolls = node.manifest().rolls().map(|(roll, _)| roll);
-    rolls.filter(move |roll| engine.names.is_named(node, roll, &name))
+    engine.names.rolls(node, name).into_iter()
 }
 
 /// The ids of the shoot of this name: several, where nodes met it apart.
@@ -326,8 +324,13 @@ pub async fn shoot_called(engine: &Arc<Engine>, name: &str) -> Result<Option<Sho
     let (asked, name) = (Arc::clone(engine), name.to_owned());
     let found = engine.core.ask(move |node| {
         let ids = ids_named(node, &asked, &name);
-        let is_its = |roll: &Roll| ids.contains(&roll.shoot) && node.manifest().is_shown(roll);
-        shoot_named(&shoots_of(node, &asked.names, is_its), &name).cloned()
+        let mut rolls = Vec::from_iter(
+            ids.iter()
+                .flat_map(|id| node.manifest().rolls_of(*id))
+                .filter(|roll| node.manifest().is_shown(roll)),
+        );
+        rolls.sort_by_key(|roll| roll.roll);
+        shoot_named(&shoots_among(node, &asked.names, rolls.into_iter()), &name).cloned()
     });
     Ok(found.await?)
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chrono::{Datelike, Local};
-use safelight_core::files::history::History;
 use safelight_core::files::thinning::{Policy, Thinning};
+use safelight_folders::history::History;
 use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -76,19 +76,23 @@ impl Chosen {
     pub fn merge_thinned(self, history: &mut History) {
         let Some((keep, at_ms)) = self.last else { return };
         let kept = kept_moments(history, &keep.at(at_ms));
-        history.moments.iter_mut().for_each(|mark| mark.continued |= !kept.contains(&mark.number));
+        history.moments.iter_mut().for_each(|mark| mark.continued |= !kept.contains(&mark.id));
     }
 }
 
-/// The numbers of the moments that stay whole: those that the policy keeps, the pinned ones, and the last.
+/// The ids of the moments that stay whole: those that the policy keeps, the pinned ones, and the last of each branch.
 pub fn kept_moments(history: &History, thinning: &Thinning<'_>) -> BTreeSet<u64> {
     let whole: Vec<_> = history.moments.iter().filter(|mark| !mark.continued && mark.pins == 0).collect();
     let kept = whole
         .windows(2)
-        .filter(|pair| thinning.keeps(pair[0].time_ms..pair[1].time_ms))
-        .map(|pair| pair[0].number);
-    let pinned =
-        history.moments.iter().filter(|mark| mark.pins != 0).flat_map(|mark| [mark.pins, mark.number]);
+        .filter(|pair| pair[0].time_ms > pair[1].time_ms || thinning.keeps(pair[0].time_ms..pair[1].time_ms))
+        .map(|pair| pair[0].id);
+    let pins: BTreeSet<u64> = history.moments.iter().map(|mark| mark.pins).collect();
+    let pinned = history
+        .moments
+        .iter()
+        .filter(|mark| mark.pins != 0 || pins.contains(&mark.number()))
+        .map(|mark| mark.id);
     let last = whole.last().copied().into_iter().chain(history.moments.last());
-    kept.chain(pinned).chain(last.map(|mark| mark.number)).collect()
+    kept.chain(pinned).chain(last.map(|mark| mark.id)).chain(history.tips_beside(&[])).collect()
 }

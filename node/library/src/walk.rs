@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use safelight_common::clutter::{bin, litter};
 use safelight_common::notice::public;
 use safelight_common::{Notice, notice};
+pub use safelight_folders::exclude::SYSTEM;
 use safelight_platform::fs::access::explain_unreadable;
 use safelight_platform::fs::file::why_not_to_read;
 use safelight_store::home::Home;
@@ -68,9 +69,6 @@ pub enum Skip {
     Litter(&'static str, u64),
 }
 
-/// The rule for what systems and programs keep for themselves.
-pub const SYSTEM: &str = "kept by the system for itself";
-
 impl Skip {
     /// The rule, as a tally prints it.
     pub fn rule(self) -> &'static str {
@@ -97,18 +95,11 @@ pub fn walk(paths: &[PathBuf]) -> impl Iterator<Item = Entry> {
 
 /// The same without some folders, which the caller accounts for.
 pub(crate) fn walk_except(paths: &[PathBuf], except: &BTreeSet<PathBuf>) -> impl Iterator<Item = Entry> {
-    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except, MAX_DEPTH))
-}
-
-/// Walks one folder, or only what lies right in it.
-pub(crate) fn walk_folder(folder: &Path, is_deep: bool) -> Walk<'static> {
-    let mut walk = Walk::new(0, folder.to_owned(), &NOTHING, if is_deep { MAX_DEPTH } else { 1 });
-    walk.folders = Some(Vec::new());
-    walk
+    paths.iter().enumerate().flat_map(|(number, path)| Walk::new(number, path.clone(), except))
 }
 
 /// The walk through one ingested path.
-pub(crate) struct Walk<'a> {
+struct Walk<'a> {
     number: usize,
     root: PathBuf,
     except: &'a BTreeSet<PathBuf>,
@@ -118,24 +109,14 @@ pub(crate) struct Walk<'a> {
     own: Option<Skip>,
     /// Homes of nodes that were met on the way.
     homes: Vec<Home>,
-    /// The folders that were met, where they are asked for.
-    pub folders: Option<Vec<PathBuf>>,
 }
 
 impl<'a> Walk<'a> {
-    fn new(number: usize, root: PathBuf, except: &'a BTreeSet<PathBuf>, depth: usize) -> Self {
+    fn new(number: usize, root: PathBuf, except: &'a BTreeSet<PathBuf>) -> Self {
         // Whatever name or link leads there.
         let own = root.canonicalize().ok().and_then(|real| real.ancestors().find_map(own_data));
-        let tree = WalkDir::new(&root).follow_links(false).max_depth(depth).sort_by_file_name();
-        Self {
-            number,
-            tree: own.is_none().then(|| tree.into_iter()),
-            root,
-            except,
-            own,
-            homes: Vec::new(),
-            folders: None,
-        }
+        let tree = WalkDir::new(&root).follow_links(false).max_depth(MAX_DEPTH).sort_by_file_name();
+        Self { number, tree: own.is_none().then(|| tree.into_iter()), root, except, own, homes: Vec::new() }
     }
 
     fn found(&self, path: &Path, kind: Kind) -> Entry {
@@ -191,7 +172,6 @@ impl Iterator for Walk<'_> {
                     return Some(self.found(path, deep));
                 }
                 true => {
-                    self.folders.iter_mut().for_each(|folders| folders.push(path.to_owned()));
                     if let Ok(home) = Home::open(path) {
                         self.homes.push(home);
                         return Some(self.found(path, Kind::Skipped(Skip::Home)));
@@ -238,7 +218,7 @@ fn why(error: &walkdir::Error) -> Notice {
 }
 
 /// What of Safelight's own `path` is, if it is.
-fn own_data(path: &Path) -> Option<Skip> {
+pub(crate) fn own_data(path: &Path) -> Option<Skip> {
     if is_volume(path) {
         return Some(Skip::Volume);
     }
@@ -251,13 +231,13 @@ fn own_data(path: &Path) -> Option<Skip> {
 }
 
 /// A folder that holds a volume's marker, and its shards if it goes by another name.
-fn is_volume(dir: &Path) -> bool {
+pub(crate) fn is_volume(dir: &Path) -> bool {
     let named = dir.file_name().is_some_and(|name| name == "safelight");
     dir.join("volume.json").is_file() && (named || dir.join("shards").is_dir())
 }
 
 /// Whether the node keeps `path` in its home, half-made databases included.
-fn is_of_home(home: &Home, path: &Path) -> bool {
+pub(crate) fn is_of_home(home: &Home, path: &Path) -> bool {
     let database = home.database();
     home.has_written(path)
         || path == home.catalogs()

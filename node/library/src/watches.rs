@@ -4,17 +4,21 @@ use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use safelight_common::notice::public;
 use safelight_common::units::counted;
-use safelight_common::{Failure, Notice, RawPath, Signal, Step, blocking, notice};
+use safelight_common::{Failure, Notice, RawPath, Signal, Step, blocking, notice, timing};
+use safelight_core::shown::quoted;
+use safelight_proto::id::Hash;
 use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
+use safelight_store::db::folders::FolderId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::backlog::Backlog;
 use crate::naming::template::Template;
@@ -33,6 +37,18 @@ pub const KEY: &str = "watching";
 pub struct WatchSettings {
     pub folders: Vec<WatchedFolder>,
     pub cards: Option<CardWatch>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excluded: Vec<Excluded>,
+}
+
+/// What the owner leaves out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Excluded {
+    /// In the syntax of gitignore.
+    pub pattern: String,
+    /// The working or watched folder that it holds for; null for all.
+    #[serde(default)]
+    pub folder: Option<String>,
 }
 
 /// A folder that is watched.
@@ -45,6 +61,9 @@ pub struct WatchedFolder {
     /// Their names in the working folder; without it they get no copy there.
     #[serde(default)]
     pub name_template: Option<Template>,
+    /// Each job in it is a shoot, and `shoot` is only a label.
+    #[serde(default)]
+    pub shoot_per_folder: bool,
 }
 
 /// Memory cards are taken in when they are plugged in.
@@ -57,6 +76,14 @@ pub struct CardWatch {
 impl WatchSettings {
     pub fn of(store: &Store) -> Self {
         store.document(KEY)
+    }
+
+    pub fn patterns_of(self, folder: &Path) -> Vec<String> {
+        let own = self
+            .excluded
+            .into_iter()
+            .filter(|one| one.folder.as_ref().is_none_or(|path| Path::new(path) == folder));
+        own.map(|one| one.pattern).collect()
     }
 
     /// Changes it durably, and puts it to work.
@@ -90,7 +117,9 @@ pub struct WatchState {
     pub taken: u64,
     /// What is wrong with it as a whole; single files are in the backlog.
     pub problem: Option<Notice>,
-    /// Files that went from the working folder many at once.
+    /// When it was last seen, while its drive is unplugged.
+    pub unplugged_since_ms: Option<u64>,
+    /// Files that went, or went back in time, many at once.
     pub missing: u64,
     /// Its files at the last look, but for those in the backlog.
     pub tally: FileTally,
@@ -132,8 +161,11 @@ impl WatchTarget {
 pub struct Watches {
     pub(crate) courses: Mutex<BTreeMap<WatchTarget, WatchState>>,
     changing: tokio::sync::Mutex<()>,
-    /// Held while changes in the working folder are taken in.
-    pub(crate) working_round: tokio::sync::Mutex<()>,
+    shared: Mutex<BTreeMap<FolderId, Arc<Shared>>>,
+    /// Raised when the records of a folder have changed.
+    pub(crate) recorded: Signal,
+    /// Why the journal does not take such changes.
+    pub unwritten: Mutex<Option<Notice>>,
     /// Raised when something else is to be watched.
     pub changed: Signal,
     /// Changes when somebody waits for the edits that are gathered.
@@ -144,8 +176,71 @@ pub struct Watches {
     pub(crate) unreadable_saves: Mutex<BTreeSet<PathBuf>>,
 }
 
+/// What the watcher of a folder and commands share.
+#[derive(Default)]
+pub struct Shared {
+    pub(crate) lock: Mutex<()>,
+    pub(crate) adding: Mutex<()>,
+    /// It was found at the last try.
+    pub(crate) is_here: AtomicBool,
+    /// Where, if that was not at its own path.
+    pub(crate) moved_to: Mutex<Option<PathBuf>>,
+    /// A person has said that its present changes are meant.
+    pub(crate) is_trusted: AtomicBool,
+    pub(crate) lacking: Mutex<Arc<Lacking>>,
+    /// Damaged files that wait for an answer.
+    pub(crate) held: Mutex<BTreeSet<Vec<u8>>>,
+    /// The folders in it whose records have changed since the last scan.
+    pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
+    pub(crate) wake: Notify,
+    /// Counts the requests for a whole scan.
+    pub(crate) asked: AtomicU64,
+    /// The last of those after which nothing was left to settle.
+    pub(crate) caught_up: watch::Sender<u64>,
+}
+
+/// Recorded contents that the library no longer has.
+#[derive(Default, PartialEq)]
+pub(crate) struct Lacking {
+    pub lost: BTreeSet<Hash>,
+    pub deleted: BTreeSet<Hash>,
+}
+
+impl Shared {
+    /// Has the whole folder scanned. Gives the number of that request.
+    pub fn rescan(&self) -> u64 {
+        let request = self.asked.fetch_add(1, Ordering::Relaxed) + 1;
+        self.wake.notify_one();
+        request
+    }
+
+    /// Has the folder scanned, and waits a while for its changes to be recorded.
+    pub async fn catch_up(&self) {
+        let (request, mut caught_up) = (self.rescan(), self.caught_up.subscribe());
+        if tokio::time::timeout(timing().file_overdue, caught_up.wait_for(|last| *last >= request))
+            .await
+            .is_err()
+        {
+            tracing::debug!("some changes in a folder are not recorded yet");
+        }
+    }
+}
+
 impl Watches {
-    pub(crate) fn course(&self, subject: &WatchTarget) -> WatchState {
+    pub(crate) fn shared(&self, folder: FolderId) -> Arc<Shared> {
+        Arc::clone(self.shared.lock().entry(folder).or_default())
+    }
+
+    /// Where the folder that was added as `path` is.
+    pub fn now_at(&self, path: &Path) -> PathBuf {
+        self.shared(FolderId::of(path)).moved_to.lock().clone().unwrap_or(path.to_owned())
+    }
+
+    pub fn has_missing(&self) -> bool {
+        self.courses.lock().values().any(|course| course.missing > 0)
+    }
+
+    pub fn course(&self, subject: &WatchTarget) -> WatchState {
         self.courses.lock().get(subject).cloned().unwrap_or_default()
     }
 
@@ -158,9 +253,9 @@ impl Watches {
         }
     }
 
-    /// Notes how many files are still missing in the working folder.
-    pub fn note_missing(&self, files: u64) {
-        self.courses.lock().entry(WatchTarget::Working).or_default().missing = files;
+    /// Notes how many files are still missing in a folder.
+    pub fn note_missing(&self, folder: WatchTarget, files: u64) {
+        self.courses.lock().entry(folder).or_default().missing = files;
     }
 
     /// One sentence for each thing that is wrong. They may name files.
@@ -187,7 +282,10 @@ impl Watches {
                 }
             }));
             warnings.extend(course.notes.iter().cloned());
-            warnings.extend((course.missing > 0).then(|| missing_question(course.missing)));
+            let watched =
+                if let WatchTarget::Folder(path) = subject { Some(self.now_at(path)) } else { None };
+            warnings
+                .extend((course.missing > 0).then(|| missing_question(course.missing, watched.as_deref())));
         }
         warnings.extend(self.unreadable_saves.lock().iter().map(|path| unreadable_save(path)));
         warnings
@@ -208,11 +306,22 @@ fn unreadable_save(path: &Path) -> Notice {
     )
 }
 
-/// The question for the owner after many files have gone from the working folder.
-pub fn missing_question(files: u64) -> Notice {
+/// The question for the owner after many files have gone from the working folder, or from a `watched` one.
+pub fn missing_question(files: u64, watched: Option<&Path>) -> Notice {
+    if let Some(folder) = watched {
+        let path = quoted(folder.display().to_string());
+        return notice!(
+            "folder-files-missing",
+            "{} missing in {}, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
+            public(&counted(files, "file is", "files are")),
+            folder,
+            Step::RefillFolder { path: path.clone() },
+            Step::ForgetInFolder { path }
+        );
+    }
     notice!(
         "working-files-missing",
-        "{} missing in the working folder; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
+        "{} missing in the working folder, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
         public(&counted(files, "file is", "files are")),
         Step::RestoreWorking,
         Step::ForgetWorking

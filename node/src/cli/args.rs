@@ -141,7 +141,7 @@ pub enum Verb {
     /// Rehearse the loss of a place: really rebuild photos without it
     Drill(drill::DrillArgs),
     /// Delete a shoot or some of its files; you can take them back for a while
-    Delete(trash::DeleteArgs),
+    Delete(trash::DeleteWithCopies),
     /// List what is deleted, and how long you can take it back
     Trash,
     /// See what vaults took in, and accept or refuse it

@@ -77,7 +77,17 @@ fn page(found: &FindDoc) -> String {
         let minute: String = file.taken.replace('T', " ").chars().take("2026-11-21 14:30".len()).collect();
         let taken = if file.guessed { minute + "?" } else { minute };
         let camera = file.camera.clone().unwrap_or_default();
-        vec![file.shoot.clone(), file.path.clone(), taken, bytes(file.bytes), camera]
+        let path = file
+            .today
+            .as_ref()
+            .map_or(file.path.clone(), |today| format!("{today} (stored as {})", file.path));
+        vec![
+            file.shoot.clone(),
+            if file.culled { path + " (culled)" } else { path },
+            taken,
+            bytes(file.bytes),
+            camera,
+        ]
     };
     let rows: Vec<_> = found.files.iter().map(row).collect();
     let head = [("shoot", Left), ("path", Left), ("taken", Left), ("size", Right), ("camera", Left)];

@@ -33,8 +33,21 @@ pub struct DeleteArgs {
     paths: Vec<String>,
 }
 
-pub fn delete(args: DeleteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    global.ask(Delete { shoot: args.shoot, paths: args.paths }, deleted)
+/// `delete`
+#[derive(Debug, Args)]
+pub struct DeleteWithCopies {
+    #[command(flatten)]
+    args: DeleteArgs,
+    /// Also remove their copies in this computer's working and watched folders
+    #[arg(long)]
+    with_copies: bool,
+}
+
+pub fn delete(
+    DeleteWithCopies { args, with_copies }: DeleteWithCopies,
+    global: &GlobalArgs,
+) -> Result<Shown, Failure> {
+    global.ask(Delete { shoot: args.shoot, paths: args.paths, with_copies }, deleted)
 }
 
 pub fn undelete(args: DeleteArgs, global: &GlobalArgs) -> Result<Shown, Failure> {

@@ -1,5 +1,6 @@
 //! `watch`: folders whose new files are taken in by themselves.
 
+use safelight_commands::exclude::{ExcludedDoc, WatchExclude};
 use safelight_platform::device::label;
 use safelight_platform::path::canonical;
 
@@ -15,7 +16,7 @@ use safelight_commands::watch::{
 use safelight_common::units::{counted, number, plain};
 use safelight_common::{Failure, Notice};
 use safelight_library::naming::template::Template;
-use safelight_library::watches::{CardWatch, WatchedFolder};
+use safelight_library::watches::{CardWatch, Excluded, WatchedFolder};
 
 use super::args::GlobalArgs;
 use super::home::absolute;
@@ -40,6 +41,19 @@ pub enum WatchVerb {
         /// Also copy them into the working folder, named by this; see `safelight naming --help`
         #[arg(long, value_name = "TEMPLATE")]
         name_template: Option<Template>,
+        /// Make each job in it a shoot, as an import of an archive does
+        #[arg(long, conflicts_with_all = ["shoot", "name_template"])]
+        shoot_per_folder: bool,
+    },
+    /// Leave files or folders out of the backup; without a pattern, list what is left out
+    #[command(after_help = "Example: safelight watch exclude ~/Photos/Scratch '*.psb' 'Proxies/'")]
+    Exclude {
+        /// A whole path in a working or watched folder, or a pattern as in .gitignore
+        #[arg(value_name = "PATTERN")]
+        patterns: Vec<String>,
+        /// Back them up again
+        #[arg(long, requires = "patterns")]
+        remove: bool,
     },
     /// Take in every memory card that is plugged in from now on
     Cards {
@@ -91,7 +105,8 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 }
             })
         }
-        WatchVerb::Add { folder, shoot, name_template } => {
+        WatchVerb::Exclude { patterns, remove } => global.ask(WatchExclude { patterns, remove }, excluded),
+        WatchVerb::Add { folder, shoot, name_template, shoot_per_folder } => {
             let path = absolute(&folder)?;
             let name = label(path.as_path());
             let shoot = shoot.map_or_else(|| values::shoot(&name), Ok);
@@ -99,7 +114,10 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
                 Failure::usage("say which shoot the files go to")
                     .next("safelight watch add FOLDER --shoot NAME")
             })?;
-            global.ask(WatchAdd { folder: WatchedFolder { path, shoot, name_template } }, page)
+            global.ask(
+                WatchAdd { folder: WatchedFolder { path, shoot, name_template, shoot_per_folder } },
+                page,
+            )
         }
         WatchVerb::Cards { shoot, off } => {
             global.ask(WatchCards { cards: (!off).then_some(CardWatch { shoot }) }, page)
@@ -117,6 +135,23 @@ pub fn watch(verb: WatchVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
 }
 
+fn excluded(document: &ExcludedDoc) -> String {
+    let line = |one: &Excluded| {
+        format!(
+            "  {} in {}\n",
+            plain(&one.pattern),
+            one.folder.as_deref().map_or("all folders".into(), plain)
+        )
+    };
+    let own: String = document.excluded.iter().map(line).collect();
+    let heading = if own.is_empty() {
+        "You leave nothing out."
+    } else {
+        "Not backed up, by your choice. What the library has of it stays:"
+    };
+    format!("{heading}\n{own}Left out in all folders:\n  {}\n", document.always.join("\n  "))
+}
+
 fn left_out(document: &LeftOutDoc) -> String {
     let files = counted(document.files, "file is", "files are");
     let rest = not_backed_up(&document.not_backed_up);
@@ -131,10 +166,25 @@ pub(super) fn page(document: &WatchDoc) -> String {
     if document.folders.is_empty() {
         return cards.unwrap_or("Nothing is watched. Next: safelight watch add FOLDER --shoot NAME\n".into());
     }
-    let row = |WatchedDoc { folder, files, problem, .. }: &WatchedDoc| {
+    let row = |WatchedDoc { folder, files, problem, missing, last_seen, now_at, .. }: &WatchedDoc| {
         let path = plain(&folder.path.as_path().display().to_string());
-        let state = problem.as_deref().map_or_else(|| "ok".into(), |why| format!("WAITS: {}", plain(why)));
-        vec![path, plain(&folder.shoot), number(*files), state]
+        let path = if now_at.is_empty() || plain(now_at) == path {
+            path
+        } else {
+            format!("{} (added as {path})", plain(now_at))
+        };
+        let state = match (problem, last_seen) {
+            (Some(why), _) => format!("WAITS: {}", plain(why)),
+            (_, Some(time)) => format!("unplugged; backed up as last seen on {}", time.local()),
+            _ if *missing > 0 => format!("{} missing", counted(*missing, "file", "files")),
+            _ => "ok".into(),
+        };
+        vec![
+            path,
+            if folder.shoot_per_folder { "one for each job".into() } else { plain(&folder.shoot) },
+            number(*files),
+            state,
+        ]
     };
     let rows = document.folders.iter().map(row);
     let tally = |one: &WatchedDoc| {

@@ -6,11 +6,11 @@ use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingSt
 use safelight_common::Failure;
 use safelight_common::clutter::SET_ASIDE;
 use safelight_common::units::{bytes, counted, plain};
+use safelight_library::checkout::account::CopiedDoc;
 use safelight_library::folders::back::ChangesDoc;
 use safelight_library::folders::free::FreedDoc;
 use safelight_library::restore::document::EARLIER_VERSIONS;
 use safelight_library::watches::missing_question;
-use safelight_library::working::fill::CopiedDoc;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -22,6 +22,9 @@ use super::{complete, values};
 pub struct WorkingArgs {
     #[command(subcommand)]
     verb: Option<WorkingVerb>,
+    /// A watched folder instead, by its path or last name
+    #[arg(long, global = true, value_name = "FOLDER")]
+    folder: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -29,7 +32,7 @@ enum WorkingVerb {
     /// Put a whole shoot there, bring back the files that are missing, or go back to an earlier time
     Restore {
         /// The shoot, by name or id
-        #[arg(value_parser = values::shoot, add = complete::shoots(), conflicts_with_all = ["first", "as_of", "from", "dry_run"])]
+        #[arg(value_parser = values::shoot, add = complete::shoots(), conflicts_with_all = ["first", "as_of", "from", "only", "dry_run"])]
         shoot: Option<String>,
         /// This shoot before the others; may be given several times
         #[arg(long, value_name = "SHOOT", value_parser = values::shoot, add = complete::shoots())]
@@ -39,6 +42,9 @@ enum WorkingVerb {
         /// As the working folder of this other computer was
         #[arg(long, value_name = "COMPUTER")]
         from: Option<String>,
+        /// Only this file or job, by its path in the folder; may be given several times
+        #[arg(long, value_name = "PATH")]
+        only: Vec<String>,
         /// Only show what would change
         #[arg(long)]
         dry_run: bool,
@@ -59,14 +65,14 @@ enum WorkingVerb {
 pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let first = args.verb.map(|verb| match verb {
         WorkingVerb::Restore { shoot: Some(shoot), .. } => WorkingStep::Shoot(shoot),
-        WorkingVerb::Restore { first, time, from, dry_run, .. } => {
-            WorkingStep::Restore(WorkingRestore { first, as_of: time.as_of, from, dry_run })
+        WorkingVerb::Restore { first, time, from, only, dry_run, .. } => {
+            WorkingStep::Restore(WorkingRestore { first, as_of: time.as_of, from, only, dry_run })
         }
         WorkingVerb::Free { shoots, dry_run } => WorkingStep::Free { shoots, dry_run },
         WorkingVerb::Forget => WorkingStep::ForgetMissing,
     });
     let is_preview = matches!(first, Some(WorkingStep::Restore(WorkingRestore { dry_run: true, .. })));
-    global.ask(Working { first }, if is_preview { preview } else { page })
+    global.ask(Working { folder: args.folder, first }, if is_preview { preview } else { page })
 }
 
 const UNAVAILABLE: &str = "Deleted from the library, so they cannot come back";
@@ -121,9 +127,16 @@ fn page(working: &WorkingDoc) -> String {
         &paths("This drive cannot hold these names, so the files came back under others", &working.renamed);
     let files = counted(working.files, "file", "files");
     let (folder, size) = (plain(&working.folder), bytes(working.bytes));
-    text += &format!("The working folder {folder} has {files} of the library ({size}).\n");
+    let kind = if working.is_watched { "watched" } else { "working" };
+    text.extend(
+        working.last_seen.map(|time| format!("Its drive is unplugged. As last seen on {}:\n", time.local())),
+    );
+    text += &format!("The {kind} folder {folder} has {files} of the library ({size}).\n");
     text.extend((working.tally.found > working.tally.known).then(|| format!("{}\n", working.tally)));
-    text.extend((working.missing > 0).then(|| missing_question(working.missing).to_string() + ".\n"));
+    text.extend((working.missing > 0).then(|| {
+        missing_question(working.missing, working.is_watched.then_some(working.folder.as_ref())).to_string()
+            + ".\n"
+    }));
     text.extend(working.problem.as_ref().map(|why| format!("NOT backed up: {}\n", plain(why))));
     text
 }
@@ -140,6 +153,9 @@ pub(super) fn copied(copy: &CopiedDoc) -> String {
         text += &format!("Ready to edit: {files} in {}{others}\n", plain(folder));
     }
     text += &paths(EARLIER_VERSIONS, &copy.earlier_versions);
+    if copy.not_done.len() > 1 {
+        text += &paths("Not done", &copy.not_done);
+    }
     if let Some(why) = &copy.problem {
         text += &format!(
             "The working copy is NOT complete: {}.\nTo complete it: safelight working restore SHOOT\n",

@@ -42,7 +42,9 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Drill { .. } => ("Run a drill", "/recover"),
         SupportBundle => ("Get a report", "/settings"),
         Links | EndLink => ("See your links", "/links"),
-        History | RestoreFolder { .. } | RestoreWorking => ("Bring files back", "/recover/history"),
+        History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
+            ("Bring files back", "/recover/history")
+        }
         AcceptChanges => ("Accept the changes", "/recover/history"),
         Versions { .. } => ("See your shoots", "/shoots"),
         Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {

@@ -98,7 +98,7 @@ impl Action for ArchiveImport {
         let shoots: Vec<_> =
             folders.iter().map(|one| (one.folder.path.clone(), one.folder.shoot.clone())).collect();
         for top in &self.paths {
-            if let Err(failure) = record_import(&app.engine, top.as_path().to_owned(), &shoots).await {
+            if let Err(failure) = record_import(&app.library, top.as_path(), shoots.clone()).await {
                 reporter.notice(notice!(
                     "The photos are stored, but not how the folders of {} lie: {}",
                     public(&top.as_path().display()),

@@ -1,6 +1,5 @@
 //! `archive`: what there is in the folders of past years, before each of them is taken in as a shoot of its own.
 
-mod folders;
 pub mod import;
 mod outlook;
 mod survey;

@@ -16,7 +16,7 @@ use safelight_library::walk::SYSTEM;
 use safelight_platform::fs::times::modified_ns;
 
 use super::FolderDoc;
-use super::folders::{Folder, Role, digits, folders};
+use safelight_library::archive::{Folder, Role, digits, folders};
 
 pub struct Surveyed {
     pub folder: Folder,

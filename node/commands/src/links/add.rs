@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
+use safelight_common::units::counted;
 use safelight_common::{Failure, Outcome, PhraseText, Reporter, blocking, random, wall_millis};
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::web::SENDER;
@@ -61,7 +62,7 @@ pub struct LinkAdd {
 impl Action for LinkAdd {
     type Document = ClientLinkDoc;
 
-    async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
+    async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<ClientLinkDoc>, Failure> {
         studio_only(&app.engine, "send photos to clients")?;
         let password = self.password.as_ref().map(|typed| normal_password(typed.as_str()));
         self.check(password.as_deref())?;
@@ -71,8 +72,19 @@ impl Action for LinkAdd {
         // The name is not guessed: a wrong guess would show photos to the wrong person.
         let shoot = title(&shoot_of(&app.engine, self.shoot).await?);
         let album = album::open(&app.library, &shoot).await?;
+        let culled = album.files.iter().filter(|file| file.is_culled && !file.is_earlier).count() as u64;
+        if culled > 0 {
+            reporter.notice(format!(
+                "{} no longer in your folders, and not sent unless named.",
+                counted(culled, "file of this shoot is", "files of this shoot are")
+            ));
+        }
+        if app.library.watches.has_missing() {
+            reporter.notice("Files that are missing in your folders are sent, too. If you culled them, say so first and make a new link.");
+        }
         let measured_at = index::name(&album.shoot);
-        let (files, cover) = blocking(move || choose(&album, &self.files, self.cover.as_deref())).await?;
+        let Sending { files, cover, names } =
+            blocking(move || choose(&album, &self.files, self.cover.as_deref())).await?;
         let size = (
             files.len() as u64,
             files.iter().filter_map(|file| file.version).map(|(_, content)| content.bytes).sum(),
@@ -97,6 +109,7 @@ impl Action for LinkAdd {
             measured_at,
             outdated: 0,
             revision: 0,
+            names,
             made_ms,
             expires_ms: made_ms + 1000 * self.expires_seconds,
             downloads: 0,
@@ -155,13 +168,16 @@ async fn check_room(app: &App, bytes: u64) -> Result<(), LinkError> {
     }
 }
 
-/// The files that are asked for, and the id of the cover among them.
-fn choose(
-    album: &Album,
-    asked: &[String],
-    cover: Option<&str>,
-) -> Result<(Vec<SentFile>, Option<[u8; 16]>), LinkError> {
-    let latest = || album.files.iter().filter(|file| !file.is_earlier);
+struct Sending {
+    files: Vec<SentFile>,
+    cover: Option<[u8; 16]>,
+    /// See [`Link::names`].
+    names: BTreeMap<String, String>,
+}
+
+/// The files that are asked for, as they are in her folders now. One that was culled has to be named.
+fn choose(album: &Album, asked: &[String], cover: Option<&str>) -> Result<Sending, LinkError> {
+    let latest = || album.files.iter().filter(|file| file.is_current());
     let (all, mut chosen) = (["*".to_owned()], BTreeMap::new());
     for text in BTreeSet::from_iter(if asked.is_empty() { &all[..] } else { asked }) {
         let meant: Vec<&AlbumFile> = match album.file(text) {
@@ -169,7 +185,11 @@ fn choose(
             Some(file) if !file.is_earlier => vec![file],
             _ => {
                 let mut pattern = Pattern::new(text, false);
-                latest().filter(|file| pattern.means(&file.name)).collect()
+                let today = Vec::from_iter(
+                    latest().filter(|file| pattern.means(file.today.as_ref().unwrap_or(&file.name))),
+                );
+                let listed = Vec::from_iter(latest().filter(|file| pattern.means(&file.name)));
+                if today.iter().any(|file| file.today.is_some()) { today } else { listed }
             }
         };
         if meant.is_empty() {
@@ -183,5 +203,25 @@ fn choose(
         let sent = chosen.values().find(|file| Some(file.photo) == photo);
         sent.map(|file| file.file.0).ok_or_else(|| LinkError::CoverNotSent { file: name.to_owned() })
     });
-    Ok((chosen.values().map(|file| sent_file(file)).collect(), cover.transpose()?))
+    let names = names_today(&Vec::from_iter(chosen.values().copied()));
+    Ok(Sending {
+        files: chosen.values().map(|file| sent_file(file)).collect(),
+        cover: cover.transpose()?,
+        names,
+    })
+}
+
+/// Once any of the files was renamed or sorted, all have their paths in the folder. Two that would have one name keep the shoot's.
+fn names_today(files: &[&AlbumFile]) -> BTreeMap<String, String> {
+    if files.iter().all(|file| file.today.as_ref().is_none_or(|today| file.name.ends_with(today))) {
+        return BTreeMap::new();
+    }
+    let mut by_name: BTreeMap<&String, Vec<&AlbumFile>> = BTreeMap::new();
+    files
+        .iter()
+        .for_each(|file| by_name.entry(file.today.as_ref().unwrap_or(&file.name)).or_default().push(file));
+    let rivals: BTreeSet<_> =
+        files.iter().filter(|file| file.name != file.file_name).map(|file| file.file).collect();
+    by_name.retain(|_, files| files.len() == 1 && !rivals.contains(&files[0].file));
+    by_name.into_iter().map(|(name, files)| (files[0].file.to_string(), name.clone())).collect()
 }

@@ -4,7 +4,8 @@ use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
 use safelight_common::{Failure, Notice, Step, Verdict, notice, timing, wall_millis};
 use safelight_library::folders::alarm::Alarm;
-use safelight_library::{Library, journal};
+use safelight_library::journal;
+use safelight_library::{Library, moments};
 
 use super::document::StatusDoc;
 
@@ -24,12 +25,24 @@ pub async fn tell(
         notice!("setup-unwritten", "the last change of this computer's set-up is not backed up yet: {}", why)
     };
     document.warnings.extend(setup_problem.map(unwritten));
+    if let Some(why) = library.watches.unwritten.lock().clone() {
+        document.verdict = document.verdict.max(Verdict::AtRisk);
+        document.warnings.push(notice!(
+            "history-unwritten",
+            "where files lie in your folders is not backed up at present: {}",
+            why
+        ));
+    }
     // While shoots are not safe, their remedy is that of the journal, too.
     if document.verdict != Verdict::Safe || document.shoots.is_empty() || !library.engine.has_reading_key() {
         return Ok(());
     }
     let before_ms = wall_millis().saturating_sub(timing().file_overdue.as_millis() as u64);
-    match library.engine.core.ask(move |node| journal::verdict(node, before_ms)).await? {
+    let overdue = library.engine.core.ask(move |node| journal::verdict(node, before_ms));
+    if moments::are_under_way(library).await? {
+        document.verdict = Verdict::CatchingUp;
+    }
+    match overdue.await?.max(document.verdict) {
         Verdict::Safe => {}
         Verdict::CatchingUp => document.warnings.push(notice!(
             "journal-catching-up",

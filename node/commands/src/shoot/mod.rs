@@ -284,13 +284,17 @@ async fn follow(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> 
 }
 
 async fn follow_in_watches(library: &Library, moved: &ShootMoveDoc) -> Result<(), Failure> {
-    WatchSettings::change(&library.watches, &library.engine.store, |WatchSettings { folders, cards }| {
-        let of_cards = cards.iter_mut().flat_map(|cards| &mut cards.shoot);
-        let shoots = folders.iter_mut().map(|folder| &mut folder.shoot).chain(of_cards);
-        for shoot in shoots.filter(|shoot| normal_name(shoot) == moved.shoot) {
-            shoot.clone_from(&moved.into);
-        }
-        Ok(())
-    })
+    WatchSettings::change(
+        &library.watches,
+        &library.engine.store,
+        |WatchSettings { folders, cards, .. }| {
+            let of_cards = cards.iter_mut().flat_map(|cards| &mut cards.shoot);
+            let shoots = folders.iter_mut().map(|folder| &mut folder.shoot).chain(of_cards);
+            for shoot in shoots.filter(|shoot| normal_name(shoot) == moved.shoot) {
+                shoot.clone_from(&moved.into);
+            }
+            Ok(())
+        },
+    )
     .await
 }

@@ -9,10 +9,10 @@ use safelight_common::units::plain;
 use safelight_common::{Failure, Step, blocking, notice};
 use safelight_engine::settings::list::{KEEP_LOCAL, Kind, NONE, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::{check, web, working_folder};
+use safelight_library::checkout::staging::is_marked;
 use safelight_library::landing::folders::{self, Folder};
 use safelight_library::store::with_store;
 use safelight_library::watches::{self, CardWatch, WatchSettings, WatchedFolder};
-use safelight_library::working::staging::is_marked;
 use safelight_library::{Library, naming};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -115,8 +115,10 @@ async fn watched(
     struct Theirs {
         folders: Vec<Value>,
         cards: Option<CardWatch>,
+        #[serde(default)]
+        excluded: Vec<watches::Excluded>,
     }
-    let Some(Theirs { folders, cards }) = parts.get(watches::KEY) else { return Ok(()) };
+    let Some(Theirs { folders, cards, mut excluded }) = parts.get(watches::KEY) else { return Ok(()) };
     let own: WatchSettings = library.engine.store.document(watches::KEY);
     let mut found = Vec::new();
     for folder in folders {
@@ -146,9 +148,19 @@ async fn watched(
     }
     let told = "taking in cards when they are plugged in";
     let cards = cards.filter(|_| taken.admit(("cards", ""), own.cards.is_some(), told.into(), done));
+    excluded.retain(|one| {
+        !own.excluded.contains(one)
+            && taken.admit(
+                ("excluded", &format!("{one:?}")),
+                false,
+                format!("leaving out {}", plain(&one.pattern)),
+                done,
+            )
+    });
     WatchSettings::change(&library.watches, &library.engine.store, |own| {
         found.retain(|folder| own.folders.iter().all(|known| known.path != folder.path));
         own.folders.append(&mut found);
+        own.excluded.append(&mut excluded);
         own.cards = own.cards.take().or(cards);
         Ok(())
     })

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use safelight_common::{Failure, Signal, timing, wall_millis};
-use safelight_core::files::history::{Tree, changes};
 use safelight_engine::settings::list::{KEEP_LOCAL, SETTINGS, WORKING_FOLDER};
 use safelight_engine::settings::web;
 use safelight_engine::tasks::{Job, Next, Worker};
+use safelight_folders::history::changes;
+use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS};
 use safelight_library::store::with_store;
 use safelight_library::{landing, naming, watches};

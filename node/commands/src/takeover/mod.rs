@@ -13,13 +13,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice, wall_millis};
-use safelight_core::files::history::{History, latest_at};
 use safelight_engine::Engine;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::apply as apply_settings;
+use safelight_folders::history::{History, folders_at, latest_at};
 use safelight_library::Library;
+use safelight_library::checkout::drive::as_path;
+use safelight_library::checkout::origins::Bequest;
 use safelight_library::folders::Studios;
-use safelight_library::folders::refill::Goal;
 use safelight_library::journal::{PREDECESSORS, checked_histories, lineage, succeed};
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::store::with_store;
@@ -132,7 +133,7 @@ impl Takeover {
         let engine = &heir.library.engine;
         let me = heir.library.engine.me;
         let (all, is_whole) = checked_histories(engine, move |history| {
-            history.studio != me && matches!(history.subject, Subject::Setup | Subject::Working)
+            history.studio != me && history.subject != Subject::Names
         })
         .await?;
         let studios = Studios::of(engine, &all).await?;
@@ -140,16 +141,22 @@ impl Takeover {
         let parts = setup_of(engine, &all, studio, self.as_of).await?;
         let former: Vec<NodeId> =
             [studio].into_iter().chain(predecessors(&parts)).filter(|node| *node != me).collect();
-        let working = all
-            .iter()
-            .filter(|history| history.subject == Subject::Working && former.contains(&history.studio));
-        let working = latest_at(working, AsOf::millis(self.as_of));
+        let folders = folders_at(
+            all.iter().filter(|history| former.contains(&history.studio)),
+            AsOf::millis(self.as_of),
+        );
+        let working = folders.iter().find(|(history, _)| history.subject == Subject::Working);
         let mut done = TakeoverDoc { studio: studios.name(studio), ..TakeoverDoc::default() };
         done.to_do = damage::in_setup(&parts, is_whole);
         done.working_folder =
             working.map(|(history, _)| String::from_utf8_lossy(&history.folder).into_owned());
-        if let Some((history, mark)) = working {
-            Goal::keep(heir.library, Some(Goal::new(history.id, mark.number, true))).await?;
+        // The latest comes last, and counts.
+        for (history, mark) in
+            folders.iter().rev().filter(|(history, _)| history.subject != Subject::Imported)
+        {
+            let watched = (history.subject == Subject::Watched).then(|| as_path(&history.folder).to_owned());
+            let bequest = Bequest::new(history.id, mark.id);
+            with_store(engine, move |store| Bequest::keep(store, watched.as_deref(), Some(bequest))).await?;
         }
         let latest = setup_of(engine, &all, studio, None).await?;
         self.apply(heir, studio, parts, &latest, &mut done).await?;
@@ -274,8 +281,7 @@ async fn setup_of(
     as_of: Option<AsOf>,
 ) -> Result<Parts, Failure> {
     let own = all.iter().filter(|history| (history.studio, history.subject) == (studio, Subject::Setup));
-    let Some((id, number)) =
-        latest_at(own, AsOf::millis(as_of)).map(|(history, mark)| (history.id, mark.number))
+    let Some((id, number)) = latest_at(own, AsOf::millis(as_of)).map(|(history, mark)| (history.id, mark.id))
     else {
         return Ok(Parts::default());
     };

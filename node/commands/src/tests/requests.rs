@@ -64,7 +64,11 @@ fn commands_there_and_back() {
     there_and_back(Command::Plan(Plan { event: Supposed::Lose(Target::Site("studio".into())) }));
     let volumes = vec!["/mnt/new,media=hdd".into()];
     there_and_back(Command::Plan(Plan { event: Supposed::Add { volumes, site: None } }));
-    there_and_back(Command::Delete(Delete { shoot: "Smith".into(), paths: vec!["DCIM/*.CR3".into()] }));
+    there_and_back(Command::Delete(Delete {
+        with_copies: true,
+        shoot: "Smith".into(),
+        paths: vec!["DCIM/*.CR3".into()],
+    }));
     there_and_back(Command::Inbox(Inbox {
         decision: Some(Decision::Accept { what: Selection::All, from: None }),
     }));

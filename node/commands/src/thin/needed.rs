@@ -12,6 +12,7 @@ use safelight_proto::catalog::Entry;
 use safelight_proto::id::{Hash, NodeId};
 use safelight_proto::journal::Subject;
 use safelight_proto::vocabulary::Role;
+use safelight_store::db::folders::FolderId;
 use safelight_store::db::links::SentFile;
 
 use super::ThinError;
@@ -80,7 +81,7 @@ async fn sent_files(app: &App) -> Result<Vec<SentFile>, Failure> {
     .await
 }
 
-/// Those of the `candidates` that a kept moment of any folder has, or that lie in this studio's working folder.
+/// Those of the `candidates` that a kept moment of any folder has, or that lie in this studio's folders.
 pub async fn in_folders(
     app: &App,
     keep: Keep,
@@ -88,11 +89,21 @@ pub async fn in_folders(
     candidates: Arc<HashSet<Hash>>,
 ) -> Result<BTreeSet<Hash>, Failure> {
     with_store(&app.engine, move |store| {
-        let working = store.working_files(|file| candidates.contains(&file.content.hash))?;
-        let mut needed: BTreeSet<Hash> = working.into_iter().map(|file| file.content.hash).collect();
+        let mut needed = BTreeSet::new();
+        for folder in store.folders()? {
+            store.each_record(FolderId::of(folder.path.as_path()), |_, item| {
+                let states = std::iter::successors(item.file(), |file| file.other.as_deref());
+                needed.extend(states.map(|file| file.hash).filter(|hash| candidates.contains(hash)));
+                std::ops::ControlFlow::Continue(())
+            })?;
+        }
         for history in store.histories(|history| history.subject.is_folder(), usize::MAX)? {
             let moments = kept_moments(&history, &keep.at(now_ms));
-            needed.extend(store.contents_at(history.id, &moments, |hash| candidates.contains(hash))?);
+            for tip in history.tips_beside(&[]) {
+                needed.extend(store.contents_at(history.id, &history.line(tip), &moments, |hash| {
+                    candidates.contains(hash)
+                })?);
+            }
         }
         Ok(needed)
     })

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::Failure;
 use safelight_library::listing::Listing;
-use safelight_library::restore::filter::Pattern;
+use safelight_library::restore::filter::Patterns;
 use safelight_library::shoots::ShootView;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -58,18 +58,17 @@ pub fn choose(
     wanted: impl Fn(&RollId, u32) -> bool,
 ) -> Result<(Chosen, Vec<String>), Failure> {
     // Case matters where something is deleted.
-    let mut patterns: Vec<Pattern> = paths.iter().map(|path| Pattern::new(path, true)).collect();
+    let mut patterns = Patterns::new(paths, true);
     let files: Vec<_> = listing.files(wanted).collect();
-    files.iter().for_each(|file| patterns.iter_mut().for_each(|pattern| pattern.look(&file.name)));
+    files.iter().for_each(|file| patterns.look(&file.name));
     let mut chosen = Chosen::default();
     for file in &files {
-        // Every pattern is asked, so that each knows whether it has met a file.
-        if patterns.iter_mut().fold(false, |any, pattern| pattern.means(&file.name) | any) {
+        if patterns.mean(&file.name) {
             file.places.iter().for_each(|place| chosen.add(place.roll, place.number, place.entry.bytes));
         }
     }
     let name = shoot.name.as_deref().unwrap_or_default();
-    let unmatched = patterns.iter().filter(|pattern| pattern.is_unmatched()).map(Pattern::text);
+    let unmatched = patterns.unmatched();
     if chosen.files > 0 {
         return Ok((chosen, unmatched.map(|path| format!("there is no file '{path}' in {name}")).collect()));
     }

@@ -1,8 +1,16 @@
 //! `delete`: photos go to the trash.
 
+use safelight_common::notice::terminal;
 use safelight_common::units::{counted, sample};
 use safelight_core::manifest::trash_whole_roll;
-use safelight_library::folders::contents::lost_to_histories;
+use safelight_folders::tree::parent;
+use safelight_library::checkout::account::text;
+use safelight_library::checkout::contents::lost_to_histories;
+use safelight_library::checkout::{Checkout, Manner};
+use safelight_library::folders::back;
+use safelight_library::folders::free::free;
+use safelight_library::layout::Members;
+use safelight_proto::journal::Presence;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -24,6 +32,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::links::{self, recall};
 use crate::takeover::others::recall_deleted;
+use crate::watch::all_folders;
 
 /// Puts a shoot, or some of its files, into the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -33,6 +42,9 @@ pub struct Delete {
     /// Paths or globs as `files` lists them; all of the shoot when there are none.
     #[serde(default)]
     pub paths: Vec<String>,
+    /// Their copies in this computer's working and watched folders go, too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub with_copies: bool,
 }
 
 impl Action for Delete {
@@ -80,6 +92,8 @@ impl Action for Delete {
             .map(|(.., entry)| Content::of(entry))
             .collect();
         let name = shoots::title(&found);
+        let copies = copies_of(app, &found, is_going).await?;
+        let are_gone = deal_with_copies(app, copies, self.with_copies, reporter).await;
         let document = discard(engine, found, bodies, (files, bytes)).await?;
         let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
@@ -96,8 +110,72 @@ counted(files, "of these files is", "of these files are")
         }
         drop(one);
         withdraw_from_clients(app, &name, &deleted, reporter).await;
-        Ok(Outcome::judged(all_found, document))
+        Ok(Outcome::judged(all_found && are_gone, document))
     }
+}
+
+/// Tells the copies of the files that are going. A content that the shoot goes on showing is known by its name. What people
+/// have carried to another job is theirs to remove.
+async fn copies_of(
+    app: &App,
+    shoot: &ShootView,
+    is_going: impl Fn(&RollId, u32) -> bool,
+) -> Result<back::Chosen, Failure> {
+    let listing = Listing::of(&app.engine, shoot, Vec::new()).await?;
+    let members = Members::of(&app.engine, shoot, &listing);
+    let (going, staying): (Vec<_>, Vec<_>) = listing
+        .files(shown(shoot))
+        .partition(|file| file.places.iter().all(|place| is_going(&place.roll, place.number)));
+    let going: BTreeSet<_> = going.iter().map(|file| (file.entry().hash, file.latest_path())).collect();
+    let staying: BTreeSet<_> = staying.iter().map(|file| file.entry().hash).collect();
+    Ok(Arc::new(move |_, item| {
+        item.file().is_some_and(|file| {
+            file.presence == Presence::There
+                && !file.is_guest
+                && members.has(file)
+                && (!staying.contains(&file.hash) || going.contains(&(file.hash, file.name.clone())))
+        })
+    }))
+}
+
+/// Removes the copies in folders while the library can still rebuild them, or tells of them. Returns whether all went that were to.
+async fn deal_with_copies(app: &App, copies: back::Chosen, are_to_go: bool, reporter: &Reporter) -> bool {
+    let mut is_all = true;
+    for folder in all_folders(&app.library) {
+        let (chosen, path) = (Arc::clone(&copies), &folder.path);
+        let found = folder
+            .with(move |folder| folder.recorded(|path, item| chosen(path, item)))
+            .await
+            .unwrap_or_default();
+        let (count, jobs) =
+            (found.len() as u64, BTreeSet::from_iter(found.keys().map(|path| text(parent(path)))));
+        if count > 0 && are_to_go {
+            let removed = async {
+                free(&Checkout::begin(&folder, Manner::Asked, reporter).await?, Arc::clone(&copies)).await
+            };
+            let (files, kept) = removed.await.map_or_else(
+                |failure| (0, vec![failure.message.to_string()]),
+                |done| (done.files, done.kept),
+            );
+            reporter.notice(notice!(
+                "Removed from {}: {}, in {}.",
+                path,
+                counted(files, "copy", "copies"),
+                sample(&Vec::from_iter(jobs))
+            ));
+            is_all &= kept.is_empty();
+            if !kept.is_empty() {
+                reporter.notice(notice!(
+                    "Not removed: {}. To try again, undelete and delete once more.",
+                    sample(&kept)
+                ));
+            }
+        } else if count > 0 {
+            reporter.notice(notice!("{} in {}, where they count as not backed up. Remove them there, or undelete and delete again with {}.",
+counted(count, "copy stays", "copies stay"), path, terminal("--with-copies", "\"Also remove the copies\"")));
+        }
+    }
+    is_all
 }
 
 /// A name means one version, but whoever deletes the latest may mean the photo.

@@ -169,7 +169,7 @@ async fn delete_doubles(app: &Arc<App>, shoot: &ShootView, untouched: &Candidate
         let told = (wall_millis(), paths.len(), title(shoot));
         with_store(&app.engine, move |store| store.keep_document(KEY, &told)).await?;
         let (reporter, _reports) = Reporter::new(Duration::ZERO);
-        Delete { shoot: title(shoot), paths }.perform(app, &reporter).await?;
+        Delete { shoot: title(shoot), paths, with_copies: false }.perform(app, &reporter).await?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@
 //! - All that is decided once, from evidence, when a file is taken in (`decide`) or moved (`moving`), and recorded in its entry.
 //!   A [`Shelf`] puts these records together again, and `naming` lists them.
 //! - Entries of earlier releases have no such record, and `released` guesses as those did.
-//! - A folder at any moment follows from its [`history`].
+//! - A folder at any moment follows from its history, which is the job of `safelight-folders`.
 //!
 //! The laws, which `tests` holds it to:
 //!
@@ -17,11 +17,11 @@
 //! 6. "Version" is only a label. Nothing is overwritten, left out or thinned without a [`proof`].
 
 pub mod arrivals;
+pub mod clutter;
 mod decide;
 mod endings;
 mod evidence;
 mod guessed;
-pub mod history;
 mod moving;
 mod naming;
 pub mod proof;

@@ -6,9 +6,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use safelight_proto::catalog::{Details, Taken};
 use safelight_proto::id::Hash;
-use safelight_proto::journal::Item;
 
-use super::history::{Replay, Tree, changes, parts};
 use super::*;
 
 const STUDIO: u64 = 1;
@@ -312,25 +310,6 @@ fn play(shoot: &mut Shoot, act: &Act) {
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 1000, rng_seed: RngSeed::Fixed(24), ..ProptestConfig::default() })]
-
-    #[test]
-    fn a_folder_comes_back_as_it_was_at_any_moment(
-        days in prop::collection::vec(prop::collection::btree_map(0u8..8, 0u32..3, 0..8), 1..8),
-        most_bytes in 1usize..200,
-    ) {
-        let tree = |day: &BTreeMap<u8, u32>| -> Tree { day.iter().map(|(key, mode)| (vec![*key], Item::Folder(*mode))).collect() };
-        let (mut log, mut ends, mut before) = (Vec::new(), Vec::new(), Tree::new());
-        for day in &days {
-            log.extend(parts(changes(before, tree(day)), most_bytes));
-            ends.push(log.len() as u64);
-            before = tree(day);
-        }
-        for (day, end) in days.iter().zip(ends) {
-            let mut replay = Replay::until(end);
-            (1..).zip(&log).for_each(|(number, part)| part.iter().for_each(|change| replay.apply(number, change.clone())));
-            prop_assert_eq!(replay.finish(), tree(day));
-        }
-    }
 
     #[test]
     fn the_past_does_not_change_and_every_entry_has_one_name(acts in acts()) {

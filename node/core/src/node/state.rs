@@ -122,6 +122,11 @@ impl State {
         self.derived.shoot_names.said.get(roll)?.as_deref()
     }
 
+    /// The rolls that call their shoot so, but for outer spaces and Unicode form.
+    pub fn rolls_saying(&self, name: &str) -> BTreeSet<RollId> {
+        self.derived.shoot_names.rolls_saying(name)
+    }
+
     /// Whether this node has the reading key.
     pub fn can_read(&self) -> bool {
         self.reading_key().is_some()

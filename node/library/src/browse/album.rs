@@ -1,6 +1,6 @@
 //! The files of a shoot in memory, for whoever asks for them one by one: pages, links, WebDAV.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -18,10 +18,12 @@ use super::{index, thumbnails};
 use crate::cache::albums::{Album, AlbumFile};
 use crate::catalogs::{ListsError, local_catalogs};
 use crate::context::Library;
+use crate::layout::{Revisions, Today};
 use crate::listing::groups::groups;
 use crate::listing::{Listed, Listing, all_rolls, shown};
 use crate::restore::files::parts;
 use crate::shoots::{ShootView, shoot_called, shoots_of};
+use crate::store::with_store;
 
 /// How long a list of files that is on its way here is waited for, and how often it is looked for.
 const LIST_PATIENCE: Duration = Duration::from_secs(5);
@@ -41,8 +43,10 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
     while began.elapsed() < LIST_PATIENCE {
         let version =
             library.engine.core.ask(|node| node.manifest().version()).await? + library.engine.names.version();
+        let revisions = with_store(&library.engine, Revisions::read).await?;
+        let lies_so = |album: &Arc<Album>| album.revision == revisions.of(&library.engine, &album.shoot);
         let is_fresh = |album: &Arc<Album>| album.version.load(Ordering::Relaxed) == version;
-        if let Some(album) = albums.kept.get(&key).filter(is_fresh) {
+        if let Some(album) = albums.kept.get(&key).filter(is_fresh).filter(lies_so) {
             return Ok(Some(album));
         }
         let Some(shoot) = view(&library.engine, &key).await? else { return Ok(None) };
@@ -51,14 +55,18 @@ pub async fn find(library: &Arc<Library>, shoot: &str) -> Result<Option<Arc<Albu
         let roll_count =
             library.engine.core.ask(move |node| all_rolls(node, &engine.names, &counted).count()).await?;
         let making = albums.making.lock().await;
-        if let Some(album) =
-            albums.kept.get(&key).filter(|album| album.is_of(&shoot) && album.roll_count == roll_count)
+        if let Some(album) = albums
+            .kept
+            .get(&key)
+            .filter(|album| album.is_of(&shoot) && lies_so(album) && album.roll_count == roll_count)
         {
             album.version.store(version, Ordering::Relaxed);
             return Ok(Some(album));
         }
         if let Some(listing) = index::listing(library, &shoot).await? {
-            let album = blocking(move || Album { roll_count, ..Album::new(shoot, &listing, version) }).await;
+            let today = Today::of(&library.engine, &shoot, &listing).await?;
+            let album =
+                blocking(move || Album { roll_count, ..Album::new(shoot, &listing, &today, version) }).await;
             let weight = album.files.len();
             return Ok(Some(albums.kept.put(key, album, weight)));
         }
@@ -99,7 +107,7 @@ pub async fn deleted(library: &Arc<Library>, id: ShootId) -> Result<Option<Arc<A
     let Some(shoot) = shoot.await? else { return Ok(None) };
     let lists = local_catalogs(&library.engine, &shoot.rolls).await?;
     let listing = Listing::of(&library.engine, &shoot, lists).await?;
-    let album = blocking(move || Album::new(shoot, &listing, version)).await;
+    let album = blocking(move || Album::new(shoot, &listing, &Today::default(), version)).await;
     let weight = album.files.len();
     Ok(Some(albums.kept.put(key, album, weight)))
 }
@@ -116,7 +124,7 @@ async fn view(engine: &Arc<Engine>, text: &str) -> Result<Option<ShootView>, Fai
 }
 
 impl Album {
-    fn new(shoot: ShootView, listing: &Listing, version: u64) -> Self {
+    fn new(shoot: ShootView, listing: &Listing, today: &Today, version: u64) -> Self {
         let mut listed: Vec<Listed<'_>> =
             listing.files(shown(&shoot)).filter(|file| !is_litter(file.path)).collect();
         listed.sort_by(|a, b| (&a.name, a.path).cmp(&(&b.name, b.path)));
@@ -125,6 +133,8 @@ impl Album {
             entry: file.entry().clone(),
             is_earlier: file.is_earlier,
             file_name: listing.latest_name(file),
+            today: today.path(file).map(str::to_owned),
+            is_culled: today.is_culled(file),
             file: file.file,
             ingested_ms: file.places[0].ingested_ms,
             photo: 0,
@@ -143,6 +153,7 @@ impl Album {
         }
         Self {
             roll_count: shoot.rolls.len(),
+            revision: today.revision,
             shoot,
             files,
             sheets: thumbnails::sheets(listed.into_iter()),
@@ -156,12 +167,27 @@ impl Album {
             == (&shoot.name, &shoot.rolls, &shoot.hidden, &shoot.deleted, shoot.hidden_bytes, shoot.rule)
     }
 
-    /// An album of some of its files, sorted by name. Each gets the name of its file unless another has that.
-    pub fn of_versions(&self, chosen: &[usize]) -> Self {
-        let mut names: HashSet<_> = chosen.iter().map(|at| self.files[*at].name.clone()).collect();
+    /// An album of some of its files, sorted by name. Each gets the name that is `given` for its id, or else that of its file,
+    /// unless another has that.
+    pub fn of_versions(&self, chosen: &[usize], given: &BTreeMap<String, String>) -> Self {
+        let (mut unused, mut names) = (given.clone(), HashSet::new());
+        let mut renamed: HashMap<_, _> = chosen
+            .iter()
+            .map(|at| &self.files[*at])
+            .filter_map(|file| Some((file.name.clone(), unused.remove(&file.file.to_string())?)))
+            .collect();
+        let distinct = chosen
+            .iter()
+            .map(|at| &self.files[*at].name)
+            .all(|name| names.insert(renamed.get(name).unwrap_or(name).clone()));
+        if !distinct && !given.is_empty() {
+            return self.of_versions(chosen, &BTreeMap::new());
+        }
         let named = |file: &AlbumFile| {
-            let name = if names.insert(file.file_name.clone()) { &file.file_name } else { &file.name };
-            AlbumFile { name: name.clone(), ..file.clone() }
+            let name = renamed.remove(&file.name).unwrap_or_else(|| {
+                if names.insert(file.file_name.clone()) { &file.file_name } else { &file.name }.clone()
+            });
+            AlbumFile { name, today: None, ..file.clone() }
         };
         let mut all: Vec<AlbumFile> = chosen.iter().map(|at| &self.files[*at]).map(named).collect();
         all.sort_by(|a, b| a.name.cmp(&b.name));
@@ -176,6 +202,7 @@ impl Album {
             files: files.collect(),
             sheets: thumbnails::sheets_of(sheets.collect()),
             roll_count: self.roll_count,
+            revision: self.revision,
             version: 0.into(),
         }
     }

@@ -1,6 +1,6 @@
 //! The files of a shoot in a form that is searched as it is read: some 60 bytes each, in the cache rather than in memory.
 //!
-//! An index is named by the rolls and deletions that it was made from, so none is ever out of date.
+//! An index is named by the rolls and deletions that it was made from, and is made anew when its files move in folders.
 //!
 //! ```text
 //! length u32 | summary as JSON | a row for each file | the names, one after the other
@@ -19,6 +19,7 @@ use super::old_sidecars;
 use super::search::marks_of;
 use crate::catalogs::local_catalogs;
 use crate::context::Library;
+use crate::layout::{Revisions, Today};
 use crate::listing::date::{Date, millis};
 use crate::listing::groups::groups;
 use crate::listing::kind::Kind;
@@ -35,6 +36,9 @@ const NOWHERE: i32 = i32::MIN;
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Summary {
     files: usize,
+    /// Of the shoot's files in folders.
+    #[serde(default)]
+    revision: u64,
     /// When its first and last photo were taken. Guessed dates count only where there are no others.
     pub taken_ms: Option<(i64, i64)>,
     /// When the one in the middle was: a few photos with a wrong clock do not move that.
@@ -49,7 +53,8 @@ pub struct Summary {
 pub struct Index<'a> {
     pub summary: Summary,
     rows: &'a [[u8; ROW_BYTES]],
-    /// Of each file its path, its label and keywords as lines, and the [`spellings`] of either that is not ASCII; each
+    /// Of each file its path, its label and keywords as lines, its path in a folder if that has another name, and the
+    /// [`spellings`] of any that is not ASCII; each
     /// ends with a zero.
     pub names: &'a [u8],
 }
@@ -69,6 +74,7 @@ pub struct Row {
     pub is_first: bool,
     /// Some file of its photo has a thumbnail.
     pub has_thumbnail: bool,
+    pub is_culled: bool,
     pub stars: u8,
 }
 
@@ -91,6 +97,11 @@ impl<'a> Index<'a> {
         String::from_utf8_lossy(path.unwrap_or_default()).into_owned()
     }
 
+    pub fn today(&self, row: &Row) -> Option<String> {
+        let path = self.names[row.names.clone()].split(|byte| *byte == 0).nth(2)?;
+        (!path.is_empty()).then(|| String::from_utf8_lossy(path).into_owned())
+    }
+
     pub fn marks(&self, row: &Row) -> Marks {
         let lines = self.names[row.names.clone()].split(|byte| *byte == 0).nth(1);
         let lines = String::from_utf8_lossy(lines.unwrap_or_default());
@@ -107,8 +118,10 @@ impl Row {
         into.extend(self.taken_ms.to_le_bytes());
         into.extend(position.map(i32::to_le_bytes).as_flattened());
         into.extend(self.camera.to_le_bytes());
-        let flags =
-            u8::from(self.is_guessed) | u8::from(self.is_first) << 1 | u8::from(self.has_thumbnail) << 2;
+        let flags = u8::from(self.is_guessed)
+            | u8::from(self.is_first) << 1
+            | u8::from(self.has_thumbnail) << 2
+            | u8::from(self.is_culled) << 3;
         into.extend([self.kind as u8, flags, self.stars]);
     }
 
@@ -126,13 +139,14 @@ impl Row {
             is_guessed: row[35] & 1 != 0,
             is_first: row[35] & 2 != 0,
             has_thumbnail: row[35] & 4 != 0,
+            is_culled: row[35] & 8 != 0,
             stars: row[36],
         }
     }
 }
 
-fn write(files: &[Listed<'_>]) -> Vec<u8> {
-    let mut summary = Summary { files: files.len(), ..Summary::default() };
+fn write(files: &[Listed<'_>], today: &Today) -> Vec<u8> {
+    let mut summary = Summary { files: files.len(), revision: today.revision, ..Summary::default() };
     let others = files.iter().filter(|file| !file.is_earlier).filter_map(|file| file.version_of);
     summary.conflicts =
         others.take(MAX_CONFLICTS).map(|name| String::from_utf8_lossy(name).into_owned()).collect();
@@ -151,7 +165,9 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
         let lines = marks.into_iter().flat_map(Marks::texts).collect::<Vec<_>>().join("\n");
         let has_thumbnail = members().any(|file| file.entry().details.thumbnail.is_some());
         for (at, file) in members().enumerate() {
-            let (start, texts) = (names.len(), [&file.name, &lines]);
+            let renamed =
+                today.path(file).filter(|path| !file.name.ends_with(path)).unwrap_or_default().to_owned();
+            let (start, texts) = (names.len(), [&file.name, &lines, &renamed]);
             let others: Vec<String> =
                 texts.iter().filter(|text| !text.is_ascii()).flat_map(|text| spellings(text)).collect();
             names.extend(texts.into_iter().chain(&others).flat_map(|name| name.bytes().chain([0])));
@@ -166,6 +182,7 @@ fn write(files: &[Listed<'_>]) -> Vec<u8> {
                 kind: Kind::of(file.path),
                 is_guessed: date.is_guessed,
                 is_first: at == 0,
+                is_culled: !file.is_earlier && today.is_culled(file),
                 has_thumbnail,
                 stars: marks.map_or(0, |marks| marks.stars),
             };
@@ -192,7 +209,7 @@ pub fn name(shoot: &ShootView) -> String {
             hasher.update(&place.to_le_bytes());
         }
     }
-    format!("index4-{}", &hasher.finalize().to_hex()[..32])
+    format!("index5-{}", &hasher.finalize().to_hex()[..32])
 }
 
 /// The files of a shoot; nothing while one of its lists is still on its way here.
@@ -212,9 +229,11 @@ pub async fn listing(library: &Arc<Library>, shoot: &ShootView) -> Result<Option
 
 /// Makes the index of a shoot, and keeps it where there is room.
 pub async fn make(library: &Arc<Library>, shoot: &ShootView, listing: Listing) -> Vec<u8> {
+    // Without a revision it is made anew the next time.
+    let today = Today::of(&library.engine, shoot, &listing).await.unwrap_or_default();
     let (library, name, shown) = (Arc::clone(library), name(shoot), shown(shoot));
     blocking(move || {
-        let bytes = write(&listing.files(shown).collect::<Vec<_>>());
+        let bytes = write(&listing.files(shown).collect::<Vec<_>>(), &today);
         library.cache.put(&name, &bytes);
         bytes
     })
@@ -228,8 +247,11 @@ pub fn for_each_index(
     mut look: impl FnMut(&ShootView, Option<Index<'_>>),
 ) -> Result<(), Failure> {
     let (runtime, mut buffer) = (tokio::runtime::Handle::current(), Vec::new());
+    let revisions = Revisions::read(&library.engine.store)?;
     for shoot in shoots {
-        if let Some(index) = library.cache.get(&name(shoot), &mut buffer).and_then(Index::read) {
+        if let Some(index) = library.cache.get(&name(shoot), &mut buffer).and_then(Index::read)
+            && index.summary.revision == revisions.of(&library.engine, shoot)
+        {
             look(shoot, Some(index));
             continue;
         }

@@ -29,6 +29,8 @@ pub struct Album {
     pub(crate) sheets: Vec<Sheet>,
     /// Counts the wholly deleted rolls, too. `shoot` lacks them, but they bear on names.
     pub(crate) roll_count: usize,
+    /// Of its files in folders.
+    pub(crate) revision: u64,
     /// The version of the records that it was last found to agree with.
     pub(crate) version: AtomicU64,
 }
@@ -42,6 +44,10 @@ pub struct AlbumFile {
     pub is_earlier: bool,
     /// Its name, or that of the version which has the name of its file.
     pub file_name: String,
+    /// Its path in the folder of its job now.
+    pub today: Option<String>,
+    /// It was removed from that folder.
+    pub is_culled: bool,
     pub file: FileId,
     pub ingested_ms: u64,
     /// Which of the album's files is the photo that it belongs to; itself where it is that photo.
@@ -52,12 +58,17 @@ pub struct AlbumFile {
 }
 
 impl AlbumFile {
+    /// Whether it belongs to the shoot as that is now.
+    pub fn is_current(&self) -> bool {
+        !self.is_earlier && !self.is_culled
+    }
+
     pub fn has_thumbnail(&self) -> bool {
         self.thumbnail.is_some()
     }
 
-    /// Its name without its folders.
+    /// Its name today, without its folders.
     pub fn short_name(&self) -> &str {
-        self.name.rsplit('/').next().unwrap_or_default()
+        self.today.as_ref().unwrap_or(&self.name).rsplit('/').next().unwrap_or_default()
     }
 }

@@ -204,6 +204,22 @@ impl RestoreTarget {
         self.folders.make_with_mode(&SafePath::new(&[path, b"/file"].concat(), self.windows).folders, mode)
     }
 
+    /// Makes a symbolic link. Nothing here ever follows one.
+    pub fn make_link(&self, path: &[u8], target: &[u8]) -> Result<(), RestoreError> {
+        let safe = SafePath::new(path, self.windows);
+        self.folders
+            .make(&safe.folders, None)?
+            .handle
+            .create_link(&safe.name, target)
+            .map_err(|error| RestoreError::io(&safe.to_path(), error))
+    }
+
+    /// Opens a file or folder that is there.
+    pub fn open(&self, path: &[u8]) -> Option<File> {
+        let safe = SafePath::new(path, self.windows);
+        self.folders.find(&safe.folders).ok()?.handle.open_to_read(&safe.name).ok()
+    }
+
     /// Makes all names durable; call it once, when the last file is finished.
     pub fn finish(&self) -> io::Result<()> {
         self.folders.sync()

@@ -11,16 +11,11 @@ use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
 use safelight_core::files::split;
+use safelight_folders::names::{MAX_NAME, cut, fit, tame};
 use safelight_platform::path::{from_vec, portable};
-use unicode_normalization::UnicodeNormalization;
 
-/// Longest name of one file or folder, in bytes, as all common file systems have it.
-pub const MAX_NAME: usize = 255;
 /// Most folders above a file; the ones between the first and the last few are folded into one.
 const MAX_FOLDERS: usize = 128;
-/// Longest ending that is kept when a name is cut, dot included.
-const MAX_ENDING: usize = 16;
-
 /// A path of plain names: no root, no `.`, no `..`, nothing empty, at least a file name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SafePath {
@@ -79,52 +74,12 @@ pub fn tame_name(name: &OsStr) -> OsString {
     from_vec(fit(tame(name.as_encoded_bytes())))
 }
 
-/// The same for names that differ in case or Unicode form alone.
-pub(crate) fn caseless(name: &[u8]) -> String {
-    match String::from_utf8_lossy(name).to_lowercase() {
-        lower if lower.is_ascii() => lower,
-        lower => lower.nfc().collect(),
-    }
-}
-
 /// One component without what no file system can hold, and without a way up.
 fn plain(part: &[u8]) -> Vec<u8> {
     if part == b".." {
         return b"(up)".to_vec();
     }
     part.iter().map(|b| if *b == 0 { b'_' } else { *b }).collect()
-}
-
-/// Windows' rules: no `<>:"|?*\` or control characters, no trailing dot or space, no device names, text only.
-pub fn tame(part: &[u8]) -> Vec<u8> {
-    let mut text: String = String::from_utf8_lossy(part)
-        .chars()
-        .map(|c| if c.is_control() || r#"<>:"|?*\"#.contains(c) { '_' } else { c })
-        .collect();
-    if text.ends_with(['.', ' ']) {
-        text.pop();
-        text.push('_');
-    }
-    let stem = text.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
-    let numbered = |device: &str| {
-        stem.strip_prefix(device)
-            .and_then(|n| n.parse().ok())
-            .is_some_and(|n| "0123456789¹²³".contains::<char>(n))
-    };
-    let device = ["CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$"].contains(&stem.as_str())
-        || numbered("COM")
-        || numbered("LPT");
-    if device { format!("_{text}").into_bytes() } else { text.into_bytes() }
-}
-
-/// Cuts an over-long name, keeping its ending, with a mark from its hash so that two long names stay two.
-pub fn fit(part: Vec<u8>) -> Vec<u8> {
-    if part.len() <= MAX_NAME {
-        return part;
-    }
-    let mark = format!("~{}", &blake3::hash(&part).to_hex()[..8]);
-    let (stem, ending) = split_ending(&part);
-    [cut(stem, MAX_NAME - mark.len() - ending.len()), mark.as_bytes(), ending].concat()
 }
 
 /// Folds the middle of a path that is nested too deep into one folder named by its hash.
@@ -136,24 +91,6 @@ fn fold_deep(parts: &mut Vec<Vec<u8>>) {
     let middle: Vec<Vec<u8>> = parts.drain(keep..parts.len() - keep).collect();
     let mark = format!("(folded {})", &blake3::hash(&middle.join(&b'/')).to_hex()[..16]);
     parts.insert(keep, mark.into_bytes());
-}
-
-/// The stem and the ending with its dot; a leading dot starts no ending.
-fn split_ending(name: &[u8]) -> (&[u8], &[u8]) {
-    match name.iter().rposition(|b| *b == b'.') {
-        Some(at) if at > 0 && name.len() - at <= MAX_ENDING => name.split_at(at),
-        _ => (name, &[]),
-    }
-}
-
-/// At most `room` bytes from the start, never inside a UTF-8 character.
-fn cut(stem: &[u8], room: usize) -> &[u8] {
-    if stem.len() <= room {
-        return stem;
-    }
-    let inside = |at: usize| stem[at] & 0xc0 == 0x80;
-    let end = (room.saturating_sub(3)..=room).rev().find(|at| !inside(*at)).unwrap_or(room);
-    &stem[..end]
 }
 
 #[cfg(test)]

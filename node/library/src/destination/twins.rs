@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 use parking_lot::Mutex;
 
 use super::folders::Folders;
-use super::names::caseless;
+use safelight_folders::names::caseless;
 
 #[derive(Debug, Default)]
 pub struct Twins {

@@ -1,36 +1,20 @@
-//! Notices ransomware: many photos of a folder stop being photos, or give way to files of their size or name that are none.
-//!
-//! From then on nothing of that folder is taken in and its history stands still, until people go back or accept the changes.
+//! What people are told when many files of a folder are damaged. The recorded tree has the facts, so they outlive this computer.
 
-use std::collections::{BTreeMap, HashSet};
-use std::fs::File;
-use std::io::Read;
 use std::path::Path;
-use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
-use safelight_common::{Content, Failure, Notice, Step, blocking, notice};
+use safelight_common::{Failure, Notice, Step, notice};
 use safelight_core::shown::quoted;
 use safelight_engine::Engine;
 use safelight_store::Store;
-use safelight_store::db::working::{Presence, WorkingFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::contents::locate;
-use super::look::{Look, Seen, record_of};
 use crate::listing::as_of::AsOf;
-use crate::listing::kind::Kind;
 use crate::store::with_store;
-use crate::working::as_path;
 
 pub const KEY: &str = "damaged-folders";
-/// So many damaged photos raise the alarm: half of a folder's, within these bounds.
-const FEW_PHOTOS: usize = 5;
-const MANY_PHOTOS: usize = 20;
-/// What encryption adds to a file at most: padding, and a sealed key.
-const ADDED_BYTES: u64 = 4096;
 
 /// A folder in which many photos were damaged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -80,12 +64,12 @@ impl Alarm {
     pub fn advice(&self) -> Notice {
         let back = match self.is_working {
             true => Step::RestoreWorking,
-            false => Step::RestoreFolder { path: quoted(&self.folder), time: self.last_good.to_string() },
+            false => Step::RefillFolder { path: quoted(&self.folder) },
         };
         notice!(
             "ransomware",
-            "{} or more in {} stopped being photos, as after ransomware. The library has the folder as it was on {}, and takes in \
-             nothing from there for now. Disconnect the computer that did it, then go back with `{}`. If you did this yourself: `{}`",
+            "{} or more in {} stopped being photos, as after ransomware or on a failing drive. The library has them as they were on {}, \
+             and keeps the damage out. Disconnect the computer that did it, then bring them back with `{}`. If you did this yourself: `{}`",
             public(&counted(self.photos, "photo", "photos")),
             plain(&self.folder),
             public(&self.last_good.local()),
@@ -93,69 +77,4 @@ impl Alarm {
             Step::AcceptChanges
         )
     }
-}
-
-/// How many damaged photos raise the alarm in a folder with these records.
-pub fn threshold(known: &[WorkingFile]) -> usize {
-    (photos(known).count() / 2).clamp(FEW_PHOTOS, MANY_PHOTOS)
-}
-
-fn photos(known: &[WorkingFile]) -> impl Iterator<Item = &WorkingFile> {
-    known.iter().filter(|file| file.presence == Presence::There && Kind::of(&file.path).is_frame())
-}
-
-/// The paths of the photos that the `settled` files have damaged or replaced.
-pub async fn damaged<'a>(
-    engine: &Arc<Engine>,
-    look: &Look,
-    known: &'a [WorkingFile],
-    settled: &'a [Seen],
-) -> Result<Vec<Vec<u8>>, Failure> {
-    let seen: HashSet<&[u8]> = look.files.iter().map(|file| file.source.name_bytes()).collect();
-    let gone = photos(known).filter(|photo| !seen.contains(photo.path.as_slice()));
-    // Uncompressed RAW files all have one size.
-    let mut by_size: BTreeMap<_, &WorkingFile> = gone
-        .map(|photo| ((as_path(&photo.path).parent(), photo.content.bytes, Some(&photo.path)), photo))
-        .collect();
-    let victim = |file: &'a Seen| {
-        let (path, len) = (file.source.name_bytes(), file.source.len);
-        let is_photo =
-            |photo: &&WorkingFile| photo.presence == Presence::There && Kind::of(&photo.path).is_frame();
-        let begins = (1..path.len()).filter_map(|end| record_of(known, &path[..end])).filter(is_photo);
-        let mut named =
-            begins.filter(|photo| !seen.contains(photo.path.as_slice()) && 2 * len >= photo.content.bytes);
-        let folder = as_path(path).parent();
-        let has_gone = !by_size.is_empty();
-        let sized = || {
-            let (key, _) = by_size
-                .range((folder, len.saturating_sub(ADDED_BYTES), None)..(folder, len + 1, None))
-                .next_back()?;
-            by_size.remove(&{ *key })
-        };
-        let photo = match record_of(known, path) {
-            Some(before) => Some(before).filter(is_photo),
-            None if !has_gone => None,
-            None => named.next().or_else(sized),
-        };
-        photo.map(|photo| (file.source.path.clone(), photo.path.clone(), photo.content))
-    };
-    let mut found: Vec<_> = settled.iter().filter_map(victim).collect();
-    let found = blocking(move || {
-        found.retain(|(path, ..)| is_no_media(path));
-        found
-    })
-    .await;
-    if found.is_empty() {
-        return Ok(Vec::new());
-    }
-    // A format that Safelight never could read tells nothing.
-    let before = locate(engine, found.iter().map(|(.., content)| *content).collect()).await?;
-    let was_media = |content: &Content| before.get(&content.hash).is_some_and(|before| before.is_media);
-    Ok(found.into_iter().filter(|(.., content)| was_media(content)).map(|(_, path, _)| path).collect())
-}
-
-fn is_no_media(path: &Path) -> bool {
-    let mut first = Vec::new();
-    File::open(path).and_then(|file| file.take(1024).read_to_end(&mut first)).is_ok()
-        && !safelight_media::is_media(&first)
 }

@@ -6,13 +6,14 @@ use std::sync::Arc;
 use safelight_common::{Content, Failure, Outcome, RawPath, Reporter, blocking};
 use safelight_engine::Engine;
 use safelight_engine::names::normal_name;
+use safelight_folders::history::History;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::contents::Sources;
-use super::export::{Export, open_target};
+use super::export::{Export, complete, open_target};
 use super::{FolderChoice, Studios, all};
+use crate::checkout::contents::Sources;
 use crate::lookup::custody::{Custody, custody, is_recoverable};
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::Folders;
@@ -65,11 +66,12 @@ pub async fn restore_everything(
     let made = blocking(move || {
         let target = open_target(&top)?;
         exports.iter().for_each(|export| export.make_folders(&target, &mut of_folders));
-        Ok::<_, Failure>(of_folders)
+        Ok::<_, Failure>((of_folders, exports))
     });
-    let of_folders = made.await?;
-    let request = Restore { first, latest: true, ..Restore::all(to) };
-    let mut document = restore_with(engine, request, in_folders, reporter).await?;
+    let (of_folders, exports) = made.await?;
+    let request = Restore { first, latest: true, ..Restore::all(to.clone()) };
+    let document = restore_with(engine, request, in_folders, reporter).await?;
+    let mut document = complete(to, exports, Default::default(), document, reporter.clone()).await?;
     document.working_copy = working_copy;
     document.files_failed.extend(of_folders.files_failed);
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
@@ -84,7 +86,13 @@ async fn exports(
     let (histories, studios) = all(engine).await?;
     let mut found = Vec::new();
     // The latest come first. It only fails where no folder has a history.
-    for at in FolderChoice::default().among(&histories, &studios).unwrap_or_default() {
+    let mut moments = FolderChoice::default().among(&histories, &studios).unwrap_or_default();
+    moments.sort_by_key(|at| at.history.subject != Subject::Working);
+    for at in moments {
+        let is_its_past =
+            |history: &&History| (history.studio, &history.folder) == (at.history.studio, &at.history.folder);
+        let was_working =
+            histories.iter().filter(is_its_past).any(|history| history.subject == Subject::Working);
         let mut tree = at.tree(engine).await?;
         for item in tree.values_mut() {
             // The editor knows freed files by their paths, too.
@@ -95,7 +103,8 @@ async fn exports(
             }
         }
         let mut export = Export { tree, at, below: String::new() };
-        if leave_moved_files(&mut export, &found, &studios) && export.items().next().is_some() {
+        if was_working && leave_moved_files(&mut export, &found, &studios) && export.items().next().is_some()
+        {
             reporter.notice(format!(
                 "Of your former working folder {}, only what the later one lacks comes back.",
                 export.at.path()
@@ -122,7 +131,7 @@ fn leave_moved_files(former: &mut Export, later: &[Export], studios: &Studios) -
     let old = &former.at.history;
     let follows = |later: &&Export| {
         let new = &later.at.history;
-        [old, new].iter().all(|history| history.subject == Subject::Working)
+        new.subject == Subject::Working
             && (old.studio == new.studio
                 || [old, new].iter().all(|history| studios.own.contains(&history.studio)))
     };

@@ -1,18 +1,21 @@
 //! Brings folders back as they were, into another folder.
 
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Instant;
 
 use safelight_common::units::counted;
-use safelight_common::{Failure, Notice, Outcome, RawPath, Reporter, Wanted, blocking};
-use safelight_core::files::history::Tree;
+use safelight_common::{Failure, Notice, Outcome, RawPath, Reporter, Wanted, blocking, notice};
 use safelight_engine::Engine;
+use safelight_folders::tree::{Tree, files};
+use safelight_platform::fs::tags;
 use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::contents::{NOT_IN_LIBRARY, Sources};
-use super::{FolderAt, FolderChoice, TOP, all, files, left_out};
+use super::{FolderAt, FolderChoice, all, left_out};
+use crate::checkout::account::{tell_of_untagged, text};
+use crate::checkout::contents::{NOT_IN_LIBRARY, Sources};
 use crate::destination::RestoreTarget;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::restore::error::RestoringError;
@@ -51,7 +54,8 @@ pub async fn restore_folders(
     }
     exports.iter().for_each(|export| export.tell_of_freed(reporter));
     let sources = Sources::of(engine, exports.iter().flat_map(Export::items).collect()).await?;
-    let (target, files, doc) = blocking(move || {
+    let to = request.to.clone();
+    let (target, files, doc, exports, filter) = blocking(move || {
         let (mut filter, mut doc) = (Filter::new(&request.include, &request.exclude), RestoreDoc::default());
         exports
             .iter()
@@ -72,15 +76,36 @@ pub async fn restore_folders(
             .iter()
             .filter(|_| filter.is_empty())
             .for_each(|export| export.make_folders(&target, &mut doc));
-        Ok::<_, Failure>((target, files, doc))
+        Ok::<_, Failure>((target, files, doc, exports, filter))
     })
     .await?;
     let mut work = Work::new(engine, Target::Folder(target.into()), Vec::new(), reporter, "restoring");
     work.doc = doc;
     work.tally.expect(files.len() as u64, files.iter().map(|file| file.wanted.len).sum());
     work.files(files).await?;
-    let document = work.finish(began).await?;
+    let document = complete(to, exports, filter, work.finish(began).await?, reporter.clone()).await?;
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
+}
+
+/// Adds what comes after the files.
+pub(super) async fn complete(
+    to: RawPath,
+    exports: Vec<Export>,
+    mut filter: Filter,
+    mut doc: RestoreDoc,
+    reporter: Reporter,
+) -> Result<RestoreDoc, Failure> {
+    blocking(move || {
+        let target = open_target(&to)?;
+        exports
+            .iter()
+            .for_each(|export| export.add_links_and_tags(&target, &mut filter, &mut doc, &reporter));
+        target
+            .finish()
+            .map_err(|error| Failure::caused(error, |reason| RestoringError::NotDurable { reason }))?;
+        Ok(doc)
+    })
+    .await
 }
 
 /// Blocks.
@@ -156,12 +181,51 @@ impl Export {
         file.stand_in()
     }
 
+    /// Tells what the target cannot hold of them. Blocks.
+    pub fn add_links_and_tags(
+        &self,
+        target: &RestoreTarget,
+        filter: &mut Filter,
+        doc: &mut RestoreDoc,
+        reporter: &Reporter,
+    ) {
+        let renamed: HashMap<_, _> =
+            doc.renamed.iter().map(|file| (&file.path, file.written_as.as_bytes())).collect();
+        let failed: HashSet<_> = doc.files_failed.iter().map(|file| file.path.clone()).collect();
+        let mut untagged = Vec::new();
+        for (path, item) in self.tree.iter().filter(|(path, _)| filter.wants(&text(path))) {
+            let path = [self.below.as_bytes(), path].concat();
+            let tags = match item {
+                Item::File(file) if matches!(file.presence, Presence::There | Presence::Missing) => {
+                    &file.tags
+                }
+                Item::Folder(folder) => &folder.tags,
+                Item::Link(to) => {
+                    let error = target.make_link(&path, to).err().map(|error| {
+                        notice!("this symbolic link cannot be made here: {}", Notice::of_error(&error))
+                    });
+                    doc.files_failed.extend(error.map(|error| FailedFileDoc { path: text(&path), error }));
+                    continue;
+                }
+                _ => continue,
+            };
+            if !tags.is_empty() && !failed.contains(&text(&path)) {
+                let open = target.open(renamed.get(&text(&path)).copied().unwrap_or(&path));
+                untagged.extend(
+                    open.is_none_or(|open| tags::write(&open, tags, &Vec::new()).is_err())
+                        .then(|| text(&path)),
+                );
+            }
+        }
+        tell_of_untagged(&untagged, reporter);
+    }
+
     /// Makes its folders, also the empty ones. Blocks.
     pub fn make_folders(&self, target: &RestoreTarget, doc: &mut RestoreDoc) {
-        for (path, item) in self.tree.iter().filter(|(path, _)| *path != TOP) {
+        for (path, item) in &self.tree {
             let path = [self.below.as_bytes(), path].concat();
-            if let Item::Folder(mode) = item
-                && let Err(error) = target.make_folder(&path, *mode)
+            if let Item::Folder(folder) = item
+                && let Err(error) = target.make_folder(&path, folder.mode)
             {
                 doc.files_failed.push(FailedFileDoc {
                     path: String::from_utf8_lossy(&path).into_owned(),

@@ -1,46 +1,100 @@
-//! Writes down how an archive lay when it was taken in.
+//! Records how an archive lay when it was taken in.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use safelight_common::{Failure, blocking};
-use safelight_engine::Engine;
-use safelight_platform::path::real;
-use safelight_proto::journal::Subject;
+use safelight_common::{Content, Failure, wall_millis};
+use safelight_folders::disk::Stat;
+use safelight_folders::exclude::Exclusions;
+use safelight_folders::settling::{Reading, Settling};
+use safelight_folders::snapshot::{Context, snapshot};
+use safelight_folders::tree::join;
+use safelight_platform::fs::tags;
+use safelight_platform::path::{portable, real};
+use safelight_proto::journal::FileItem;
 
-use super::look::{Scope, look};
-use super::record::{log_of, record};
+use crate::checkout::folder::{Folder, author};
+use crate::context::Library;
 use crate::ingest::listed::Listed;
+use crate::ingest::survey::Source;
 use crate::lookup::custody::Custody;
+use crate::moments;
 
 /// `shoots` are the folders in the archive `top` that became shoots, with the names of these.
 pub async fn record_import(
-    engine: &Arc<Engine>,
-    top: PathBuf,
-    shoots: &[(PathBuf, String)],
+    library: &Arc<Library>,
+    top: &Path,
+    shoots: Vec<(PathBuf, String)>,
 ) -> Result<(), Failure> {
-    let (log, mut shoots) = (log_of(Subject::Imported, &top), shoots.to_vec());
-    let (mut look, shoots) = blocking(move || {
-        let mut scope = Scope::default();
-        scope.takes_all = true;
-        shoots.iter_mut().for_each(|(folder, _)| *folder = real(folder));
-        (look(&real(&top), &scope, None), shoots)
-    })
-    .await;
-    look.files.sort_by(|a, b| a.source.path.cmp(&b.source.path));
-    let mut records = Vec::new();
-    for (folder, shoot) in shoots.iter().filter(|(folder, _)| folder.starts_with(&look.folder)) {
-        let listed = Listed::of(engine, shoot).await?;
-        let from = look.files.partition_point(|file| file.source.path < *folder);
-        for (file, name) in look.files[from..]
-            .iter()
-            .map_while(|file| Some((file, file.source.path.strip_prefix(folder).ok()?)))
-        {
-            let like = listed
-                .like(&file.source.clone().called(name), file.times.modified_ns)
-                .filter(|like| like.custody > Custody::Deleted);
-            records.extend(like.map(|like| file.record(like.content, shoot)));
-        }
+    if !library.engine.has_reading_key() {
+        return Ok(());
     }
-    if records.is_empty() { Ok(()) } else { record(engine, &log, &look, records).await }
+    let runtime = tokio::runtime::Handle::current();
+    Folder::at(library, top)
+        .with(move |folder| {
+            if !folder.path.is_dir() {
+                return Ok(());
+            }
+            let mut mounted = folder.mount(true)?;
+            // An import leaves nothing out by its name.
+            (mounted.exclusions, mounted.drive.working) =
+                (Exclusions::new(&["!*".into()]).unwrap_or_default(), None);
+            mounted.drive.joins_logs = false;
+            let _alone = folder.lock();
+            let (mut scan, mut settling) = (mounted.scan(&None, false)?, Settling::default());
+            scan.locks.clear();
+            settling.observe(&scan, 0, 0);
+            settling.0.values_mut().for_each(|pending| pending.has_failed = true);
+            for (job, shoot) in &shoots {
+                let Ok(start) =
+                    real(job).strip_prefix(&mounted.drive.top).map(|below| join(&portable(below), b""))
+                else {
+                    continue;
+                };
+                let listed = runtime.block_on(Listed::of(&folder.library.engine, shoot))?;
+                for (path, name) in scan
+                    .changed
+                    .range(start.clone()..)
+                    .map_while(|path| Some((path, path.strip_prefix(&start[..])?)))
+                {
+                    let Some(stat) = scan.stat(path) else { continue };
+                    let source = Source::new(mounted.drive.at(path), name, stat.bytes);
+                    if let Some(like) =
+                        listed.like(&source, stat.modified_ns).filter(|like| like.custody > Custody::Deleted)
+                    {
+                        settling.note(path, Some(stored(&source, shoot, like.content, stat)));
+                    }
+                }
+            }
+            let (none, files) = (&BTreeSet::new(), scan.counts.values().map(|count| count.files).sum());
+            let cx = Context {
+                author: author()?,
+                now_ms: wall_millis(),
+                files,
+                frames: files,
+                sound: none,
+                lost: none,
+                is_trusted: false,
+            };
+            folder.record(&snapshot(&scan, &settling, &cx).edits)
+        })
+        .await?;
+    moments::written(library).await;
+    library.watches.unwritten.lock().clone().map_or(Ok(()), |why| Err(Failure::new(why)))
+}
+
+/// The record of the file at `path`, in no shoot yet. Blocks.
+pub(crate) fn item_at(path: &Path, Content { bytes, head, hash }: Content, stat: Stat) -> FileItem {
+    stat.stamp(FileItem { bytes, head, hash, tags: tags::read(path).0, ..FileItem::default() })
+}
+
+/// A file that a shoot has. Blocks.
+pub(crate) fn stored(source: &Source, shoot: &str, content: Content, stat: Stat) -> Reading {
+    let file = FileItem {
+        shoot: shoot.to_owned(),
+        name: source.name_bytes().to_vec(),
+        ..item_at(&source.path, content, stat)
+    };
+    Reading { file, is_flawed: false, is_known: false, is_stored: true }
 }

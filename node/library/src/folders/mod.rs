@@ -1,46 +1,40 @@
-//! The history of working, watched and imported folders: what lay where, at each moment when a folder had come to rest.
+//! What people ask of working, watched and imported folders, and of their histories.
 //!
-//! ```text
-//! look ─▶ workers/watch, import ─▶ record ─▶ the journal ─▶ contents ─▶ export: into another folder
-//!              └─ alarm: pins the last good moment                  └─▶ back, refill: the working folder itself
-//! ```
+//! - Into the folder itself, by a checkout: [`refill`], [`back`], [`free`].
+//! - Into another folder: [`export`], [`everything`].
 //!
 //! A moment names each file by its content, so it holds whatever becomes of shoots.
 
 pub mod alarm;
 pub mod back;
-pub mod contents;
 pub mod everything;
 pub mod export;
-mod fit;
 pub mod free;
 pub mod import;
-pub mod look;
-pub mod record;
 pub mod refill;
-pub mod stand_ins;
+pub mod succession;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::clutter::{INCOMING, SET_ASIDE};
 use safelight_common::{Explain, Failure, Notice, Reporter, Step, notice};
-use safelight_core::files::history::{History, Mark, Tree, folders_at};
 use safelight_engine::Engine;
 use safelight_engine::rights::RightsError;
+use safelight_folders::history::{History, Mark, folders_at};
+use safelight_folders::tree::{Tree, files};
+use safelight_folders::view::{as_it_lay, confined, latest};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::checkout::origins::history_path;
 use crate::journal::{checked_histories, lineage};
 use crate::listing::as_of::AsOf;
 use crate::store::with_store;
 use crate::thinning::Chosen;
-
-/// The key of a folder's own mode in its history.
-const TOP: &[u8] = b".";
+use crate::watches::WatchSettings;
 
 /// Which folders, at which time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -133,12 +127,24 @@ impl FolderChoice {
         }
     }
 
-    /// The moment of a working folder: that of this computer and those that it replaces, unless another is named.
-    pub async fn of_working_folder(&self, engine: &Arc<Engine>) -> Result<(FolderAt, Studios), Failure> {
+    /// The moment of a folder of this computer, or of one that it goes on from. With `from`, that of another computer.
+    pub async fn of_own(
+        &self,
+        engine: &Arc<Engine>,
+        path: &Path,
+        is_working: bool,
+    ) -> Result<(FolderAt, Studios), Failure> {
         let (mut all, studios) = all(engine).await?;
+        // A former working folder that is still watched has its own past.
+        let others = Vec::from_iter(
+            WatchSettings::of(&engine.store).folders.iter().map(|one| history_path(one.path.as_path())),
+        );
         all.retain(|history| {
-            history.subject == Subject::Working
-                && (self.from.is_some() || studios.own.contains(&history.studio))
+            let is_own = studios.own.contains(&history.studio);
+            let is_former = is_working
+                && history.subject == Subject::Working
+                && !(is_own && others.contains(&history.folder));
+            (history.folder == history_path(path) || is_former) && (self.from.is_some() || is_own)
         });
         Ok((self.among(&all, &studios)?.swap_remove(0), studios))
     }
@@ -155,8 +161,13 @@ impl FolderAt {
     }
 
     pub async fn tree(&self, engine: &Engine) -> Result<Tree, Failure> {
-        let (id, number) = (self.history.id, self.mark.number);
-        with_store(engine, move |store| store.tree(id, number)).await.map(confined)
+        let at = self.clone();
+        with_store(engine, move |store| Ok(at.view(store.tree(at.history.id, at.mark.id)?))).await
+    }
+
+    /// What people mean by its recorded tree.
+    pub(crate) fn view(&self, recorded: Tree) -> Tree {
+        if self.has_missing { latest(confined(recorded)) } else { as_it_lay(confined(recorded)) }
     }
 
     /// The files of its tree that lay there.
@@ -171,7 +182,7 @@ impl FolderAt {
     pub fn announce(&self, studios: &Studios, reporter: &Reporter) {
         let (studio, time) = (studios.name(self.history.studio), AsOf(self.mark.time_ms).local());
         reporter.notice(format!("{} on {studio}, as it was on {time}.", self.path()));
-        if self.history.has_gaps(self.mark) || studios.has_unread_pages {
+        if self.history.line(self.mark.id).has_gaps || studios.has_unread_pages {
             reporter.notice(notice!(
                 "A part of the history is missing here, so files may be left out or lie at older paths. \
                  `{}` brings back every photo.",
@@ -181,30 +192,11 @@ impl FolderAt {
     }
 }
 
-/// All files of a tree, also those that are gone.
-fn files(tree: &Tree) -> impl Iterator<Item = (&Vec<u8>, &FileItem)> {
-    tree.iter().filter_map(|(path, item)| if let Item::File(file) = item { Some((path, file)) } else { None })
-}
-
 /// What lay in a folder and was never kept.
 pub fn left_out(tree: &Tree) -> impl Iterator<Item = String> {
     tree.iter()
         .filter(|(_, item)| **item == Item::LeftOut)
         .map(|(path, _)| String::from_utf8_lossy(path).into_owned())
-}
-
-/// Drops the paths that no look can have found: they would lead out of a folder, or into what Safelight keeps there.
-pub(crate) fn confined(mut tree: Tree) -> Tree {
-    let is_name = |name: &[u8]| {
-        !name.contains(&0)
-            && ["", ".", "..", INCOMING, SET_ASIDE].iter().all(|other| name != other.as_bytes())
-    };
-    tree.retain(|path, item| match item {
-        Item::LeftOut => true,
-        Item::Folder(_) if path == TOP => true,
-        _ => path.split(|byte| *byte == b'/').all(is_name),
-    });
-    tree
 }
 
 /// Why a folder cannot be had as it was.
@@ -232,19 +224,5 @@ impl Explain for FolderError {
                 Step::RestoreAll
             ),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn no_recorded_path_leads_out_of_its_folder() {
-        let good = [".", "a", "a/..b", "a/b c"];
-        let bad = ["..", "../a", "/etc", "a/../../b", "a//b", "a/", "./a", "a\0b", ".safelight-incoming/a"];
-        let tree =
-            good.iter().chain(&bad).map(|path| (path.as_bytes().to_vec(), Item::Folder(0o755))).collect();
-        assert!(confined(tree).into_keys().eq(good.map(|path| path.as_bytes().to_vec())));
     }
 }

@@ -5,9 +5,9 @@ use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::checkout::account::CopiedDoc;
 use crate::restore::document::FailedFileDoc;
 use crate::tally::FileTally;
-use crate::working::fill::CopiedDoc;
 
 /// `ingest`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

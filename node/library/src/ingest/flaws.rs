@@ -18,8 +18,22 @@ const MARKERS: [(&[u8], &[u8]); 4] = [
     (b"%PDF", b"%%EOF"),
     (b"PK\x03\x04", b"PK\x05\x06"),
 ];
-/// Photoshop, BigTIFF in both byte orders, WebP and WAV, GIF, GIMP.
-const OTHER_SIGNATURES: [&[u8]; 6] = [b"8BPS", b"II+\0", b"MM\0+", b"RIFF", b"GIF8", b"gimp xcf"];
+/// Photoshop, BigTIFF in both byte orders, WebP and WAV, GIF, GIMP; JPEG XL in a box and bare, JPEG 2000, OpenEXR, Matroska, 7z, gzip.
+const OTHER_SIGNATURES: [&[u8]; 13] = [
+    b"8BPS",
+    b"II+\0",
+    b"MM\0+",
+    b"RIFF",
+    b"GIF8",
+    b"gimp xcf",
+    b"\0\0\0\x0cJXL ",
+    b"\xff\x0a",
+    b"\0\0\0\x0cjP  ",
+    b"\x76\x2f\x31\x01",
+    b"\x1a\x45\xdf\xa3",
+    b"7z\xbc\xaf",
+    b"\x1f\x8b\x08",
+];
 
 /// What the beginning of a file promises of its end.
 #[derive(Clone, Copy)]

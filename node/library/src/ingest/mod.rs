@@ -32,7 +32,7 @@ mod describe;
 pub mod document;
 pub mod error;
 mod file;
-mod flaws;
+pub(crate) mod flaws;
 pub mod gaps;
 pub(crate) mod identify;
 mod known;
@@ -83,13 +83,15 @@ use self::options::Options;
 use self::protect::{Protection, expect_card, protect};
 use self::survey::Source;
 use self::worker::Worker;
+use crate::checkout::Checkout;
+use crate::checkout::account::CopiedDoc;
+use crate::checkout::error::WorkingError;
+use crate::checkout::job::Part;
 use crate::context::Library;
 use crate::lookup::twins::twins;
+use crate::moments;
 use crate::naming::Rules;
 use crate::shoots::{ids_named, strictest};
-use crate::working::WorkingError;
-use crate::working::fill::{CopiedDoc, WorkingCopy};
-use crate::working::plan::WorkingCopyOptions;
 
 /// Takes files in.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -233,8 +235,12 @@ async fn ingest_with(
     let mut worker =
         Worker::new(Arc::clone(library), shoot.clone(), &request, settings, reporter.clone(), random);
     let paths = request.paths();
-    let copy = if request.options.no_working_copy { None } else { WorkingCopy::begin(library, &paths).await };
-    let staging = copy.as_ref().and_then(WorkingCopy::staging);
+    let mut copy = if request.options.no_working_copy {
+        None
+    } else {
+        Checkout::of_card(library, paths.clone(), reporter).await
+    };
+    let staging = if let Some(Ok(copy)) = &mut copy { copy.staging().await.ok() } else { None };
     let writing = library.engine.volumes.begin("an ingest");
     let run =
         move || worker.run(&paths, staging).map(|taken| (taken, std::mem::take(&mut worker.known.taken)));
@@ -250,13 +256,13 @@ async fn ingest_with(
         expect_card(library, &ids, &files, taken.new + taken.known, reporter).await;
     }
     let working_copy = match copy {
-        Some(copy) => {
+        Some(Err(failure)) => Some(CopiedDoc::failed(failure)),
+        Some(Ok(copy)) => {
             let rules = Rules::of(&library.engine.store, request.options.name_template.as_ref());
-            let only = Some(taken.files.iter().map(|file| file.hash).collect());
-            Some(
-                copy.finish(library, &shoot.name, WorkingCopyOptions { rules, only, again: false }, reporter)
-                    .await,
-            )
+            let card = Part::Card(taken.files.iter().map(|file| file.hash).collect());
+            let copied = copy.bring(&shoot.name, card, rules).await;
+            moments::written(library).await;
+            Some(copied)
         }
         None => None,
     };
@@ -271,6 +277,9 @@ async fn ingest_with(
         library.watches.send_gathered().await;
     }
     let protection = protect(&library.engine, ids, files, &request, reporter).await?;
+    if request.wait == Wait::Safe && protection.reached {
+        moments::spread(library, reporter).await?;
+    }
     Ok(outcome(&shoot, taken, working_copy, protection))
 }
 

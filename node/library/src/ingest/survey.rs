@@ -108,6 +108,12 @@ fn named(name: &Path) -> Option<(String, Option<Vec<u8>>)> {
 }
 
 impl Source {
+    /// A file of a folder, under its `name` in the shoot.
+    pub fn new(path: PathBuf, name: &[u8], len: u64) -> Self {
+        let text = String::from_utf8_lossy(name).into_owned();
+        Self { root: 0, path, raw_name: (text.as_bytes() != name).then(|| name.to_vec()), name: text, len }
+    }
+
     /// Its name in the shoot, as the file system has it.
     pub fn name_bytes(&self) -> &[u8] {
         self.raw_name.as_deref().unwrap_or(self.name.as_bytes())

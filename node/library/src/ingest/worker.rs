@@ -23,11 +23,11 @@ use super::options::Options;
 use super::rolls::StopReason;
 use super::survey::{Found, Source, Totals, sources_except, totals};
 use super::{Ingest, Settings, Shoot, gaps};
+use crate::checkout::staging::{Copier, Staging};
 use crate::context::Library;
 use crate::lookup::custody::Custody;
 use crate::tally::Fate;
 use crate::walk::Skip;
-use crate::working::staging::{Copier, Staging};
 
 /// See the module's documentation. Blocks.
 pub struct Worker {

@@ -15,9 +15,10 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 
 use safelight_common::{Failure, Verdict, wall_millis};
-use safelight_core::files::history::{History, Tree, changes, parts};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
+use safelight_folders::history::{History, changes, latest_at};
+use safelight_folders::tree::Tree;
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::journal::{Change, HISTORY_SHOOT, Moment, Page, SETUP_SHOOT, Subject};
@@ -29,11 +30,12 @@ use tokio::sync::Mutex;
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::ingest::{Shoot, find_or_name, new_rng};
+use crate::moments::verdict_of_pages;
 use crate::rewrite::store_list;
 use crate::store::with_store;
 
 /// A moment with more changes than this is written in parts, in bytes.
-const PAGE_BYTES: usize = 8 << 20;
+pub(crate) const PAGE_BYTES: usize = 8 << 20;
 /// Bytes of pages that are indexed in one transaction.
 const INDEXED_AT_ONCE: u64 = 32 << 20;
 /// What versions before 0.3.0 call the journal's rolls, which they list as a shoot without files.
@@ -42,7 +44,7 @@ const SHOOT_NAME: &str = "Safelight's own records (update Safelight on this comp
 pub const PREDECESSORS: &str = "predecessors";
 
 /// Held by whoever writes pages.
-static WRITING: Mutex<()> = Mutex::const_new(());
+pub(crate) static WRITING: Mutex<()> = Mutex::const_new(());
 
 /// This computer and those that it replaces, the latest first.
 pub fn lineage(store: &Store, me: NodeId) -> Vec<NodeId> {
@@ -183,23 +185,20 @@ fn unread(node: &Node, known: &BTreeSet<RollId>) -> Vec<(Roll, NodeId)> {
         .collect()
 }
 
-/// One of this computer's histories, to be written to.
+/// One of this computer's histories of values, to be written to.
 #[derive(Debug, Clone)]
 pub struct Log {
-    pub subject: Subject,
-    pub folder: Vec<u8>,
+    subject: Subject,
 }
 
 impl Log {
-    pub const SETUP: Self = Self { subject: Subject::Setup, folder: Vec::new() };
-    pub const NAMES: Self = Self { subject: Subject::Names, folder: Vec::new() };
+    pub const SETUP: Self = Self { subject: Subject::Setup };
+    pub const NAMES: Self = Self { subject: Subject::Names };
 
     /// Its present history, with its last moment alone.
     pub async fn history(&self, engine: &Engine) -> Result<Option<History>, Failure> {
-        let (me, Self { subject, folder }) = (engine.me, self.clone());
-        let is_it = move |history: &History| {
-            (history.studio, history.subject, &history.folder) == (me, subject, &folder)
-        };
+        let own = (engine.me, self.subject);
+        let is_it = move |history: &History| (history.studio, history.subject) == own;
         with_store(engine, move |store| Ok(store.histories(is_it, 1)?.pop())).await
     }
 
@@ -211,7 +210,8 @@ impl Log {
         decide: impl FnOnce(Tree) -> Vec<Change> + Send + 'static,
     ) -> Result<(), Failure> {
         let _alone = WRITING.lock().await;
-        let history = self.resume(engine).await?;
+        read_own(engine).await?;
+        let history = self.history(engine).await?;
         let id = history.as_ref().map(|history| history.id);
         let changes = with_store(engine, move |store| {
             Ok(decide(match (id, keys) {
@@ -223,88 +223,65 @@ impl Log {
         .await?;
         let is_unfinished = history.iter().flat_map(|history| &history.moments).any(|last| last.continued);
         if changes.is_empty() && !is_unfinished {
-            Ok(())
-        } else {
-            self.write(engine, history, changes, 0).await
+            return Ok(());
         }
-    }
-
-    /// Marks the moment of this number as one to keep for good.
-    pub async fn pin(&self, engine: &Arc<Engine>, number: u64) -> Result<(), Failure> {
-        let _alone = WRITING.lock().await;
-        self.write(engine, self.resume(engine).await?, Vec::new(), number).await
-    }
-
-    /// The history to go on with. A crash may have come between its last page and the index, and no number may be used twice.
-    async fn resume(&self, engine: &Arc<Engine>) -> Result<Option<History>, Failure> {
-        let me = engine.me;
-        let known = with_store(engine, Store::indexed_pages).await?;
-        let mut own = engine.core.ask(move |node| unread(node, &known)).await?;
-        own.retain(|(_, author)| *author == me);
-        read_pages(engine, own).await?;
-        self.history(engine).await
-    }
-
-    /// Without a history it begins one.
-    async fn write(
-        &self,
-        engine: &Arc<Engine>,
-        history: Option<History>,
-        changes: Vec<Change>,
-        pins: u64,
-    ) -> Result<(), Failure> {
-        engine.home.take_photos()?;
-        let last = history.as_ref().and_then(|history| history.moments.last().copied());
-        let latest_ms =
-            self.history(engine).await?.and_then(|history| history.moments.last().map(|last| last.time_ms));
-        let time_ms = wall_millis().max(latest_ms.unwrap_or(0) + 1);
-        let began_ms = history.as_ref().map_or(time_ms, |history| history.began_ms);
-        let mut before = match &history {
-            Some(history) => last_moment(engine, history).await?,
-            None => None,
-        };
-        let id = if self.subject == Subject::Setup { SETUP_SHOOT } else { HISTORY_SHOOT };
-        let (shoot, parts) = (journal_shoot(engine, id).await?, parts(changes, PAGE_BYTES));
-        let (first, end) = (last.map_or(1, |last| last.number + 1), parts.len() as u64);
-        for (at, changes) in (0..).zip(parts) {
-            let (subject, folder) = (self.subject, self.folder.clone());
-            let moment = Moment {
-                subject,
-                folder,
-                began_ms,
-                number: first + at,
-                time_ms,
-                continued: at + 1 < end,
-                pins,
-                changes,
-            };
-            let mut page = Page { studio: engine.me, moments: before.into_iter().chain([moment]).collect() };
-            let list = Catalog {
-                shoot: id,
-                shoot_name: shoot.name.clone(),
-                ingested_ms: time_ms,
-                entries: Vec::new(),
-                repeats: Vec::new(),
-                journal: page.encode(),
-            };
-            let roll = store_list(engine, &shoot, list, None).await?;
-            before = page.moments.last().cloned();
-            page.moments.drain(..page.moments.len() - 1);
-            with_store(engine, move |store| store.index_pages(&[(roll, Some(page))])).await?;
-        }
-        Ok(())
+        let history =
+            history.unwrap_or_else(|| History::begin(engine.me, self.subject, Vec::new(), wall_millis()));
+        write(engine, &history, history.next(0, changes, time_after(&history), 0, PAGE_BYTES)).await
     }
 }
 
+/// Now, or right after the last moment of a history whose clock was ahead.
+pub(crate) fn time_after(history: &History) -> u64 {
+    wall_millis()
+        .max(history.moments.last().map_or(history.began_ms, |last| last.time_ms.max(history.began_ms) + 1))
+}
+
+/// A crash may have come between a page and the index, and no number may be used twice.
+pub(crate) async fn read_own(engine: &Arc<Engine>) -> Result<(), Failure> {
+    let known = with_store(engine, Store::indexed_pages).await?;
+    let mut own = engine.core.ask(move |node| unread(node, &known)).await?;
+    own.retain(|(_, author)| *author == engine.me);
+    read_pages(engine, own).await.map(drop)
+}
+
+/// Writes a page for each of the next `moments` of a history. The caller holds [`WRITING`].
+pub(crate) async fn write(
+    engine: &Arc<Engine>,
+    history: &History,
+    moments: Vec<Moment>,
+) -> Result<(), Failure> {
+    engine.home.take_photos()?;
+    let id = if history.subject == Subject::Setup { SETUP_SHOOT } else { HISTORY_SHOOT };
+    let (shoot, mut before) = (journal_shoot(engine, id).await?, last_moment(engine, history).await?);
+    for moment in moments {
+        let time_ms = moment.time_ms;
+        let mut page = Page { studio: engine.me, moments: before.into_iter().chain([moment]).collect() };
+        let list = Catalog {
+            shoot: id,
+            shoot_name: shoot.name.clone(),
+            ingested_ms: time_ms,
+            entries: Vec::new(),
+            repeats: Vec::new(),
+            journal: page.encode(),
+        };
+        let roll = store_list(engine, &shoot, list, None).await?;
+        before = page.moments.last().cloned();
+        page.moments.drain(..page.moments.len() - 1);
+        with_store(engine, move |store| store.index_pages(&[(roll, Some(page))])).await?;
+    }
+    Ok(())
+}
+
 async fn last_moment(engine: &Arc<Engine>, history: &History) -> Result<Option<Moment>, Failure> {
-    let (id, number) = (history.id, history.moments.last().map(|last| last.number));
+    let (id, number) = (history.id, history.moments.last().map(|last| last.id));
     let rolls = with_store(engine, move |store| store.pages_of(id, 1)).await?;
     let lists = local_catalogs_by_id(engine, rolls.into_iter().collect()).await?;
     let pages = lists.into_values().filter_map(|list| Page::decode(&list.journal).ok());
     let studio = history.studio;
     Ok(pages
         .flat_map(|page| page.moments)
-        .find(|moment| (moment.history(studio), Some(moment.number)) == (id, number)))
+        .find(|moment| (moment.history(studio), Some(moment.id())) == (id, number)))
 }
 
 async fn journal_shoot(engine: &Arc<Engine>, id: ShootId) -> Result<Shoot, Failure> {
@@ -329,34 +306,36 @@ pub async fn mend(engine: &Arc<Engine>) -> Result<(), Failure> {
         return Ok(());
     }
     let _alone = WRITING.lock().await;
-    for history in with_store(engine, move |store| store.histories(|history| history.studio == me, 1)).await?
-    {
-        let (id, log) = (history.id, Log { subject: history.subject, folder: history.folder });
-        let is_present = log.history(engine).await?.is_some_and(|present| present.id == id);
-        if is_present
-            && with_store(engine, move |store| store.pages_of(id, usize::MAX))
-                .await?
-                .iter()
-                .any(|roll| gone.contains(roll))
+    let own =
+        with_store(engine, move |store| store.histories(|history| history.studio == me, usize::MAX)).await?;
+    for history in &own {
+        let kin = own.iter().filter(|other| {
+            other.folder == history.folder
+                && (other.subject == history.subject || history.subject.is_folder())
+        });
+        let Some((&History { id, subject, .. }, last)) =
+            latest_at(kin, u64::MAX).filter(|(present, _)| present.id == history.id)
+        else {
+            continue;
+        };
+        if with_store(engine, move |store| store.pages_of(id, usize::MAX))
+            .await?
+            .iter()
+            .any(|roll| gone.contains(roll))
         {
-            let tree = with_store(engine, move |store| store.tree(id, u64::MAX)).await?;
-            log.write(engine, None, changes(Tree::new(), tree), 0).await?;
+            let tree = with_store(engine, move |store| store.tree(id, last.id)).await?;
+            let new = History::begin(me, subject, history.folder.clone(), time_after(history));
+            let new = History { follows: Some((id, last.id)), has_jobs: history.has_jobs, ..new };
+            let time_ms = if subject.is_folder() { wall_millis() } else { new.began_ms };
+            write(engine, &new, new.next(0, changes(Tree::new(), tree), time_ms, 0, PAGE_BYTES)).await?;
         }
     }
     Ok(())
 }
 
-/// How well the pages from before a time meet the library's rule. Those that are lost for good are made up for by [`mend`].
+/// How well the pages from before a time meet the library's rule.
 pub fn verdict(node: &Node, before_ms: u64) -> Verdict {
-    let mut rolls = node.rolls_with_references(&[HISTORY_SHOOT, SETUP_SHOOT].into());
-    let is_due =
-        |roll: &RollId| node.manifest().roll_timestamp(roll).is_some_and(|time| time.millis() < before_ms);
-    rolls.retain(|roll| is_due(&roll.roll) && !node.is_beyond_repair(&roll.roll));
-    if rolls.is_empty() {
-        return Verdict::Safe;
-    }
-    node.find(&node.visible_drives(), &node.manifest().rule(None), None, &node.assuming_audits_pass(rolls))
-        .judgement
-        .verdict
-        .into()
+    verdict_of_pages(node, |roll| {
+        node.manifest().roll_timestamp(roll).is_some_and(|time| time.millis() < before_ms)
+    })
 }

@@ -17,7 +17,7 @@ use safelight_core::files::{FileList, NamedFile, Shelf};
 use safelight_core::manifest::Manifest;
 use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_engine::names::{Names, normal_name};
+use safelight_engine::names::Names;
 use safelight_proto::catalog::{Catalog, Entry};
 use safelight_proto::id::{FileId, RollId};
 use safelight_proto::record::{Hlc, Roll};
@@ -304,11 +304,9 @@ pub(crate) fn all_rolls<'a>(
     names: &Names,
     shoot: &ShootView,
 ) -> impl Iterator<Item = &'a Roll> {
-    let name = shoot.name.as_deref().map(normal_name);
-    let belongs = move |roll: &&Roll| {
-        shoot.ids.contains(&roll.shoot) || name.as_ref().is_some_and(|name| names.is_named(node, roll, name))
-    };
-    node.manifest().rolls().map(|(roll, _)| roll).filter(belongs)
+    let named = shoot.name.iter().flat_map(|name| names.rolls(node, name));
+    let all = shoot.ids.iter().flat_map(|id| node.manifest().rolls_of(*id)).chain(named);
+    BTreeMap::from_iter(all.map(|roll| (roll.roll, roll))).into_values()
 }
 
 /// See [`FileList::taken_in`].

@@ -5,10 +5,11 @@ pub mod template;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 
 use safelight_core::files::structure::InStructure;
-use safelight_core::files::{is_litter, split, with_mark};
+use safelight_core::files::{is_litter, split};
+use safelight_folders::names::Stems;
 use safelight_proto::catalog::{Details, Entry};
 use safelight_store::{Store, StoreError};
 use schemars::JsonSchema;
@@ -16,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use self::template::Template;
 use crate::destination::names::SafePath;
-pub(crate) use crate::destination::names::caseless;
+
 use crate::listing::Listed;
 use crate::listing::groups::groups;
 use crate::listing::kind::Kind;
@@ -121,26 +122,4 @@ impl Rules {
 pub(crate) fn of_camera<'a, T>(by_camera: &'a BTreeMap<String, T>, photo: &Details) -> Option<&'a T> {
     let named = by_camera.iter().filter(|(camera, _)| contains_loosely(&photo.camera, camera));
     by_camera.get(&photo.serial).or_else(|| named.max_by_key(|(camera, _)| camera.len()).map(|(_, set)| set))
-}
-
-/// Stems that were given out. Upper and lower case do not tell two apart: on a Mac they would be one.
-#[derive(Default)]
-pub struct Stems {
-    given: HashSet<String>,
-    /// How many were tried for each that was wanted.
-    tried: HashMap<String, u64>,
-}
-
-impl Stems {
-    /// The stem that is `wanted`, or the first with a number behind it that is free.
-    pub fn claim(&mut self, wanted: &[u8], mut is_free: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
-        let tried = self.tried.entry(caseless(wanted)).or_default();
-        loop {
-            *tried += 1;
-            let stem = if *tried == 1 { wanted.to_vec() } else { with_mark(wanted, &format!(" ({tried})")) };
-            if is_free(&stem) && self.given.insert(caseless(&stem)) {
-                return stem;
-            }
-        }
-    }
 }

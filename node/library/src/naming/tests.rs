@@ -1,6 +1,7 @@
 use proptest::prelude::*;
 use safelight_proto::catalog::{Catalog, Entry, Taken};
 use safelight_proto::id::{RollId, ShootId};
+use std::collections::HashSet;
 
 use super::*;
 use crate::destination::names::SafePath;

@@ -1,6 +1,8 @@
 //! Which files people mean: a name as it is listed comes first, and only then is it a pattern.
 
 use std::borrow::Cow;
+use std::collections::{BTreeSet, HashMap};
+use std::sync::OnceLock;
 
 use globset::{GlobBuilder, GlobMatcher};
 use unicode_normalization::UnicodeNormalization;
@@ -9,10 +11,9 @@ use unicode_normalization::UnicodeNormalization;
 #[derive(Debug, Clone)]
 pub struct Pattern {
     text: String,
-    /// Nothing where the text is no pattern, as `1 [final.JPG`.
-    glob: Option<GlobMatcher>,
-    /// A file is called so: then it alone is meant.
-    is_name: bool,
+    case_matters: bool,
+    /// Made when it is first needed. Nothing where the text is no pattern, as `1 [final.JPG`.
+    glob: OnceLock<Option<GlobMatcher>>,
     /// It has met a file.
     matched: bool,
 }
@@ -20,38 +21,69 @@ pub struct Pattern {
 impl Pattern {
     /// What was typed. `*` goes across folders.
     pub fn new(text: &str, case_matters: bool) -> Self {
-        let glob = GlobBuilder::new(&composed(text)).case_insensitive(!case_matters).build();
-        let glob = glob.ok().map(|glob| glob.compile_matcher());
-        Self { text: text.to_owned(), glob, is_name: false, matched: false }
-    }
-
-    /// What was typed.
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-
-    /// Whether it has met no file.
-    pub fn is_unmatched(&self) -> bool {
-        !self.matched
-    }
-
-    /// Takes note of a name that there is. All names come before the first question.
-    pub fn look(&mut self, name: &str) {
-        self.is_name |= name == self.text;
+        Self { text: text.to_owned(), case_matters, glob: OnceLock::new(), matched: false }
     }
 
     /// Whether a file is meant.
     pub fn means(&mut self, name: &str) -> bool {
-        let means = match self.is_name {
-            true => name == self.text,
-            // A Mac writes é as two characters, and people type one.
-            false => {
-                let name = composed(name);
-                name == composed(&self.text) || self.glob.as_ref().is_some_and(|glob| glob.is_match(&*name))
-            }
+        // A Mac writes é as two characters, and people type one.
+        let name = composed(name);
+        let glob = || {
+            Some(
+                GlobBuilder::new(&composed(&self.text))
+                    .case_insensitive(!self.case_matters)
+                    .build()
+                    .ok()?
+                    .compile_matcher(),
+            )
         };
+        let means = name == composed(&self.text)
+            || self.glob.get_or_init(glob).as_ref().is_some_and(|glob| glob.is_match(&*name));
         self.matched |= means;
         means
+    }
+}
+
+/// Many names and patterns. A file costs one lookup for all the names.
+#[derive(Debug, Default)]
+pub struct Patterns {
+    all: Vec<Pattern>,
+    by_text: HashMap<String, usize>,
+    /// Those that no file is called.
+    globs: BTreeSet<usize>,
+}
+
+impl Patterns {
+    pub fn new(texts: &[String], case_matters: bool) -> Self {
+        let mut patterns = Self::default();
+        for text in texts {
+            patterns.by_text.entry(text.clone()).or_insert_with(|| {
+                patterns.all.push(Pattern::new(text, case_matters));
+                patterns.all.len() - 1
+            });
+        }
+        Self { globs: (0..patterns.all.len()).collect(), ..patterns }
+    }
+
+    /// Takes note of a name that there is. All names come before the first question.
+    pub fn look(&mut self, name: &str) {
+        if let Some(at) = self.by_text.get(name) {
+            self.globs.remove(at);
+        }
+    }
+
+    /// Whether a file is meant. Every pattern is asked, so that each knows whether it has met a file.
+    pub fn mean(&mut self, name: &str) -> bool {
+        self.by_text
+            .get(name)
+            .into_iter()
+            .chain(&self.globs)
+            .fold(false, |any, at| self.all[*at].means(name) | any)
+    }
+
+    /// What was typed and met no file.
+    pub fn unmatched(&self) -> impl Iterator<Item = &str> {
+        self.all.iter().filter(|pattern| !pattern.matched).map(|pattern| pattern.text.as_str())
     }
 }
 
@@ -62,46 +94,42 @@ fn composed(text: &str) -> Cow<'_, str> {
 /// The patterns of `--include` and `--exclude`. Case does not matter in patterns, as cameras and people disagree about it.
 #[derive(Debug, Default)]
 pub struct Filter {
-    include: Vec<Pattern>,
-    exclude: Vec<Pattern>,
+    include: Patterns,
+    exclude: Patterns,
 }
 
 impl Filter {
     /// The files that one of `include` means, if there is any, and none of `exclude`.
     pub fn new(include: &[String], exclude: &[String]) -> Self {
-        let patterns = |texts: &[String]| texts.iter().map(|text| Pattern::new(text, false)).collect();
-        Self { include: patterns(include), exclude: patterns(exclude) }
+        Self { include: Patterns::new(include, false), exclude: Patterns::new(exclude, false) }
     }
 
     /// Whether it lets everything through.
     pub fn is_empty(&self) -> bool {
-        self.include.is_empty() && self.exclude.is_empty()
+        self.include.all.is_empty() && self.exclude.all.is_empty()
     }
 
     /// Takes note of a name that there is. All names come before the first question.
     pub fn look(&mut self, name: &str) {
-        self.include.iter_mut().chain(&mut self.exclude).for_each(|pattern| pattern.look(name));
+        self.include.look(name);
+        self.exclude.look(name);
     }
 
     /// Whether a file is wanted.
     pub fn wants(&mut self, name: &str) -> bool {
-        // Every pattern is asked, so that each knows whether it has met a file.
-        let any = |patterns: &mut Vec<Pattern>| patterns.iter_mut().fold(false, |any, p| p.means(name) | any);
-        let (included, excluded) = (any(&mut self.include), any(&mut self.exclude));
-        (included || self.include.is_empty()) && !excluded
+        let (included, excluded) = (self.include.mean(name), self.exclude.mean(name));
+        (included || self.include.all.is_empty()) && !excluded
     }
 
     /// Whether files were asked for, and there is none of them.
     pub fn found_nothing(&self) -> bool {
-        !self.include.is_empty() && self.include.iter().all(Pattern::is_unmatched)
+        !self.include.all.is_empty() && self.include.all.iter().all(|pattern| !pattern.matched)
     }
 
     /// What was typed and met no file. To leave out `*.tmp` where there is none is no mistake; to leave out a single file
     /// that is not there is one.
     pub fn unmatched(&self) -> impl Iterator<Item = &str> {
-        let one_file = |pattern: &&Pattern| !pattern.text.contains(['*', '?']);
-        let patterns = self.include.iter().chain(self.exclude.iter().filter(one_file));
-        patterns.filter(|pattern| pattern.is_unmatched()).map(Pattern::text)
+        self.include.unmatched().chain(self.exclude.unmatched().filter(|text| !text.contains(['*', '?'])))
     }
 }
 

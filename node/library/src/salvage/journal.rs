@@ -4,24 +4,23 @@
 use std::collections::{BTreeMap, HashSet};
 
 use safelight_common::{Failure, Reporter};
-use safelight_core::files::history::{History, Mark, Replay, Tree};
 use safelight_engine::names::Renamed;
-use safelight_proto::id::{Hash, HistoryId, RollId, ShootId};
-use safelight_proto::journal::{Change, Page, Subject};
+use safelight_folders::history::Histories;
+use safelight_proto::id::{Hash, RollId, ShootId};
+use safelight_proto::journal::{Page, Subject};
 
 use super::{Found, cancelled};
+use crate::checkout::contents::{MAX_PLACES, Sources};
 use crate::destination::RestoreTarget;
-use crate::folders::contents::{MAX_PLACES, Sources};
 use crate::folders::export::{Export, with_names};
-use crate::folders::{FolderChoice, Studios, confined};
+use crate::folders::{FolderChoice, Studios};
 use crate::listing::Listing;
 use crate::restore::document::RestoreDoc;
 use crate::restore::files::{WantedFile, parts, sort_for_reading};
 use crate::restore::filter::Filter;
 
-/// Each history, with the changes of its moments by their numbers.
 #[derive(Default)]
-pub struct Journal(BTreeMap<HistoryId, (History, BTreeMap<u64, Vec<Change>>)>);
+pub struct Journal(Histories);
 
 impl Journal {
     pub fn add(&mut self, page: &[u8], reporter: &Reporter) {
@@ -29,28 +28,13 @@ impl Journal {
             return reporter.notice("A part of the history cannot be read, so a folder or a shoot's name may come back as it was earlier.");
         };
         for moment in moments.into_iter().filter(|moment| moment.subject != Subject::Setup) {
-            let (history, changes) = self
-                .0
-                .entry(moment.history(studio))
-                .or_insert_with(|| (History::of(studio, &moment), BTreeMap::new()));
-            if let Err(at) = history.moments.binary_search_by_key(&moment.number, |mark| mark.number) {
-                history.moments.insert(at, Mark::of(&moment));
-                changes.insert(moment.number, moment.changes);
-            }
+            self.0.add(studio, moment);
         }
-    }
-
-    fn tree(&self, history: HistoryId, moment: u64) -> Tree {
-        let mut replay = Replay::until(moment);
-        for (number, changes) in &self.0[&history].1 {
-            changes.iter().for_each(|change| replay.apply(*number, change.clone()));
-        }
-        replay.finish()
     }
 
     pub fn names(&self) -> BTreeMap<ShootId, Renamed> {
-        let histories = self.0.values().filter(|(history, _)| history.subject == Subject::Names);
-        let items = histories.flat_map(|(history, _)| self.tree(history.id, u64::MAX));
+        let histories = self.0.all().filter(|history| history.subject == Subject::Names);
+        let items = histories.flat_map(|history| self.0.tree(history.id, u64::MAX));
         let mut all: Vec<_> = items.filter_map(|(key, item)| Renamed::read(&key, &item)).collect();
         all.sort();
         all.into_iter().collect()
@@ -66,19 +50,14 @@ impl Found {
         target: &RestoreTarget,
         doc: &mut RestoreDoc,
         reporter: &Reporter,
-    ) -> Result<Vec<WantedFile>, Failure> {
-        let histories =
-            self.journal.0.values().map(|(history, _)| history).filter(|history| history.subject.is_folder());
+    ) -> Result<(Vec<WantedFile>, Vec<Export>), Failure> {
+        let histories = self.journal.0.all().filter(|history| history.subject.is_folder());
         let mut exports = Vec::new();
         for (at, below) in
             with_names(choice.among(&histories.cloned().collect::<Vec<_>>(), &Studios::default())?, choice)
         {
             at.announce(&Studios::default(), reporter);
-            exports.push(Export {
-                tree: confined(self.journal.tree(at.history.id, at.mark.number)),
-                at,
-                below,
-            });
+            exports.push(Export { tree: at.view(self.journal.0.tree(at.history.id, at.mark.id)), at, below });
         }
         exports.iter().for_each(|export| export.tell_of_freed(reporter));
         let wanted: HashSet<Hash> = exports.iter().flat_map(Export::items).map(|file| file.hash).collect();
@@ -109,6 +88,6 @@ impl Found {
             exports.iter().flat_map(|export| export.wanted(&sources, &mut Filter::default(), doc)).collect();
         sort_for_reading(&mut files);
         exports.iter().for_each(|export| export.make_folders(target, doc));
-        Ok(files)
+        Ok((files, exports))
     }
 }

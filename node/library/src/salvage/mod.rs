@@ -86,8 +86,11 @@ pub fn salvage(
             }
         }
         Wanted::Folders(choice) => {
-            let files = found.folders(choice, shoots, &target, &mut doc, reporter)?;
+            let (files, exports) = found.folders(choice, shoots, &target, &mut doc, reporter)?;
             found.bring_all(files, &target, &tally, &mut doc, reporter)?;
+            exports.iter().for_each(|export| {
+                export.add_links_and_tags(&target, &mut Filter::default(), &mut doc, reporter)
+            });
         }
     }
     target.finish().map_err(|error| Failure::caused(error, |reason| SalvagingError::Target { reason }))?;

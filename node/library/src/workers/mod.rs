@@ -5,6 +5,7 @@ mod journal;
 pub mod landing;
 mod lists;
 mod pack;
+mod publish;
 mod watch;
 
 use std::sync::Arc;
@@ -39,6 +40,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     if engine.has_reading_key() {
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
+        tasks.start(publish::Publisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));
         tasks.start(lists::Mender::new(engine));
         tasks.start(pack::Packer::new(engine));

@@ -152,6 +152,17 @@ pub fn lock_of_folder(folder: &Path) -> io::Result<File> {
     sys::lock_of_folder(folder)
 }
 
+/// Whether a cloud has taken the content of this file away, and left its name, length and date.
+pub fn is_placeholder(meta: &Metadata) -> bool {
+    sys::is_placeholder(meta)
+}
+
+/// Whether a folder, by a path without links, is the top of a mounted drive or share.
+pub fn is_mount(folder: &Path) -> bool {
+    let device = |path: &Path| sys::id_at(path).ok().map(|(device, _)| device);
+    device(folder).is_some_and(|own| folder.parent().is_none_or(|above| device(above) != Some(own)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,6 +7,7 @@ pub mod durable;
 pub mod file;
 pub mod reserve;
 pub mod rights;
+pub mod tags;
 pub mod times;
 
 mod sys;

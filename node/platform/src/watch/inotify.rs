@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use rustix::fs::inotify::{CreateFlags, ReadFlags, Reader, WatchFlags, add_watch, init};
@@ -14,6 +15,7 @@ use super::Changed;
 const MAX_FOLDERS: usize = 2048;
 
 pub struct Listener {
+    pub has_writes: AtomicBool,
     queue: Option<OwnedFd>,
     /// Below the top, by the system's number for each.
     folders: Mutex<HashMap<i32, PathBuf>>,
@@ -21,7 +23,11 @@ pub struct Listener {
 
 impl Default for Listener {
     fn default() -> Self {
-        Self { queue: init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok(), folders: Mutex::default() }
+        Self {
+            queue: init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok(),
+            folders: Mutex::default(),
+            has_writes: false.into(),
+        }
     }
 }
 
@@ -29,7 +35,12 @@ impl Listener {
     /// Of too many folders it listens to those that come last, as recent years do.
     pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) {
         let Some(queue) = &self.queue else { return };
-        let changes = WatchFlags::CLOSE_WRITE | WatchFlags::CREATE | WatchFlags::DELETE | WatchFlags::MOVE;
+        let changes = WatchFlags::CLOSE_WRITE
+            | WatchFlags::CREATE
+            | WatchFlags::DELETE
+            | WatchFlags::ATTRIB
+            | WatchFlags::MOVE_SELF
+            | WatchFlags::MOVE;
         let mut folders = HashMap::new();
         for folder in [Path::new("")].into_iter().chain(below.rev().take(MAX_FOLDERS)) {
             match add_watch(queue, top.join(folder), changes) {
@@ -46,6 +57,10 @@ impl Listener {
         let (mut events, folders) =
             (Reader::new(queue, &mut buffer), self.folders.lock().unwrap_or_else(PoisonError::into_inner));
         while let Ok(event) = events.next() {
+            self.has_writes.fetch_or(
+                event.file_name().is_some_and(|name| !name.to_bytes().starts_with(b".")),
+                Ordering::Relaxed,
+            );
             // An overflow of the queue has no folder either.
             let folder = folders
                 .get(&event.wd())

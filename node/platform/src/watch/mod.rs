@@ -9,6 +9,7 @@ mod sys;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// Between two looks at what the system has told. Files have to settle for longer anyway.
@@ -45,6 +46,11 @@ impl ChangeHints {
     /// What has changed since the last call.
     pub fn take(&self) -> Changed {
         self.0.take()
+    }
+
+    /// Whether any of the changes that were taken since the last call named something that is not hidden. An unmount names nothing.
+    pub fn take_writes(&self) -> bool {
+        self.0.has_writes.swap(false, Ordering::Relaxed)
     }
 
     /// Returns once something has changed.

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use notify::event::ModifyKind;
 use notify::{Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher};
@@ -12,6 +13,7 @@ use super::events::Folders;
 
 #[derive(Default)]
 pub struct Listener {
+    pub has_writes: AtomicBool,
     watcher: Mutex<Option<RecommendedWatcher>>,
     heard: Arc<Mutex<Heard>>,
 }
@@ -20,6 +22,7 @@ pub struct Listener {
 struct Heard {
     folders: Folders,
     changed: Option<Changed>,
+    has_writes: bool,
 }
 
 impl Heard {
@@ -33,7 +36,13 @@ impl Heard {
             EventKind::Modify(kind) => matches!(kind, ModifyKind::Name(_)),
             _ => true,
         };
-        event.paths.iter().for_each(|path| changed.add(self.folders.changed_by(path, came_or_went)));
+        for path in &event.paths {
+            let more = self.folders.changed_by(path, came_or_went);
+            let name = path.strip_prefix(&self.folders.top).ok().and_then(Path::file_name);
+            self.has_writes |= more != Changed::NOWHERE
+                && name.is_some_and(|name| !name.as_encoded_bytes().starts_with(b"."));
+            changed.add(more);
+        }
     }
 }
 
@@ -51,6 +60,8 @@ impl Listener {
     }
 
     pub fn take(&self) -> Changed {
-        self.heard.lock().changed.take().unwrap_or(Changed::NOWHERE)
+        let mut heard = self.heard.lock();
+        self.has_writes.fetch_or(std::mem::take(&mut heard.has_writes), Ordering::Relaxed);
+        heard.changed.take().unwrap_or(Changed::NOWHERE)
     }
 }

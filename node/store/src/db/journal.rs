@@ -3,29 +3,30 @@
 use std::collections::BTreeSet;
 
 use redb::{ReadTransaction, ReadableTable, TableDefinition};
-use safelight_core::files::history::{History, Mark, Replay, Tree};
+use safelight_folders::history::{History, Line, Mark, order};
+use safelight_folders::tree::Tree;
 use safelight_proto::id::Hash;
 use safelight_proto::id::{HistoryId, NodeId, RollId};
 use safelight_proto::journal::{Item, Moment, Page};
 
+use super::jobs::JobIndex;
 use super::{Result, Store, StoreError, collect, optional};
 
 /// Rolls that were read, also those whose page does not count.
 const PAGES: TableDefinition<&[u8; 32], ()> = TableDefinition::new("journal pages");
-/// For each history a page with one of its moments, without the changes.
+/// For each history a page with its last moment, without the changes.
 const HISTORIES: TableDefinition<&[u8; 16], &[u8]> = TableDefinition::new("journal histories");
 /// Time, whether it is continued, what it pins, its number of changes, and a roll that has it.
 type MomentRow<'a> = (u64, bool, u64, u64, &'a [u8; 32]);
 const MOMENTS: TableDefinition<(&[u8; 16], u64), MomentRow> = TableDefinition::new("journal moments");
 type ChangeKey<'a> = (&'a [u8; 16], &'a [u8], u64);
 /// The item, empty for none, by history, key and moment.
-const CHANGES: TableDefinition<ChangeKey, &[u8]> = TableDefinition::new("journal changes");
+pub(super) const CHANGES: TableDefinition<ChangeKey, &[u8]> = TableDefinition::new("journal changes");
 
-fn mark(number: u64, (time_ms, continued, pins, changes, _): MomentRow<'_>) -> Mark {
-    Mark { number, time_ms, continued, pins, changes }
-}
+/// The parents of the moments that name one.
+const PARENTS: TableDefinition<(&[u8; 16], u64), u64> = TableDefinition::new("journal parents");
 
-fn item(row: &[u8]) -> Result<Option<Item>> {
+pub(super) fn item(row: &[u8]) -> Result<Option<Item>> {
     (!row.is_empty())
         .then(|| Item::decode(row))
         .transpose()
@@ -34,7 +35,7 @@ fn item(row: &[u8]) -> Result<Option<Item>> {
 
 impl Store {
     /// The tables are made with the first page.
-    fn read_journal<T: Default>(&self, work: impl Fn(&ReadTransaction) -> Result<T>) -> Result<T> {
+    pub(super) fn read_journal<T: Default>(&self, work: impl Fn(&ReadTransaction) -> Result<T>) -> Result<T> {
         self.db.read(|read| if optional(read, PAGES)?.is_some() { work(read) } else { Ok(T::default()) })
     }
 
@@ -45,6 +46,7 @@ impl Store {
     /// Adds pages, durably. They may come in any order.
     pub fn index_pages(&self, pages: &[(RollId, Option<Page>)]) -> Result<()> {
         self.db.write(|write| {
+            let (mut jobs, mut parents) = (JobIndex::open(write)?, write.open_table(PARENTS)?);
             let (mut read, mut histories) = (write.open_table(PAGES)?, write.open_table(HISTORIES)?);
             let (mut moments, mut changes) = (write.open_table(MOMENTS)?, write.open_table(CHANGES)?);
             for (roll, page) in pages {
@@ -52,15 +54,21 @@ impl Store {
                 for (studio, moment) in
                     page.iter().flat_map(|page| page.moments.iter().map(|moment| (page.studio, moment)))
                 {
-                    let (id, Mark { number, time_ms, continued, pins, changes: count }) =
+                    let (id, Mark { id: number, parent, time_ms, continued, pins, changes: count }) =
                         (moment.history(studio).0, Mark::of(moment));
                     if moments.get((&id, number))?.is_some() {
                         continue;
                     }
                     let bare = Moment { changes: Vec::new(), folder: moment.folder.clone(), ..*moment };
-                    histories.insert(&id, Page { studio, moments: vec![bare] }.encode().as_slice())?;
+                    if moments.range((&id, number)..=(&id, u64::MAX))?.next().is_none() {
+                        histories.insert(&id, Page { studio, moments: vec![bare] }.encode().as_slice())?;
+                    }
+                    if moment.ancestry.is_some() {
+                        parents.insert((&id, number), parent)?;
+                    }
                     moments.insert((&id, number), (time_ms, continued, pins, count, &roll.0))?;
                     for (key, item) in &moment.changes {
+                        jobs.add(&id, key, item)?;
                         changes.insert(
                             (&id, key.as_slice(), number),
                             item.as_ref().map(Item::encode).unwrap_or_default().as_slice(),
@@ -81,9 +89,9 @@ impl Store {
         self.db.write(|write| {
             let mut moments = write.open_table(MOMENTS)?;
             for moment in &page.moments {
-                let key = (&moment.history(page.studio).0, moment.number);
-                let known = moments.get(key)?.map(|row| mark(moment.number, row.value()));
-                if let Some(Mark { time_ms, continued, pins, changes, .. }) = known {
+                let Mark { id, time_ms, continued, pins, changes, .. } = Mark::of(moment);
+                let key = (&moment.history(page.studio).0, id);
+                if moments.get(key)?.is_some() {
                     moments.insert(key, (time_ms, continued, pins, changes, &roll.0))?;
                 }
             }
@@ -100,28 +108,32 @@ impl Store {
         })
     }
 
-    /// Those of the `wanted` contents that a history has at any of some `moments`.
+    /// Those of the `wanted` contents that a history has at any of some `moments` of one line.
     pub fn contents_at(
         &self,
         history: HistoryId,
+        line: &Line,
         moments: &BTreeSet<u64>,
         wanted: impl Fn(&Hash) -> bool,
     ) -> Result<BTreeSet<Hash>> {
         self.read_journal(|read| {
-            let (mut found, mut last) = (BTreeSet::new(), None::<(Vec<u8>, u64, Hash)>);
-            let mut end = |(_, since, hash): (Vec<u8>, u64, Hash), until: u64| {
-                found.extend(moments.range(since..until).next().map(|_| hash))
+            let (mut found, mut last) = (BTreeSet::new(), None::<(Vec<u8>, u64, Vec<Hash>)>);
+            let mut end = |(_, since, hashes): (Vec<u8>, u64, Vec<Hash>), until: u64| {
+                if moments.range(since..until).any(|id| line.ids.contains(id)) {
+                    found.extend(hashes);
+                }
             };
             each_change(read, history, |key, number, item| {
+                if !line.ids.contains(&number) {
+                    return;
+                }
                 if let Some(before) = last.take() {
                     let until = if before.0 == key { number } else { u64::MAX };
                     end(before, until);
                 }
-                if let Some(Item::File(file)) = item
-                    && wanted(&file.hash)
-                {
-                    last = Some((key.to_vec(), number, file.hash));
-                }
+                let states =
+                    std::iter::successors(item.as_ref().and_then(Item::file), |file| file.other.as_deref());
+                last = Some((key.to_vec(), number, states.map(|file| file.hash).filter(&wanted).collect()));
             })?;
             last.into_iter().for_each(|last| end(last, u64::MAX));
             Ok(found)
@@ -132,6 +144,7 @@ impl Store {
     pub fn histories(&self, wanted: impl Fn(&History) -> bool, most: usize) -> Result<Vec<History>> {
         self.read_journal(|read| {
             let (moments, mut all) = (read.open_table(MOMENTS)?, Vec::new());
+            let parents = optional(read, PARENTS)?;
             for row in read.open_table(HISTORIES)?.iter()? {
                 let page =
                     Page::decode(row?.1.value()).map_err(|_| StoreError::Damaged("history of a folder"))?;
@@ -141,9 +154,13 @@ impl Store {
                     for row in moments.range((&history.id.0, 0)..=(&history.id.0, u64::MAX))?.rev().take(most)
                     {
                         let (key, columns) = row?;
-                        history.moments.push(mark(key.value().1, columns.value()));
+                        let (id, (time_ms, continued, pins, changes, _)) = (key.value().1, columns.value());
+                        let named =
+                            parents.as_ref().map(|table| table.get(key.value())).transpose()?.flatten();
+                        let parent = named.map_or(id - 1, |row| row.value());
+                        history.moments.push(Mark { id, parent, time_ms, continued, pins, changes });
                     }
-                    history.moments.reverse();
+                    history.moments.sort_by_key(|mark| order(mark.id));
                     all.push(history);
                 }
             }
@@ -162,14 +179,23 @@ impl Store {
 
     /// All that a history has at a moment.
     pub fn tree(&self, history: HistoryId, moment: u64) -> Result<Tree> {
+        let Some(found) = self.histories(|one| one.id == history, usize::MAX)?.pop() else {
+            return Ok(Tree::new());
+        };
+        let line = found.line(moment);
         self.read_journal(|read| {
-            let mut replay = Replay::until(moment);
-            each_change(read, history, |key, number, item| replay.apply(number, (key.to_vec(), item)))?;
-            Ok(replay.finish())
+            let mut rows: Vec<(Vec<u8>, u64, Option<Item>)> = Vec::new();
+            each_change(read, history, |key, id, item| match rows.last_mut().filter(|last| last.0 == key) {
+                _ if !line.ids.contains(&id) => {}
+                Some(last) if order(last.1) < order(id) => (last.1, last.2) = (id, item),
+                Some(_) => {}
+                None => rows.push((key.to_vec(), id, item)),
+            })?;
+            Ok(rows.into_iter().filter_map(|(key, _, item)| Some((key, item?))).collect())
         })
     }
 
-    /// What some keys have at the last moment of a history.
+    /// What some keys have at the last moment of a history without branches.
     pub fn items(&self, history: HistoryId, keys: &[Vec<u8>]) -> Result<Tree> {
         self.read_journal(|read| {
             let (table, mut tree) = (read.open_table(CHANGES)?, Tree::new());
@@ -182,19 +208,6 @@ impl Store {
                 }
             }
             Ok(tree)
-        })
-    }
-
-    /// Collects what `pick` gives for the items that any moment of a history has.
-    pub fn ever_in<T: Ord>(
-        &self,
-        history: HistoryId,
-        pick: impl Fn(Item) -> Option<T>,
-    ) -> Result<BTreeSet<T>> {
-        self.read_journal(|read| {
-            let mut found = BTreeSet::new();
-            each_change(read, history, |_, _, item| found.extend(item.and_then(&pick)))?;
-            Ok(found)
         })
     }
 
@@ -230,7 +243,7 @@ mod tests {
     #[test]
     fn one_lost_page_costs_no_moment_and_two_in_a_row_are_told() {
         let moment = |number: u64| {
-            let (changes, folder) = (vec![(vec![number as u8], Some(Item::Folder(0o755)))], b"/p".to_vec());
+            let (changes, folder) = (vec![(vec![number as u8], Some(Item::folder(0o755)))], b"/p".to_vec());
             Moment {
                 subject: Subject::Working,
                 folder,
@@ -239,6 +252,7 @@ mod tests {
                 time_ms: number,
                 continued: false,
                 pins: 0,
+                ancestry: None,
                 changes,
             }
         };
@@ -254,7 +268,10 @@ mod tests {
             store.index_pages(&arrived.iter().copied().map(page).collect::<Vec<_>>()).unwrap();
             let history = store.histories(|_| true, usize::MAX).unwrap().remove(0);
             assert_eq!(store.tree(history.id, 4).unwrap().len(), items);
-            assert_eq!([1, 4].map(|time| history.has_gaps(history.at(time).unwrap())), [false, items < 4]);
+            assert_eq!(
+                [1, 4].map(|time| history.line(history.at(time).unwrap().id).has_gaps),
+                [false, items < 4]
+            );
         }
     }
 }

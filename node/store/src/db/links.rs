@@ -1,6 +1,7 @@
 //! Links for clients. Their rows are sealed, so a copy of the database opens none of them.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
 use redb::{ReadableTable, TableDefinition};
 use safelight_common::{Content, SecretKey};
@@ -84,6 +85,9 @@ pub struct Link {
     /// Grows when it is given other versions of its files.
     #[serde(default)]
     pub revision: u64,
+    /// What files were called in their folder when it was made, by their ids, where the shoot has other names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub names: BTreeMap<String, String>,
     pub made_ms: u64,
     pub expires_ms: u64,
     pub downloads: u64,

@@ -5,7 +5,9 @@
 pub mod backlog;
 mod database;
 pub mod files;
+pub mod folders;
 pub(crate) mod identity;
+pub mod jobs;
 mod journal;
 pub mod landing;
 pub mod links;
@@ -16,7 +18,6 @@ mod settings;
 #[cfg(test)]
 mod tests;
 mod trash;
-pub mod working;
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;

@@ -276,8 +276,13 @@ impl Delivery {
         }
         writer.finish().await?;
         // The gateway learns nothing of the shoot that the client does not.
-        let link =
-            Link { shoot: link.title.clone(), measured_at: String::new(), cover: None, ..link.clone() };
+        let link = Link {
+            shoot: link.title.clone(),
+            measured_at: String::new(),
+            cover: None,
+            names: Default::default(),
+            ..link.clone()
+        };
         Ok(Index { link, listing })
     }
 

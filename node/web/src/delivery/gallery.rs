@@ -84,8 +84,9 @@ impl Galleries {
             return Ok(kept);
         }
         let (weight, cover) = (sent.album.files.len() + sent.numbers.len(), link.cover);
+        let names = link.names.clone();
         let made = blocking(move || {
-            let album = Arc::new(sent.album.of_versions(&sent.numbers));
+            let album = Arc::new(sent.album.of_versions(&sent.numbers, &names));
             let archive = Arc::new(Archive::new(Arc::clone(&album), &Vec::from_iter(0..album.files.len())));
             let listing = Listing::new(&album, &archive, cover);
             Gallery::new(listing, Source::Library { album, archive, sent, version: now.into() })

@@ -61,11 +61,11 @@ impl Writer<'_> {
 
     fn open_name(&mut self, roll: RollId) {
         let (Some(body), Some(key)) = (self.manifest.body(&roll), self.reading_key()) else {
-            return drop(self.state.derived.shoot_names.said.remove(&roll));
+            return self.state.derived.shoot_names.forget(roll);
         };
         if !self.shoot_names().said.contains_key(&roll) {
             let name = open_text(&ReadingKey::from_secret(key), self.library(), SHOOT_NAME, &body.shoot_name);
-            self.state.derived.shoot_names.said.insert(roll, name.ok().map(Into::into));
+            self.state.derived.shoot_names.hear(roll, name.ok().map(Into::into));
         }
     }
 

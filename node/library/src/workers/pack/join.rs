@@ -93,7 +93,7 @@ async fn pages(engine: &Arc<Engine>, rolls: &[RollId]) -> Result<Option<Catalog>
         for list in lists.values() {
             let page = Page::decode(&list.journal).ok().filter(|page| page.studio == studio)?;
             moments.extend(
-                page.moments.into_iter().map(|moment| ((moment.history(studio), moment.number), moment)),
+                page.moments.into_iter().map(|moment| ((moment.history(studio), moment.id()), moment)),
             );
         }
         let first = (lists.len() == count).then(|| lists.into_values().next())??;

@@ -1,138 +1,249 @@
-//! Accounts for every file of one look: in the library, left out by a rule, waiting, or a gap in the backlog.
+//! Accounts for every file of a folder: in the library, left out by a rule, waiting, or a gap in the backlog.
 
-use std::collections::HashMap;
-use std::path::Path;
-use std::time::Instant;
+use std::collections::{BTreeSet, HashMap};
+use std::path::PathBuf;
 
-use safelight_common::{Notice, notice};
-use safelight_proto::id::Hash;
+use safelight_common::clutter::SET_ASIDE;
+use safelight_common::notice::public;
+use safelight_common::units::plain;
+use safelight_common::{Notice, Step, blocking, notice, timing, wall_millis};
+use safelight_folders::disk::Found;
+use safelight_folders::scan::Scan;
+use safelight_folders::tree::{Path, ancestors, files, package, parent};
+use safelight_platform::path::canonical;
+use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::Gap;
-use safelight_store::db::working::WorkingFile;
 
 use super::catalogs::{is_paused, open_note};
-use super::settling::{Delay, Settling};
+use super::gathering::ONLY_HERE;
+use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
-use crate::folders::look::{Lock, Look, Seen, record_of};
-use crate::lookup::custody::Custody;
-use crate::tally::{Fate, FileTally};
-use crate::working::as_path;
+use crate::checkout::drive::Drive;
+use crate::listing::as_of::AsOf;
+use crate::tally::Fate;
+use crate::walk::{VANISHED, why_unreadable};
+use crate::watches::{WatchSettings, WatchState};
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
 const RESTLESS: &str = "it keeps changing. It is taken in once the program that writes it has finished";
-const HELD: &str =
-    "many photos here may be damaged, so no change in this folder is taken in until you decide";
+const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
+const IN_PACKAGE: &str =
+    "it is recorded together with the rest of its catalog, once that can be read and has stopped changing";
 /// The code of the gap that stands for all files in the queue.
 const QUEUED: &str = "queued";
+/// The code of the gap of a folder that cannot be scanned.
+const STUCK: &str = "folder-stuck";
+/// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
+const STALE_MS: u64 = 12 * 3600 * 1000;
+/// People are reminded of a drive that has been unplugged for 30 days.
+const REMINDER_MS: u64 = 30 * 24 * 3600 * 1000;
 
-pub struct Account<'a> {
-    look: &'a Look,
-    /// The shoot of a watched folder.
-    shoot: Option<&'a str>,
-    /// The shoots of the folders in the working folder.
-    shoots: HashMap<&'a Path, &'a str>,
-    /// Neither of these two has the files that are settling.
-    pub tally: FileTally,
-    gaps: Gaps,
-    /// Of a catalog whose changes wait.
-    pub open_catalog: Option<Notice>,
-    /// One of those is due after a time, also if nothing changes.
-    pub is_paused: bool,
+/// So many links are checked for where they lead.
+const MAX_LINKS: usize = 256;
+
+impl Watcher {
+    fn shoot(&self) -> Option<&str> {
+        self.watched
+            .as_ref()
+            .filter(|watched| !watched.shoot_per_folder)
+            .map(|watched| watched.shoot.as_str())
+    }
+
+    fn queue(&self, files: u64) -> Gap {
+        Gap {
+            files,
+            is_under_way: true,
+            ..file_gap(
+                notice!("new files in this folder are still being taken in").coded(QUEUED),
+                self.shoot(),
+            )
+        }
+    }
+
+    /// `done` are the changes of the scan that are recorded by now.
+    pub async fn report(&self, drive: &Drive, scan: &Scan, done: &BTreeSet<Path>, mut course: WatchState) {
+        let (library, shown) = (&self.folder.library, |path: &[u8]| drive.at(path).display().to_string());
+        let shoots: HashMap<_, _> = files(&scan.recorded)
+            .filter(|(_, file)| !file.is_guest)
+            .map(|(path, file)| (parent(path), file.shoot.as_str()))
+            .collect();
+        let gap = |path: &[u8], why: Notice| {
+            file_gap(
+                why,
+                self.shoot().or_else(|| ancestors(path).find_map(|folder| shoots.get(folder).copied())),
+            )
+        };
+        let mut gaps: Gaps = troubles(scan).map(|(path, why)| (shown(path), gap(path, why))).collect();
+        for count in self.counts.values() {
+            course.tally.count(Fate::Known, count.known);
+            count.left_out.iter().for_each(|(rule, files)| course.tally.count(Fate::LeftOut(rule), *files));
+        }
+        course.tally.count(Fate::Known, done.iter().filter(|path| scan.stat(path).is_some()).count() as u64);
+        course.missing =
+            files(&scan.recorded).filter(|(_, file)| file.presence == Presence::Missing).count() as u64;
+
+        // What was a gap before stays one until it is in.
+        let (mut before, held) =
+            (library.backlog.gaps(&self.subject.inlet()), self.folder.shared.held.lock().clone());
+        let was_late = before.get(&shown(b"")).is_some_and(|gap| gap.reason.code() == QUEUED);
+        let (mut queued, mut open_catalog) = (0, None);
+        for (path, pending) in self.settling.0.iter().filter(|(path, _)| !held.contains(*path)) {
+            let Some(stat) = scan.stat(path) else { continue };
+            let lock = package(path).and_then(|own| scan.locks.get(own));
+            // A date far ahead must not keep a lock fresh for ever.
+            let is_stale = lock.is_some_and(|ns| (*ns as u64 / 1_000_000).abs_diff(wall_millis()) > STALE_MS);
+            if !is_stale && (lock.is_some() || stat.has_log) {
+                open_catalog
+                    .get_or_insert_with(|| open_note(&drive.at(path), lock.is_some(), scan.record(path)));
+            }
+            let is_overdue =
+                self.now_ms() - pending.first_seen_ms >= timing().file_overdue.as_millis() as u64;
+            let under_way = |why: &str| Gap { is_under_way: true, ..gap(path, why.to_owned().into()) };
+            let own = if let Some(why) = self.failed.get(path) {
+                Some(Gap { mark: Some(pending.mark), ..gap(path, why.clone()) })
+            } else if is_stale {
+                Some(gap(path, STALE_LOCK.into()))
+            } else if lock.is_some() || is_paused(stat, scan.record(path)) {
+                course.tally.count(Fate::Waiting, 1);
+                continue;
+            } else if self.gathered.of(path).is_some() {
+                continue;
+            } else if is_overdue && pending.reading.is_some() && package(path).is_some() {
+                Some(under_way(IN_PACKAGE))
+            } else if is_overdue && pending.last_changed_ms > pending.first_seen_ms {
+                Some(under_way(RESTLESS))
+            } else {
+                before.remove(&shown(path)).filter(|gap| gap.reason.code() != ONLY_HERE)
+            };
+            match own {
+                Some(gap) => _ = gaps.insert(shown(path), gap),
+                None if is_overdue || was_late => queued += 1,
+                None => course.tally.count(Fate::Waiting, 1),
+            }
+        }
+        for path in self.gathered.saves().iter().map(|save| save.source.name_bytes()) {
+            gaps.insert(
+                shown(path),
+                Gap { is_under_way: self.unsent.is_none(), ..gap(path, self.why_only_here()) },
+            );
+        }
+        gaps.extend((queued > 0).then(|| (shown(b""), self.queue(queued))));
+        gaps.extend((!held.is_empty()).then(|| {
+            (shown(b""), Gap { files: held.len() as u64 + queued, ..file_gap(HELD, self.shoot()) })
+        }));
+        course.notes.extend(open_catalog);
+        course.notes.extend(self.remarks(drive, scan).await);
+        library.watches.note(self.subject.clone(), course);
+        library.backlog.report(vec![(self.subject.inlet(), gaps)]).await;
+    }
+
+    /// What people may take for backed up, and is not.
+    async fn remarks(&self, drive: &Drive, scan: &Scan) -> Vec<Notice> {
+        let unmounted = scan.closed.iter().filter(|(_, why)| why.is_none());
+        let mut notes = Vec::from_iter(unmounted.map(|(path, _)| {
+            notice!(
+                "folder-unmounted",
+                "nothing is mounted at {}. The library has that folder as it was last seen",
+                drive.at(path)
+            )
+        }));
+        let links = Vec::from_iter(
+            self.counts.values().flat_map(|count| &count.links).take(MAX_LINKS).map(|path| drive.at(path)),
+        );
+        let watched = WatchSettings::of(self.folder.store())
+            .folders
+            .into_iter()
+            .map(|one| one.path.as_path().to_owned());
+        let (tops, aside) = (
+            Vec::from_iter([drive.top.clone()].into_iter().chain(drive.working.clone()).chain(watched)),
+            drive.top.join(SET_ASIDE),
+        );
+        let folder = self.folder.clone();
+        blocking(move || {
+let displaced = folder.displaced().filter(|top| !tops.contains(top));
+notes.extend(displaced.map(|top| notice!("folder-displaced", "the drive that was at {} is at {} now, and is not backed up there, since another has its name. Watch it there, too", folder.path, top)));
+let leads_out = |link: &&PathBuf| canonical(link).is_ok_and(|to| !tops.iter().any(|top| to.starts_with(top)));
+notes.extend(links.iter().find(leads_out).map(|link| notice!("link-leads-out", "{} is a symbolic link. What it leads to is not backed up: watch that folder, too, or leave the link out", link)));
+notes.extend(aside.exists().then(|| notice!("set-aside",
+                    "going back has put files into {}, which is not backed up and may hold the only copy of \
+                     your latest work. Take out what you need before you delete that folder", aside)));
+notes
+}).await
+    }
+
+    /// Files become overdue also while a slow or hanging drive is read. Never returns.
+    pub async fn report_delay<T>(&self, drive: &Drive) -> T {
+        tokio::time::sleep(timing().file_overdue - timing().file_settled).await;
+        let (library, inlet) = (&self.folder.library, self.subject.inlet());
+        let (mut course, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
+        let files = std::mem::take(&mut course.tally.waiting);
+        if files > 0 {
+            course.tally.found -= files;
+            gaps.entry(drive.top.display().to_string()).or_insert(self.queue(0)).files += files;
+            library.backlog.report(vec![(inlet, gaps)]).await;
+            library.watches.note(self.subject.clone(), WatchState { taken: 0, ..course });
+        }
+        std::future::pending().await
+    }
+
+    /// The folder cannot be scanned. On a drive that is unplugged, it is as safe as it was last seen.
+    pub async fn report_trouble(&self, why: Notice) {
+        let Ok(Some(seen_ms)) = self.folder.with(|folder| folder.unplugged_since_ms()).await else {
+            return self.report_stuck(why).await;
+        };
+        let (library, inlet, path) =
+            (&self.folder.library, self.subject.inlet(), self.folder.path.display().to_string());
+        let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
+        gaps.retain(|_, gap| gap.reason.code() != STUCK);
+        gaps.values_mut().for_each(|gap| gap.is_under_way = false);
+        self.hints.take();
+        if self.hints.take_writes() || last.tally.waiting > 0 {
+            let why = "its drive was unplugged before the latest changes were backed up. Plug it in again";
+            gaps.entry(path.clone())
+                .or_insert(Gap { files: last.tally.waiting.max(1), ..file_gap(why, self.shoot()) });
+        }
+        let reminder = (wall_millis().saturating_sub(seen_ms) > REMINDER_MS).then(|| notice!("folder-away",
+"{} is backed up as last seen on {}. Plug its drive in, in case it has changed; `{}` lists the folders", plain(&path), public(&AsOf(seen_ms).local()), Step::Watches));
+        library.backlog.report(vec![(inlet, gaps)]).await;
+        let course = WatchState {
+            unplugged_since_ms: Some(seen_ms),
+            missing: last.missing,
+            notes: Vec::from_iter(reminder),
+            ..WatchState::default()
+        };
+        library.watches.note(self.subject.clone(), course);
+    }
+
+    /// What was missing before still is.
+    pub async fn report_stuck(&self, why: Notice) {
+        let (library, inlet) = (&self.folder.library, self.subject.inlet());
+        let (mut gaps, reason) = (
+            library.backlog.gaps(&inlet),
+            notice!("nothing new in this folder is backed up: {}", why).coded(STUCK),
+        );
+        gaps.entry(self.folder.path.display().to_string())
+            .and_modify(|gap| gap.is_under_way = false)
+            .or_insert(file_gap(reason, self.shoot()));
+        library.watches.note(
+            self.subject.clone(),
+            WatchState { problem: Some(why), taken: 0, ..library.watches.course(&self.subject) },
+        );
+        library.backlog.report(vec![(inlet, gaps)]).await;
+    }
 }
 
-impl<'a> Account<'a> {
-    /// Also gives the files that are to be taken in.
-    pub fn of(
-        look: &'a Look,
-        shoot: Option<&'a str>,
-        known: &'a [WorkingFile],
-        lacking: &HashMap<Hash, Custody>,
-    ) -> (Self, Vec<&'a Seen>) {
-        let at_home = known.iter().filter(|file| !file.is_guest);
-        let shoots =
-            at_home.filter_map(|file| Some((as_path(&file.path).parent()?, file.shoot.as_str()))).collect();
-        let mut account = Self {
-            look,
-            shoot,
-            shoots,
-            tally: look.left_out.clone(),
-            gaps: Gaps::new(),
-            open_catalog: None,
-            is_paused: false,
-        };
-        let mut gaps: Gaps =
-            look.failed.iter().map(|(path, why)| account.gap(Path::new(path), why)).collect();
-        let mut changed = Vec::new();
-        for file in &look.files {
-            let before = record_of(known, file.source.name_bytes());
-            let recorded = before.filter(|known| file.matches(known));
-            let custody = recorded.map(|known| *lacking.get(&known.content.hash).unwrap_or(&Custody::Kept));
-            match (custody, file.lock) {
-                (Some(Custody::Kept), _) => account.tally.count(Fate::Known, 1),
-                (Some(Custody::Deleted | Custody::Absent), _) => {
-                    gaps.extend([account.gap(&file.source.path, DELETED)])
-                }
-                (_, Some(Lock::Stale)) => gaps.extend([account.gap(&file.source.path, STALE_LOCK)]),
-                (_, lock) if lock.is_some() || is_paused(file, before) => {
-                    account.tally.count(Fate::Waiting, 1);
-                    account.is_paused |= lock.is_none();
-                    account.open_catalog.get_or_insert_with(|| open_note(file, before));
-                }
-                _ => changed.push(file),
-            }
-        }
-        let busy = changed.iter().find(|file| file.has_log);
-        account.open_catalog = account
-            .open_catalog
-            .or_else(|| busy.map(|file| open_note(file, record_of(known, file.source.name_bytes()))));
-        (Self { gaps, ..account }, changed)
-    }
-
-    pub fn folder(&self) -> &Path {
-        &self.look.folder
-    }
-
-    /// Whether every file is in the library, left out, or about to be taken in.
-    pub fn is_plain(&self) -> bool {
-        self.gaps.is_empty() && self.open_catalog.is_none()
-    }
-
-    /// Counts so many changed files as not backed up because of an alarm.
-    pub fn hold(&mut self, files: u64) {
-        let (path, gap) = self.gap(&self.look.folder, HELD);
-        self.gaps.insert(path, Gap { files: files.max(1), ..gap });
-    }
-
-    /// The gaps as of now, and the tally of all other files. What was a gap `before` stays one until it is in.
-    pub fn with(&self, settling: &Settling, mut before: Gaps) -> (Gaps, FileTally) {
-        let (mut gaps, mut tally, mut queued) = (self.gaps.clone(), self.tally.clone(), 0);
-        let under_way = |(path, gap), files| (path, Gap { files, is_under_way: true, ..gap });
-        let queue = self.gap(
-            &self.look.folder,
-            notice!("new files in this folder are still being taken in").coded(QUEUED),
-        );
-        let was_late = before.get(&queue.0).is_some_and(|gap| gap.reason.code() == QUEUED);
-        for (path, delay) in settling.delays(Instant::now()) {
-            match (delay, before.remove_entry(&path.display().to_string())) {
-                (Delay::Failed(why), _) => {
-                    let (shown, gap) = self.gap(path, why);
-                    gaps.insert(shown, Gap { mark: settling.mark(path), ..gap });
-                }
-                (Delay::Restless, _) => gaps.extend([under_way(self.gap(path, RESTLESS), 1)]),
-                (_, Some(earlier)) => gaps.extend([earlier]),
-                (Delay::Usual, None) if !was_late => tally.count(Fate::Waiting, 1),
-                (Delay::Usual | Delay::Queued, None) => queued += 1,
-            }
-        }
-        gaps.extend((queued > 0).then(|| under_way(queue, queued)));
-        (gaps, tally)
-    }
-
-    pub fn gap(&self, path: &Path, reason: impl Into<Notice>) -> (String, Gap) {
-        let around = || {
-            let mut folders = path.strip_prefix(&self.look.folder).ok()?.ancestors();
-            folders.find_map(|folder| self.shoots.get(folder).copied())
-        };
-        (path.display().to_string(), file_gap(reason, self.shoot.or_else(around)))
-    }
+/// The paths that no round can take in, and why.
+fn troubles(scan: &Scan) -> impl Iterator<Item = (&Path, Notice)> {
+    // What was moved or removed during the scan has not failed.
+    let closed = scan
+        .closed
+        .iter()
+        .filter_map(|(path, why)| Some((path, why_unreadable(why.as_ref()?))))
+        .filter(|(_, why)| why.code() != VANISHED);
+    let closed = closed.map(|(path, why)| (path, notice!("this whole folder cannot be read. {}", why)));
+    let unreadable = scan.found.iter().filter_map(|(path, found)| {
+        if let Found::Unreadable(why) = found { Some((path, why_unreadable(why))) } else { None }
+    });
+    closed.chain(unreadable).chain(scan.deleted.iter().map(|path| (path, DELETED.into())))
 }

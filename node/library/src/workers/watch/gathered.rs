@@ -9,16 +9,16 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use safelight_common::{blocking, timing};
-use safelight_platform::fs::times::{Times, set_modified};
+use safelight_folders::disk::Stat;
+use safelight_platform::fs::times::set_modified;
 use safelight_platform::fs::{dir, durable, file, rights};
+use safelight_proto::catalog::RIGHTS;
 use safelight_proto::id::Hash;
 
 use crate::context::Library;
-use crate::folders::look::{Seen, Within};
+
 use crate::ingest::survey::Source;
 use crate::restore::files::system_time;
-use crate::working::as_path;
-use crate::working::origin::folders;
 
 /// Larger files are taken in at once.
 pub const MAX_FILE_BYTES: u64 = 4 << 20;
@@ -27,6 +27,13 @@ pub const MAX_SAVES: usize = 256;
 const MAX_BYTES: u64 = 64 << 20;
 /// Editing has paused when nothing was saved for this part of the time that it has been going on.
 const PAUSE_DIVISOR: u32 = 20;
+
+/// A file under its path in the folder, as a scan found it.
+#[derive(Clone)]
+pub struct Seen {
+    pub source: Source,
+    pub stat: Stat,
+}
 
 pub struct Gathered {
     dir: PathBuf,
@@ -95,21 +102,8 @@ impl Gathered {
     }
 
     /// The last save of a file.
-    pub fn of(&self, file: &Seen) -> Option<&Seen> {
-        self.saves.iter().rfind(|save| save.source.name_bytes() == file.source.name_bytes())
-    }
-
-    /// Whether a file is here as it is now.
-    pub fn has(&self, file: &Seen) -> bool {
-        self.of(file).is_some_and(|save| (save.times, save.source.len) == (file.times, file.source.len))
-    }
-
-    /// The folders that the saves lie in.
-    pub fn folders(&self) -> Within {
-        self.saves
-            .iter()
-            .map(|save| folders(save.source.name_bytes()).next().unwrap_or_default().to_vec())
-            .collect()
+    pub fn of(&self, path: &[u8]) -> Option<&Seen> {
+        self.saves.iter().rfind(|save| save.source.name_bytes() == path)
     }
 
     /// Notes that files were saved; whether editing has gone on for so long that the next save is worth waiting for.
@@ -141,20 +135,16 @@ impl Gathered {
         self.forced = self.saves.first().map(|_| at);
     }
 
-    /// Keeps a copy of each file, durably. Gives the files of which that failed.
-    pub async fn keep(&mut self, files: Vec<Seen>) -> Vec<Seen> {
+    /// Keeps a copy of each file, durably, where that can be done.
+    pub async fn keep(&mut self, files: Vec<Seen>) {
         let (dir, first) = (self.dir.clone(), self.next_number);
         self.next_number += files.len() as u64;
         let copy = move |(number, file): (u64, Seen)| (write(&dir, number, &file), file);
-        let mut failed = Vec::new();
+
         for (copy, file) in blocking(move || (first..).zip(files).map(copy).collect::<Vec<_>>()).await {
             self.since = if self.saves.is_empty() { Instant::now() } else { self.since };
-            match copy {
-                Ok(path) => self.saves.push(Seen { source: Source { path, ..file.source }, ..file }),
-                Err(_) => failed.push(file),
-            }
+            self.saves.extend(copy.map(|path| Seen { source: Source { path, ..file.source }, ..file }));
         }
-        failed
     }
 
     /// The oldest save of each file. One roll has one version of a file.
@@ -185,8 +175,7 @@ impl Gathered {
 /// Blocks.
 fn write(dir: &Path, number: u64, seen: &Seen) -> io::Result<PathBuf> {
     let bytes = fs::read(&seen.source.path)?;
-    if Times::at(&seen.source.path, &seen.source.path.metadata()?) != seen.times
-        || bytes.len() as u64 != seen.source.len
+    if crate::checkout::drive::stat(&seen.source.path)? != seen.stat || bytes.len() as u64 != seen.source.len
     {
         return Err(io::Error::other("it has changed again"));
     }
@@ -198,10 +187,10 @@ fn write(dir: &Path, number: u64, seen: &Seen) -> io::Result<PathBuf> {
     let mut copy = file::open_private(&path)?;
     copy.set_len(0)?;
     copy.write_all(&bytes)?;
-    system_time(seen.times.modified_ns).map_or(Ok(()), |time| set_modified(&copy, time))?;
-    rights::give(&copy, Some(seen.mode));
+    system_time(seen.stat.modified_ns).map_or(Ok(()), |time| set_modified(&copy, time))?;
+    rights::give(&copy, Some(seen.stat.rights));
     durable::sync(&copy)?;
-    let times = [seen.times.modified_ns, seen.times.changed_ns].map(i64::to_le_bytes);
+    let times = [seen.stat.modified_ns, seen.stat.changed_ns].map(i64::to_le_bytes);
     durable::replace(
         &path.with_extension("save"),
         &[times.as_flattened(), seen.source.name_bytes()].concat(),
@@ -220,9 +209,12 @@ fn read(path: PathBuf) -> Option<Seen> {
     let (note, copy) = (fs::read(path.with_extension("save")).ok()?, path.metadata().ok()?);
     let (modified, rest) = note.split_first_chunk()?;
     let (changed, name) = rest.split_first_chunk()?;
-    let times =
-        Times { modified_ns: i64::from_le_bytes(*modified), changed_ns: i64::from_le_bytes(*changed) };
-    let source =
-        Source { root: 0, path, name: String::new(), raw_name: None, len: copy.len() }.called(as_path(name));
-    Some(Seen { source, times, mode: rights::mode(&copy), has_log: false, mark: 0, lock: None })
+    let stat = Stat {
+        bytes: copy.len(),
+        modified_ns: i64::from_le_bytes(*modified),
+        changed_ns: i64::from_le_bytes(*changed),
+        rights: rights::mode(&copy) & RIGHTS,
+        has_log: false,
+    };
+    Some(Seen { source: Source::new(path, name, stat.bytes), stat })
 }

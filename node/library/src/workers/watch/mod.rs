@@ -5,13 +5,14 @@
 mod account;
 mod cards;
 mod catalogs;
-mod edits;
-mod folder;
 mod gathered;
-mod guard;
+mod gathering;
+mod losses;
+mod origin;
 mod recent;
 mod round;
-mod settling;
+mod storing;
+mod watcher;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -25,6 +26,7 @@ use safelight_store::Store;
 use safelight_store::db::backlog::Inlet;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::checkout::folder::Folder;
 use crate::context::Library;
 use crate::folders::alarm::Alarm;
 use crate::watches::{self, CardWatch, WatchSettings, WatchTarget, WatchedFolder};
@@ -42,7 +44,8 @@ enum Watch {
 
 impl Watch {
     fn all(store: &Store) -> Vec<Self> {
-        let WatchSettings { folders, cards } = WatchSettings::of(store);
+        let WatchSettings { mut folders, cards, .. } = WatchSettings::of(store);
+        folders.retain(|folder| working_folder(store).is_none_or(|working| working != folder.path.as_path()));
         let recent = Some(keep_local(store)).filter(|span| !span.is_zero()).map(Self::Recent);
         let others = [working_folder(store).map(Self::Working), recent, cards.map(Self::Cards)];
         folders.into_iter().map(Self::Folder).chain(others.into_iter().flatten()).collect()
@@ -70,14 +73,13 @@ impl Watch {
         let subject = self.subject();
         let library = Arc::clone(library);
         let task = match self {
-            Self::Folder(folder) => {
-                let keep = async move {
-                    folder::keep(&library, subject, folder.path.as_path(), Some(&folder)).await
-                };
-                workers.guard(FOLDER, Box::pin(keep))
+            Self::Folder(folder) => workers.guard(
+                FOLDER,
+                Box::pin(watcher::keep(Folder::at(&library, folder.path.as_path()), subject, Some(folder))),
+            ),
+            Self::Working(path) => {
+                workers.guard(FOLDER, Box::pin(watcher::keep(Folder::at(&library, &path), subject, None)))
             }
-            Self::Working(path) => workers
-                .guard(FOLDER, Box::pin(async move { folder::keep(&library, subject, &path, None).await })),
             Self::Recent(span) => workers.run(recent::RecentShoots::new(library, span)),
             Self::Cards(watch) => workers.run(cards::CardReader::new(library, watch)),
         };

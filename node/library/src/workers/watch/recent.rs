@@ -8,13 +8,15 @@ use safelight_common::{DEFAULT_TIMEOUT, Failure, Reporter, Signal, notice, timin
 use safelight_engine::tasks::{Job, Next, Worker};
 
 use crate::browse::index;
+use crate::checkout::folder::Folder;
+use crate::checkout::job::Part;
+use crate::checkout::{Checkout, Manner};
 use crate::context::Library;
+use crate::layout::Revisions;
 use crate::naming::Rules;
 use crate::shoots::{ShootView, list_shoots, title};
+use crate::store::with_store;
 use crate::watches::{WatchState, WatchTarget};
-use crate::working::WorkingError;
-use crate::working::fill::WorkingCopy;
-use crate::working::plan::WorkingCopyOptions;
 
 /// A fetch that failed may have downloaded much, so the pause after it doubles up to this.
 const MAX_BACKOFF: Duration = Duration::from_secs(3600);
@@ -39,17 +41,26 @@ impl Worker for RecentShoots {
     const JOB: Job = Job { name: "recent", activity: "fetching recent shoots" };
 
     fn signals(&self) -> Vec<&Signal> {
-        [self.library.engine.activity(), vec![self.library.engine.names.changed()]].concat()
+        [
+            self.library.engine.activity(),
+            vec![self.library.engine.names.changed(), self.library.engine.store.journal_changed()],
+        ]
+        .concat()
     }
 
     async fn work(&mut self) -> Result<Next, Failure> {
         let engine = &self.library.engine;
-        let version = Some(engine.core.ask(|node| node.manifest().version()).await? + engine.names.version());
+        let revisions = with_store(engine, Revisions::read).await?;
+        let version = Some(
+            revisions.total()
+                + engine.core.ask(|node| node.manifest().version()).await?
+                + engine.names.version(),
+        );
         // An ingest makes its own copy, with the names that it was asked for.
         if self.done == version || engine.scrubs.is_busy() {
             return Ok(Next::OnChange);
         }
-        let outcome = round(&self.library, self.span, &mut self.fetched).await;
+        let outcome = round(&self.library, self.span, &revisions, &mut self.fetched).await;
         let problem = outcome.as_ref().err().map(|failure| failure.message.clone());
         self.library.watches.note(WatchTarget::Recent, WatchState { problem, ..WatchState::default() });
         let Ok(is_whole) = outcome else {
@@ -66,8 +77,13 @@ impl Worker for RecentShoots {
     }
 }
 
-/// Whether all shoots are `done`, each by the name of its index.
-async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String>) -> Result<bool, Failure> {
+/// Whether all shoots are `done`, each by its files and how they lie.
+async fn round(
+    library: &Arc<Library>,
+    span: Duration,
+    revisions: &Revisions,
+    done: &mut HashSet<String>,
+) -> Result<bool, Failure> {
     let shoots = list_shoots(&library.engine).await?;
     // What a vault took in beyond its limit fills no drive before a studio has accepted it.
     let accepted = library.engine.core.ask(move |node| {
@@ -76,27 +92,24 @@ async fn round(library: &Arc<Library>, span: Duration, done: &mut HashSet<String
     });
     let mut shoots = accepted.await?;
     let all = shoots.len();
-    *done = shoots
-        .extract_if(.., |shoot| done.contains(&index::name(shoot)))
-        .map(|shoot| index::name(&shoot))
-        .collect();
+    let state =
+        |shoot: &ShootView| format!("{} {}", index::name(shoot), revisions.of(&library.engine, shoot));
+    *done = shoots.extract_if(.., |shoot| done.contains(&state(shoot))).map(|shoot| state(&shoot)).collect();
     let (since, mut problem) = (wall_millis() as i64 - span.as_millis() as i64, None);
     for (shoot, summary) in index::summaries(library, shoots).await? {
         if summary.taken_ms.is_some_and(|(_, last)| last >= since) {
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
-            let mut copy = WorkingCopy::begin(library, &[]).await.ok_or(WorkingError::NoWorkingFolder)?;
-            copy.is_polite = true;
-            let wish = WorkingCopyOptions {
-                rules: Rules::of(&library.engine.store, None),
-                only: None,
-                again: false,
-            };
-            if let Some(why) = copy.finish(library, &title(&shoot), wish, &reporter).await.problem {
+            let checkout = Checkout::begin(&Folder::working(library)?, Manner::Background, &reporter).await?;
+            if let Some(why) = checkout
+                .bring(&title(&shoot), Part::News, Rules::of(&library.engine.store, None))
+                .await
+                .problem
+            {
                 problem = Some(Failure::new(notice!("{}: {}", title(&shoot), why)));
                 continue;
             }
         }
-        done.insert(index::name(&shoot));
+        done.insert(state(&shoot));
     }
     problem.map_or(Ok(done.len() == all), Err)
 }

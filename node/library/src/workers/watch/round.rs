@@ -1,147 +1,270 @@
-//! Takes in the files of a folder that have settled, and records which file of the library each of them is.
+//! From a scan to records: read what has settled, store what the snapshot lists, and record the snapshot after that.
 
-use std::collections::{HashMap, HashSet};
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::io::{self, Read};
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
-use safelight_common::{Content, Failure, Notice, blocking, notice};
-use safelight_engine::Engine;
+use safelight_common::{Content, Failure, Notice, blocking, notice, wall_millis};
+use safelight_core::files::{Rank, is_photo, split};
+use safelight_folders::disk::Stat;
+use safelight_folders::scan::Scan;
+use safelight_folders::settling::{Reading, Settling};
+use safelight_folders::snapshot::{Context, Snapshot, snapshot};
+use safelight_folders::tree::{Path, files, is_frame, on_disk, parent, sound};
+use safelight_platform::fs::file::open_without_waiting;
+use safelight_proto::catalog::Entry;
 use safelight_proto::id::Hash;
-use safelight_store::db::working::WorkingFile;
+use safelight_proto::journal::{Item, Presence};
+use safelight_proto::limit::SEGMENT;
 
-use crate::context::Library;
-use crate::folders::look::{Look, Seen, record_of};
-use crate::ingest::ingest_files;
-use crate::ingest::listed::Listed;
-use crate::ingest::options::Options;
-use crate::ingest::survey::Source;
-use crate::lookup::custody::Custody;
+use super::catalogs::{Snapshots, last_kept};
+use super::origin::Moves;
+use crate::checkout::contents::locate;
+use crate::checkout::drive::{Drive, stat};
+use crate::checkout::folder::{Folder, author};
+use crate::folders::import::item_at;
+use crate::ingest::flaws::FlawFinder;
+use crate::lookup::custody::{Custody, custody, is_recoverable};
+use crate::sqlite;
 use crate::walk::why_unreadable;
 use crate::watches::{WatchState, WatchedFolder};
 
+/// Files are read in tasks of so many, so that a node can stop between them.
+const READ_AT_ONCE: usize = 16;
+/// A sidecar below this length has to be UTF-8.
+const SHORT_BYTES: usize = 512;
+
 pub struct Round<'a> {
-    pub library: &'a Arc<Library>,
-    pub folder: &'a Path,
-    pub look: &'a Look,
-    /// What was recorded before, sorted by path.
-    pub known: &'a [WorkingFile],
-    /// Contents among them that the library no longer has.
-    pub lacking: &'a HashMap<Hash, Custody>,
-    /// Nothing else is about to change, so what is not there is gone.
-    pub is_at_rest: bool,
-    /// Records whose paths other files have taken since the folder was last at rest. Their own files may still turn up.
-    pub displaced: &'a mut Vec<WorkingFile>,
+    pub folder: &'a Folder,
+    pub drive: &'a Drive,
+    /// `None` for the working folder.
+    pub watched: Option<&'a WatchedFolder>,
+    pub scan: Arc<Scan>,
+    pub settling: Settling,
+    /// Where files are read that are not read as they lie.
+    pub copies: HashMap<Path, PathBuf>,
+    /// Recorded files and frames in the whole folder.
+    pub totals: (usize, usize),
     /// Why files were not taken in.
-    pub failed: HashMap<PathBuf, Notice>,
+    pub failed: BTreeMap<Path, Notice>,
     pub course: WatchState,
 }
 
-impl<'a> Round<'a> {
-    /// Takes in what is new in a watched folder.
-    pub async fn take_watched(&mut self, watched: &WatchedFolder, settled: &[Seen]) -> Result<(), Failure> {
-        let (mut noted, mut new) = (Vec::new(), Vec::new());
-        for file in settled {
-            match self.unchanged(file).await {
-                Some(content) => noted.push(file.record(content, &watched.shoot)),
-                None => new.push(file),
+impl Round<'_> {
+    /// Gives what was recorded; nothing if a checkout came between.
+    pub async fn take(&mut self, mut due: Vec<Path>) -> Result<Option<Snapshot>, Failure> {
+        let snapshots = Arc::new(Snapshots::new(&self.folder.library.scratch));
+        // Until they are recorded, `keep.local` would take them for missing here.
+        let _busy = (!due.is_empty()).then(|| self.folder.library.engine.scrubs.busy());
+        self.adopt(&mut due).await?;
+        // A new photo that can be no move, damage or guest is read once, as it is stored.
+        let has_only_arrivals = self.watched.is_some()
+            && self.scan.changed.iter().all(|path| self.scan.record(path).is_none())
+            && files(&self.scan.recorded).all(|(_, file)| file.doubt.is_none());
+        let unread = Vec::from_iter(due.extract_if(.., |path| has_only_arrivals && is_frame(path)));
+        self.read(&due, &snapshots).await?;
+        let sound = Arc::new(self.sound_contents().await?);
+        let mut next = self.snapshot(&sound).await?;
+        next.to_store.extend(unread.into_iter().map(|path| (path, None)));
+        if self.store(&next).await? {
+            next = self.snapshot(&sound).await?;
+        }
+        // The copies go with this round.
+        for path in self.copies.keys().filter(|path| !next.held.contains(*path)) {
+            self.settling
+                .0
+                .entry(path.clone())
+                .and_modify(|pending| _ = pending.reading.take_if(|read| !read.is_stored));
+        }
+        let scan = Arc::clone(&self.scan);
+        let recorded = self
+            .folder
+            .with(move |folder| {
+                drop(snapshots);
+                let _alone = folder.lock();
+                let mut now = BTreeMap::new();
+                for within in BTreeSet::from_iter(next.edits.keys().map(|path| parent(path))) {
+                    now.extend(folder.store().recorded_in(folder.id, within)?.0);
+                }
+                let is_kept = |item: &&Item| **item != Item::LeftOut;
+                if next
+                    .edits
+                    .keys()
+                    .any(|path| now.get(path).filter(is_kept) != scan.recorded.get(path).filter(is_kept))
+                {
+                    return Ok(None);
+                }
+                folder.record(&next.edits).map(|()| Some(next))
+            })
+            .await?;
+        recorded.iter().for_each(|next| self.settling.0.retain(|path, _| !next.done.contains(path)));
+        Ok(recorded)
+    }
+
+    pub fn fail(&mut self, path: &[u8], why: Notice) {
+        self.settling.note(path, None);
+        self.failed.insert(path.to_vec(), why);
+    }
+
+    async fn read(&mut self, due: &[Path], snapshots: &Arc<Snapshots>) -> Result<(), Failure> {
+        let mut all = Vec::new();
+        for paths in due.chunks(READ_AT_ONCE) {
+            let files =
+                Vec::from_iter(paths.iter().map(|path| (path.clone(), self.copies.get(path).cloned())));
+            let (drive, scan, snapshots) =
+                (self.drive.clone(), Arc::clone(&self.scan), Arc::clone(snapshots));
+            let each = move |(path, copy): (Path, _)| read_file(&drive, &scan, &snapshots, &path, copy);
+            for (path, read) in
+                paths.iter().zip(blocking(move || Vec::from_iter(files.into_iter().map(each))).await)
+            {
+                match read {
+                    Ok(Some((reading, copy))) => {
+                        self.copies.extend(copy.map(|copy| (path.clone(), copy)));
+                        all.push((path, reading));
+                    }
+                    Ok(None) => {}
+                    Err(why) => self.fail(path, why),
+                }
             }
         }
-        let names = new.iter().map(|file| file.source.name_bytes().to_vec());
-        let new_names = names.filter(|name| record_of(self.known, name).is_none()).collect();
-        let name_template = watched.name_template.clone();
-        let options = Options {
-            no_working_copy: name_template.is_none(),
-            name_template,
-            new_names,
-            ..Options::default()
-        };
-        let taken =
-            self.ingest(&watched.shoot, new.iter().map(|file| file.source.clone()).collect(), options).await;
-        noted.extend(
-            new.iter().filter_map(|file| Some(file.record(*taken.get(&file.source.path)?, &watched.shoot))),
-        );
-        // A drive that is not mounted looks empty, and its records are needed again.
-        let is_whole = self.is_at_rest && self.look.failed.is_empty() && !self.look.files.is_empty();
-        let gone: Vec<_> = self.unseen().into_keys().filter(|_| is_whole).map(<[u8]>::to_vec).collect();
-        let (store, folder) = (Arc::clone(&self.library.engine.store), self.folder.to_owned());
-        Ok(blocking(move || store.note_watched_files(&folder, &noted, &gone)).await?)
-    }
-
-    /// The content of a file of which only dates or rights have changed.
-    async fn unchanged(&self, file: &Seen) -> Option<Content> {
-        let before = record_of(self.known, file.source.name_bytes()).map(|known| known.content);
-        let before = before.filter(|content| content.bytes == file.source.len && !self.is_lost(content))?;
-        read(&file.source).await.ok().filter(|content| *content == before)
-    }
-
-    /// Gives the contents of the files that the library has now, and notes why the others failed.
-    pub async fn ingest(
-        &mut self,
-        shoot: &str,
-        sources: Vec<Source>,
-        options: Options,
-    ) -> HashMap<PathBuf, Content> {
-        let mut taken = HashMap::new();
-        if sources.is_empty() {
-            return taken;
+        if !all.is_empty() {
+            let known = custody(
+                &self.folder.library.engine,
+                all.iter().map(|(_, read)| Content::of_item(&read.file)).collect(),
+                is_recoverable,
+            )
+            .await?;
+            all.into_iter().for_each(|(path, read)| {
+                self.settling
+                    .note(path, Some(Reading { is_known: known[&read.file.hash] == Custody::Kept, ..read }))
+            });
         }
-        let options = Options { list_files: true, ..options };
-        let done = match ingest_files(self.library, self.folder, shoot, sources.clone(), options).await {
-            Ok(done) => done,
-            Err(failure) => {
-                self.failed.extend(sources.into_iter().map(|source| (source.path, failure.message.clone())));
-                return taken;
-            }
-        };
-        self.course.taken += done.files_new + done.files_known;
-        self.course.problem = done.working_copy.and_then(|copy| copy.problem).or(self.course.problem.take());
-        let failed: HashMap<_, _> =
-            done.files_failed.into_iter().map(|file| (file.path, file.error)).collect();
-        let contents: HashMap<_, _> =
-            done.sources.into_iter().flat_map(|source| source.taken).filter_map(|file| file.exact).collect();
-        for source in sources {
-            match (contents.get(source.name_bytes()), failed.get(&source.path.display().to_string())) {
-                (Some(content), None) => drop(taken.insert(source.path, *content)),
-                (_, why) => drop(
-                    self.failed
-                        .insert(source.path, why.cloned().unwrap_or_else(|| notice!("it was not stored"))),
-                ),
-            }
+        Ok(())
+    }
+
+    /// See [`Context::sound`].
+    async fn sound_contents(&self) -> Result<BTreeSet<Hash>, Failure> {
+        let flawed = self
+            .scan
+            .changed
+            .iter()
+            .filter(|path| self.settling.reading(path).is_some_and(|read| read.is_flawed));
+        let folders: BTreeSet<_> = flawed.map(|path| parent(path)).collect();
+        let near = files(&self.scan.recorded).filter(|(path, file)| {
+            folders.contains(parent(path))
+                && (file.presence == Presence::Missing || self.scan.changed.contains(*path))
+        });
+        let contents = Vec::from_iter(near.map(|(_, file)| Content::of_item(sound(file))));
+        if contents.is_empty() {
+            return Ok(BTreeSet::new());
         }
-        taken
+        Ok(locate(&self.folder.library.engine, contents)
+            .await?
+            .into_iter()
+            .filter(|(_, found)| found.is_sound)
+            .map(|(hash, _)| hash)
+            .collect())
     }
 
-    /// What the library has lost is stored again from the folder. What a person deleted is not.
-    pub fn is_lost(&self, content: &Content) -> bool {
-        self.lacking.get(&content.hash) == Some(&Custody::Lost)
-    }
-
-    /// The recorded files that the look did not find, by path.
-    pub fn unseen(&self) -> HashMap<&'a [u8], &'a WorkingFile> {
-        let seen: HashSet<_> = self.look.files.iter().map(|file| file.source.name_bytes()).collect();
-        let known = self.known.iter().map(|file| (file.path.as_slice(), file));
-        known.filter(|(path, _)| !seen.contains(path)).collect()
+    async fn snapshot(&mut self, sound: &Arc<BTreeSet<Hash>>) -> Result<Snapshot, Failure> {
+        let (author, shared, (files, frames)) = (author()?, Arc::clone(&self.folder.shared), self.totals);
+        let (scan, settling, sound) =
+            (Arc::clone(&self.scan), std::mem::take(&mut self.settling), Arc::clone(sound));
+        let has_guests = self.one_shoot().is_none();
+        let next;
+        (next, self.settling) = blocking(move || {
+            let (lacking, is_trusted) =
+                (shared.lacking.lock().clone(), shared.is_trusted.load(Ordering::Relaxed));
+            let cx = Context {
+                author,
+                now_ms: wall_millis(),
+                files,
+                frames,
+                sound: &sound,
+                lost: &lacking.lost,
+                is_trusted,
+            };
+            let mut next = snapshot(&scan, &settling, &cx);
+            if has_guests && !next.moved.is_empty() {
+                mark_guests(&scan, &mut next);
+            }
+            (next, settling)
+        })
+        .await;
+        Ok(next)
     }
 }
 
-/// Records the files that the shoot has or had by name, size and date, from before the folder had records. Deleted ones stay deleted.
-pub async fn adopt(engine: &Arc<Engine>, watched: &WatchedFolder, look: &Look) -> Result<(), Failure> {
-    let listed = Listed::of(engine, &watched.shoot).await?;
-    let record = |file: &Seen| {
-        let like = listed.like_or_deleted(&file.source, file.times.modified_ns)?;
-        let mut record = file.record(like.content, &watched.shoot);
-        if !like.is_newer_than(file.times) {
-            // It no longer matches its record, so it is read and compared.
-            record.times.changed_ns = i64::MIN;
+/// Marks the files that were carried to the folder of another job.
+fn mark_guests(scan: &Scan, next: &mut Snapshot) {
+    let before = files(&scan.recorded).filter(|(_, file)| on_disk(file).is_some()).map(|(path, _)| &path[..]);
+    let mut moves =
+        Moves::new(before, scan.found.keys().map(|path| &path[..]).filter(|path| scan.stat(path).is_some()));
+    for (from, to) in &next.moved {
+        if let Some(Some(Item::File(file))) = next.edits.get_mut(to)
+            && file.presence == Presence::There
+        {
+            file.is_guest |= !moves.stays_home(from, to);
         }
-        Some(record)
-    };
-    let records: Vec<_> = look.files.iter().filter_map(record).collect();
-    let (store, folder) = (Arc::clone(&engine.store), watched.path.clone());
-    Ok(blocking(move || store.note_watched_files(folder.as_path(), &records, &[])).await?)
+    }
 }
 
-pub async fn read(file: &Source) -> Result<Content, Notice> {
-    let path = file.path.clone();
-    blocking(move || Content::read(&path).map_err(|error| why_unreadable(&error))).await
+/// Reads a file, or its `copy`. A catalog gets one. Nothing if the file has changed again. Blocks.
+fn read_file(
+    drive: &Drive,
+    scan: &Scan,
+    snapshots: &Snapshots,
+    path: &[u8],
+    mut copy: Option<PathBuf>,
+) -> Result<Option<(Reading, Option<PathBuf>)>, Notice> {
+    let (at, seen) = (drive.at(path), scan.stat(path).unwrap_or_default());
+    if copy.is_none() && !is_frame(path) && sqlite::is_database(&at) {
+        copy = snapshots
+            .take(&at, seen)
+            .map_err(|error| notice!("{}. {}", Notice::of_error(&error), last_kept(scan.record(path))))?;
+    }
+    let examined = examine(copy.as_ref().unwrap_or(&at), path).map(|(content, is_flawed)| Reading {
+        file: item_at(&at, content, seen),
+        is_flawed,
+        is_known: false,
+        is_stored: false,
+    });
+    if copy.is_none() && !is_unchanged(&at, seen) {
+        return Ok(None);
+    }
+    examined.map(|reading| Some((reading, copy))).map_err(|error| why_unreadable(&error))
+}
+
+/// Blocks.
+pub fn is_unchanged(path: &std::path::Path, seen: Stat) -> bool {
+    stat(path).is_ok_and(|now| now == seen)
+}
+
+/// The content of a file, and whether it is flawed. Blocks.
+fn examine(path: &std::path::Path, name: &[u8]) -> io::Result<(Content, bool)> {
+    let (file, mut bytes, mut hasher) = (open_without_waiting(path)?, Vec::new(), blake3::Hasher::new());
+    (&file).take(SEGMENT as u64).read_to_end(&mut bytes)?;
+    let (head, mut finder) = (Entry::head_of(&bytes), FlawFinder::new(&bytes));
+    // Little noise may have none of the bytes that no text has.
+    let is_garbled =
+        Rank::of(name) == Rank::Sidecar && bytes.len() < SHORT_BYTES && str::from_utf8(&bytes).is_err();
+    while !bytes.is_empty() {
+        hasher.update(&bytes);
+        finder.update(&bytes);
+        bytes.clear();
+        (&file).take(SEGMENT as u64).read_to_end(&mut bytes)?;
+    }
+    let (flaws, bytes) = (finder.finish(), hasher.count());
+    let is_zeroed = flaws.zeroed_bytes > bytes / 2 && is_photo(split(name).1);
+    Ok((
+        Content { bytes, head, hash: hasher.finalize().into() },
+        bytes == 0
+            || is_garbled
+            || is_zeroed
+            || flaws.is_malformed
+            || flaws.is_cut_short
+            || (is_frame(name) && flaws.lacks_end),
+    ))
 }

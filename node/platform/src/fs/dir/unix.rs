@@ -55,6 +55,14 @@ impl Dir {
         Ok(openat(&self.0, name, flags | OFlags::NOFOLLOW | OFlags::CLOEXEC, mode)?.into())
     }
 
+    /// Creates a symbolic link, unless that very link is there.
+    pub fn create_link(&self, name: &OsStr, target: &[u8]) -> io::Result<()> {
+        if rustix::fs::readlinkat(&self.0, name, Vec::new()).is_ok_and(|there| there.as_bytes() == target) {
+            return Ok(());
+        }
+        Ok(rustix::fs::symlinkat(target, &self.0, name)?)
+    }
+
     pub fn remove_file(&self, name: &OsStr) -> io::Result<()> {
         Ok(rustix::fs::unlinkat(&self.0, name, AtFlags::empty())?)
     }

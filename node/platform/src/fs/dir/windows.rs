@@ -69,6 +69,11 @@ impl Dir {
         patiently(sys::is_held, || options.open(&path))
     }
 
+    /// Windows lets only administrators make links, and has to be told what they lead to.
+    pub fn create_link(&self, _name: &OsStr, _target: &[u8]) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
     pub fn remove_file(&self, name: &OsStr) -> io::Result<()> {
         file::remove(&self.inside(name)?)
     }

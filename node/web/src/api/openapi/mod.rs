@@ -10,7 +10,7 @@ use safelight_commands::{
 use safelight_common::failure;
 use safelight_engine::{home_disk, resolve, rights};
 use safelight_library::deletions::pending;
-use safelight_library::{catalogs, working};
+use safelight_library::{catalogs, checkout};
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
@@ -104,7 +104,7 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         crate::error::WebError,
         people::PeopleError,
         resolve::NameError,
-        working::WorkingError,
+        checkout::error::WorkingError,
         safelight_commands::thin::ThinError,
     ]
 }

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 use safelight_commands::history::{FolderHistory, HistoryDoc};
 use safelight_commands::serving::facts;
 use safelight_commands::watch::WatchAccept;
+use safelight_commands::watch::WatchList;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
 use safelight_common::Step;
 use safelight_common::units::counted;
@@ -52,22 +53,33 @@ async fn folders(page: Page) -> Shown {
     let all = page.ask(FolderHistory::default()).await?.folders;
     let glance = page.glance().await?;
     let alarms = &glance.status.damaged_folders;
-    let working = page.ask(Working { first: None }).await.ok();
+    let working = page.ask(Working::default()).await.ok();
+    let watched = page.ask(WatchList {}).await?.folders;
     let about = match all.is_empty() {
         true => {
             "No folder has a history yet. The working folder, watched folders and imported archives get one by themselves."
         }
-        false => "Each time a folder has changed and come to rest, the library remembers what lay where.",
+        false => "Each time a folder has changed, the library remembers what lay where.",
     };
     let body = html! {
         (heading("Go back to…", about))
         (job::running(&page))
         (unreadable(&page, &glance.status.unreadable))
-        @for one in alarms { (alarm(&page, one, working.is_some())) }
+        @for one in alarms { (alarm(&page, one)) }
         @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
             section.card.stack.hint {
                 p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }
                 (page.button("Put them back", REFILL, &[]))
+            }
+        }
+        @for one in watched.iter().filter(|one| one.missing > 0) {
+            @let path = one.now_at.clone();
+            section.card.stack.hint {
+                p { (counted(one.missing, "file is", "files are")) " missing in " (path) ". Your library still has them." }
+                div.row {
+                    (page.button("Put them back", REFILL, &[("watched", &path)]))
+                    (page.button("I removed them myself", REFILL, &[("watched", &path), ("forget", "yes")]))
+                }
             }
         }
         @for (number, one) in all.iter().enumerate() { (folder(&page, number, one, working.is_some())) }
@@ -75,15 +87,13 @@ async fn folders(page: Page) -> Shown {
     page.show("Go back to…", body)
 }
 
-fn alarm(page: &Page, alarm: &Alarm, has_working_folder: bool) -> Markup {
+fn alarm(page: &Page, alarm: &Alarm) -> Markup {
     html! {
         section.card.stack.risk {
             h2 { "Photos in " (alarm.folder) " were damaged" }
             p { "That looks like ransomware. Disconnect the computer that did it. The library has the folder as it was on " (alarm.last_good.local()) "." }
             div.row {
-                @if alarm.is_working && has_working_folder {
-                    (page.button("Go back to that moment", BACK, &[("time", &alarm.last_good.to_string())]))
-                }
+                (page.button("Bring the good photos back", REFILL, &[("watched", &alarm.folder)]))
                 (page.button("Accept the changes", ACCEPT, &[("folder", &alarm.folder)]))
             }
         }
@@ -99,17 +109,12 @@ fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: 
         )
     };
     let moments: Vec<_> = history.moments.iter().map(words).collect();
-    let pinned = history
-        .moments
-        .iter()
-        .take(1)
-        .find(|moment| moment.pinned)
-        .map(|moment| moment.time.to_string())
-        .unwrap_or_default();
-    let when = |form: &Form| {
+    let latest = [(String::new(), "As it last was, with any missing files".to_owned())];
+    let with_latest = [&latest[..], &moments].concat();
+    let when = |form: &Form, moments: &[(String, String)]| {
         html! {
             (form.hidden("from", &history.node))
-            div.row { (form.select("Moment", "time", &moments, &pinned)) (form.input("Or the end of any day", "day").kind("date").optional()) }
+            div.row { (form.select("Moment", "time", moments, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
         }
     };
     html! {
@@ -117,10 +122,10 @@ fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: 
             h2 { (history.folder) }
             small { (sentence(format!("{} folder of {}, remembered since {}", history.kind, history.computer, history.since.local()))) }
             @if history.kind == "working" && has_working_folder {
-                (page.form(BACK, &|form| html! { (when(form)) button.button.main { "Show what would change" } }))
+                (page.form(BACK, &|form| html! { (when(form, &moments)) button.button.main { "Show what would change" } }))
             }
             (page.fold(&format!("copy-{number}"), "Restore it into another folder", &|| page.form(RESTORE, &|form| html! {
-                (form.hidden("of", &history.folder)) (when(form))
+                (form.hidden("of", &history.folder)) (when(form, &with_latest))
                 (picker::folder(form.input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over.")))
                 button.button.main { "Restore it" }
             })))
@@ -129,8 +134,8 @@ fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: 
 }
 
 fn choice(fields: &Fields) -> Result<FolderChoice, Refusal> {
-    let as_of = fields.optional("day")?.map_or_else(|| fields.required("time"), Ok)?;
-    Ok(FolderChoice { folder: fields.text("of"), from: fields.text("from"), as_of: Some(as_of) })
+    let as_of = fields.optional("day")?.or(fields.optional("time")?);
+    Ok(FolderChoice { folder: fields.text("of"), from: fields.text("from"), as_of })
 }
 
 fn restore(fields: &Fields) -> Asked {
@@ -152,8 +157,10 @@ fn restore(fields: &Fields) -> Asked {
 fn go_back(fields: &Fields) -> Asked {
     let (FolderChoice { from, as_of, .. }, dry_run) = (choice(fields)?, !fields.has("agreed"));
     let request = Working {
+        folder: None,
         first: Some(WorkingStep::Restore(WorkingRestore {
             first: Vec::new(),
+            only: Vec::new(),
             as_of,
             from: from.clone(),
             dry_run,
@@ -196,7 +203,14 @@ async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     Task::shown(
         "Restoring the working folder",
         "/",
-        Working { first: Some(WorkingStep::Restore(restore)) },
+        Working {
+            folder: fields.text("watched"),
+            first: Some(if fields.has("forget") {
+                WorkingStep::ForgetMissing
+            } else {
+                WorkingStep::Restore(restore)
+            }),
+        },
         filled,
     )
     .begin(&page)
@@ -205,14 +219,15 @@ async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 
 pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
     let about = format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes));
+    let title = if done.is_watched { "The folder" } else { "The working folder" };
     let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
     html! {
         @match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
-            Some(problem) => (setback("The working folder", "needs you", problem)),
-            None => (answer(Tone::Safe, "The working folder is", "ready", about)),
+            Some(problem) => (setback(title, "needs you", problem)),
+            None => (answer(Tone::Safe, &format!("{title} is"), "ready", about)),
         }
         (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
-        @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) }
+        @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) (list("Not done", &copy.not_done, |path| html! { p { (path) } })) }
         (list("Written under another name, since this drive cannot hold theirs", &done.renamed, |path| html! { p { (path) } }))
         (never_kept(&done.left_out))
     }
@@ -239,7 +254,7 @@ pub fn taken_over(page: &Page) -> Markup {
         done.working_folder.is_none() || advice.steps().all(|step| *step != Step::RestoreWorking)
     });
     html! {
-        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app().engine())) {
+        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app().library())) {
             section.card { (page.form(REFILL, &|form| html! {
                 h2 { "Your working folder, as it last was" }
                 p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }

@@ -121,7 +121,12 @@ async fn change(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
         None if fields.has("working") => return Ok(Redirect::to(HERE)),
         None => fields.value("step")?,
     };
-    Task::shown("Updating the working folder", HERE, Working { first: Some(step) }, history::filled)
-        .begin(&page)
-        .await
+    Task::shown(
+        "Updating the working folder",
+        HERE,
+        Working { folder: None, first: Some(step) },
+        history::filled,
+    )
+    .begin(&page)
+    .await
 }

@@ -39,7 +39,7 @@ async fn folders(page: Page) -> Shown {
     let (landings, watches) = (page.ask(LandingList {}).await?, page.ask(WatchList {}).await?);
     let rules = page.ask(NamingShow {}).await?;
     // It is refused while there is no working folder.
-    let state = page.ask(Working { first: None }).await.ok();
+    let state = page.ask(Working::default()).await.ok();
     let body = html! {
         (heading("Folders, cards and phones", "What arrives in these ways is added without a question."))
         section.card.stack { (phones(&page, &landings)) }
@@ -98,9 +98,12 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
         ul.list {
             li { (item("Memory cards", state)) (page.button(label, "/settings/folders/cards", &[("on", on)])) }
             @for one in &all.folders {
-                @let path = one.folder.path.as_path().display().to_string();
+                @let path = one.now_at.clone();
                 li {
-                    (item(&path, html! { "Goes to " (one.folder.shoot) @if let Some(problem) = &one.problem { ". " (sentence(problem)) } }))
+                    (item(&path, html! {
+                        @if one.folder.shoot_per_folder { "Each job in it is a shoot" } @else { "Goes to " (one.folder.shoot) }
+                        @if let Some(time) = one.last_seen { ". Unplugged, and last seen on " (time.local()) }
+                        @if let Some(problem) = &one.problem { ". " (sentence(problem)) } }))
                     @if let Some(problem) = &one.problem { (details(problem, false)) }
                     (page.button("Stop watching", action, &[("remove", &path)]))
                 }
@@ -118,7 +121,12 @@ fn change_watch(fields: &Fields) -> Asked {
         return Ok(Task::new("Removing a watched folder", HERE, WatchRemove { path }));
     }
     let (path, shoot) = (fields.path("folder")?, fields.required("shoot")?);
-    let folder = WatchedFolder { path, shoot, name_template: fields.optional("naming_rule")? };
+    let folder = WatchedFolder {
+        path,
+        shoot,
+        shoot_per_folder: false,
+        name_template: fields.optional("naming_rule")?,
+    };
     Ok(Task::new("Adding a watched folder", HERE, WatchAdd { folder }))
 }
 

@@ -164,8 +164,9 @@ fn change_forms(page: &Page, choice: &Choice) -> Markup {
         } @else {
             (page.fold("split", "Move to another shoot, new or known", &|| moving("split", &other, "Move")))
         }
-        (page.fold("delete", "Delete", &|| choice.form(page, "delete", &|_| html! {
+        (page.fold("delete", "Delete", &|| choice.form(page, "delete", &|form| html! {
             p.soft { "This deletes at every place. The trash says how long you can take it back." }
+            (form.checkbox(html! { "Also remove the copies in this computer's folders" }, "with_copies", "yes", false))
             button.button.risk { "Move to the trash" }
         })))
     }
@@ -182,6 +183,10 @@ fn move_to(choice: &Choice) -> Asked {
 }
 
 fn delete(choice: &Choice) -> Asked {
-    let request = Delete { shoot: choice.shoot.name.clone(), paths: choice.paths() };
+    let request = Delete {
+        shoot: choice.shoot.name.clone(),
+        paths: choice.paths(),
+        with_copies: choice.fields.has("with_copies"),
+    };
     Ok(Task::new(choice.title("Deleting"), "/trash", request))
 }

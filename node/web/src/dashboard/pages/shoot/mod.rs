@@ -23,6 +23,7 @@ use safelight_library::browse::index::summaries;
 use safelight_library::browse::search::marks_of;
 use safelight_library::cache::albums::{Album, AlbumFile};
 use safelight_library::listing::date::{Date, clock};
+use safelight_library::listing::kind::Kind;
 use safelight_library::shoots::ShootDoc;
 use safelight_proto::catalog::Marks;
 
@@ -104,7 +105,19 @@ impl Group<'_> {
     }
 
     fn current(&self) -> impl Iterator<Item = &AlbumFile> {
-        self.files.iter().copied().filter(|file| !file.is_earlier)
+        let is_culled = self.is_culled();
+        self.files.iter().copied().filter(move |file| !file.is_earlier && (is_culled || !file.is_culled))
+    }
+
+    /// A sidecar that was left behind does not keep its photo.
+    fn is_culled(&self) -> bool {
+        self.photo.is_culled
+            && self.files.iter().all(|file| {
+                file.is_culled
+                    || (file.is_earlier && file.today.is_none())
+                    || Kind::of(file.name.as_bytes()) == Kind::Sidecar
+            })
+            && self.files.iter().filter(|file| file.file == self.photo.file).all(|file| file.today.is_none())
     }
 
     fn marks(&self) -> Option<&Marks> {
@@ -167,12 +180,14 @@ fn survives(shoot: &ShootDoc) -> String {
 fn looking(page: &Page, shoot: &Opened, groups: &[Group<'_>], search: &Search) -> Markup {
     let found: Vec<&Group<'_>> = groups.iter().filter(|group| search.fits(group)).collect();
     let (shown, pager) = paged(page, &found, PHOTOS_ON_A_PAGE);
-    let query = search.query("");
+    let (query, culled) = (search.query(""), groups.iter().filter(|group| group.is_culled()).count() as u64);
     let tile = |group: &Group<'_>, picture: Markup| {
         html! { a id={ "p" (group.at) } href=(photo::url(shoot, group, &query)) { (picture) } }
     };
     html! {
         form.row.search role="search" action=(shoot.url()) { (search.fields(&Form::default())) }
+        @if search.culled { p { "You removed these from your folders. " a href=(shoot.url()) { "Show the shoot as it is now" } } }
+        @else if culled > 0 { p.soft { a href="?culled=yes" { "Show " (counted(culled, "culled photo", "culled photos")) } } }
         @if found.is_empty() { p.soft { "No photo fits that." } } @else if !search.is_empty() {
             div.row {
                 p { "Found " (number(found.len() as u64)) " of " (counted(groups.len() as u64, "photo", "photos")) "." }

@@ -51,7 +51,12 @@ fn kind(file: &AlbumFile) -> Kind {
 }
 
 fn chosen(choice: &Choice) -> Vec<Group<'_>> {
-    choice.shoot.groups().into_iter().filter(|group| choice.includes(group.files[0])).collect()
+    choice
+        .shoot
+        .groups()
+        .into_iter()
+        .filter(|group| choice.includes(group.files[0]) && !(choice.is_all() && group.is_culled()))
+        .collect()
 }
 
 /// The files of a photo that a client wants: its most finished form, and films. A layered file or a document goes out only

@@ -1,0 +1,23 @@
+//! Every decision about a photographer's folders. Nothing here does I/O or reads a clock, so the simulator runs this very code.
+//!
+//! ```text
+//!            ┌─▶ settling ─▶ snapshot ──────────────▶ changes ─▶ the recorded tree ─▶ history
+//! disk ─▶ scan                                           ▲
+//!            └─▶ wanted ───▶ checkout ─▶ execute ────────┘
+//! ```
+//!
+//! `node/docs/folders.md` has the laws.
+
+pub mod checkout;
+pub mod disk;
+pub mod exclude;
+pub mod history;
+pub mod lineage;
+pub mod names;
+pub mod scan;
+pub mod settling;
+pub mod snapshot;
+pub mod tree;
+pub mod view;
+pub mod wanted;
+pub mod whereabouts;

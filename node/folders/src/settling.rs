@@ -1,0 +1,114 @@
+//! Which changes have stood still for long enough, and what was read of them.
+//!
+//! It goes by what was seen here: the clock of whoever writes to a share may be wrong.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use safelight_core::files::split;
+use safelight_proto::journal::FileItem;
+
+use crate::disk::Found;
+use crate::scan::Scan;
+use crate::tree::{Path, package};
+
+/// Files that are read at a time: after a restart no more are read again.
+const AT_A_TIME: usize = 2000;
+/// More files are read in so many rounds, since each round scans them all.
+const ROUNDS: usize = 16;
+
+/// A file that was read to its end, and did not change meanwhile.
+#[derive(Debug, Clone)]
+pub struct Reading {
+    /// Content, times, rights and tags. Once it is stored, shoot and name, too.
+    pub file: FileItem,
+    /// It is of no known format, or lacks the end of its format.
+    pub is_flawed: bool,
+    /// The library had this content before.
+    pub is_known: bool,
+    pub is_stored: bool,
+}
+
+#[derive(Debug, Clone)]
+pub struct Pending {
+    /// Changes with every write.
+    pub mark: u64,
+    pub first_seen_ms: u64,
+    pub last_changed_ms: u64,
+    pub is_settled: bool,
+    pub reading: Option<Box<Reading>>,
+    /// It could not be read or stored, and is not due until this is taken back.
+    pub has_failed: bool,
+}
+
+/// The changed paths of the last scan.
+#[derive(Debug, Clone, Default)]
+pub struct Settling(pub BTreeMap<Path, Pending>);
+
+impl Settling {
+    /// Notes a scan. Times are those of a clock that is never set.
+    pub fn observe(&mut self, scan: &Scan, now_ms: u64, settle_ms: u64) {
+        let mut before = std::mem::take(&mut self.0);
+        for path in &scan.changed {
+            let mark = mark(scan.found.get(path));
+            let mut pending = match before.remove(path) {
+                Some(same) if same.mark == mark => same,
+                other => Pending {
+                    mark,
+                    first_seen_ms: other.map_or(now_ms, |other| other.first_seen_ms),
+                    last_changed_ms: now_ms,
+                    is_settled: false,
+                    reading: None,
+                    has_failed: false,
+                },
+            };
+            pending.is_settled = now_ms - pending.last_changed_ms >= settle_ms;
+            self.0.insert(path.clone(), pending);
+        }
+    }
+
+    /// The files to read now. A photo is not parted from its sidecars.
+    pub fn due(&self, scan: &Scan) -> Vec<Path> {
+        let (most, mut due) = (AT_A_TIME.max(self.0.len() / ROUNDS), Vec::<Path>::new());
+        for (path, pending) in &self.0 {
+            if due.len() >= most && due.last().is_some_and(|last| split(last).0 != split(path).0) {
+                break;
+            }
+            let is_ready = pending.is_settled && pending.reading.is_none() && !pending.has_failed;
+            if is_ready
+                && scan.stat(path).is_some()
+                && package(path).is_none_or(|own| !scan.locks.contains_key(own))
+            {
+                due.push(path.clone());
+            }
+        }
+        due
+    }
+
+    pub fn reading(&self, path: &[u8]) -> Option<&Reading> {
+        self.0.get(path)?.reading.as_deref()
+    }
+
+    /// Notes what was read or stored of a file; `None` if that failed.
+    pub fn note(&mut self, path: &[u8], reading: Option<Reading>) {
+        if let Some(pending) = self.0.get_mut(path) {
+            pending.has_failed = reading.is_none();
+            pending.reading = reading.map(Box::new);
+        }
+    }
+
+    pub fn try_again(&mut self) {
+        self.0.values_mut().for_each(|pending| pending.has_failed = false);
+    }
+}
+
+fn mark(found: Option<&Found>) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    match found {
+        Some(Found::File(stat)) => stat.hash(&mut hasher),
+        Some(Found::Folder(folder)) => folder.hash(&mut hasher),
+        Some(Found::Link(target)) => target.hash(&mut hasher),
+        _ => {}
+    }
+    hasher.finish()
+}

@@ -1,0 +1,175 @@
+//! Tells saves that may not be meant: cut short, zeroed, scrambled, or back at an older content.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use safelight_core::files::{is_raw, split};
+use safelight_proto::journal::{FileItem, Presence, Suspicion};
+
+use super::Context;
+use super::moves::Moves;
+use crate::scan::{DOUBT_MS, Scan};
+use crate::settling::{Reading, Settling};
+use crate::tree::{files, is_frame, is_suspected, last_name, on_disk, package, parent, sound};
+
+/// So many doubted files are a mishap: half of a folder's photos, within these bounds.
+const FEW_FILES: usize = 5;
+const MANY_FILES: usize = 20;
+/// What encryption adds to a file at most: padding, and a sealed key.
+const ADDED_BYTES: u64 = 4096;
+
+#[derive(Default)]
+pub struct Damage<'a> {
+    /// The files that were read and are doubted.
+    pub doubted: BTreeMap<&'a [u8], Suspicion>,
+    /// Files that are gone, and gave way to noise of their name or size.
+    pub victims: BTreeSet<&'a [u8]>,
+    /// The paths of all damaged files, also from earlier snapshots.
+    pub damaged: BTreeSet<&'a [u8]>,
+    /// Many files are damaged.
+    pub is_alarm: bool,
+    /// Many are back at older contents.
+    pub is_rollback: bool,
+}
+
+impl<'a> Damage<'a> {
+    pub fn find(scan: &'a Scan, settling: &Settling, moves: &Moves<'_>, cx: &Context<'_>) -> Self {
+        if cx.is_trusted {
+            return Self::default();
+        }
+        let damage = Self::among(scan, settling, moves, cx, &|file| cx.sound.contains(&file.hash));
+        if !damage.is_alarm {
+            return damage;
+        }
+        // A format that Safelight never could read tells nothing, unless many others are damaged around it.
+        let mut damage = Self::among(scan, settling, moves, cx, &|_| true);
+        // Damage stays damage when its folder is renamed.
+        let names: BTreeSet<_> = damage
+            .damaged
+            .iter()
+            .filter(|path| !scan.found.contains_key(**path))
+            .map(|path| last_name(path))
+            .collect();
+        let carried = scan.changed.iter().filter(|path| {
+            names.contains(last_name(path))
+                && scan.record(path).is_none()
+                && !moves.from.contains_key(&path[..])
+        });
+        let carried = carried.filter(|path| settling.reading(path).is_some_and(|now| now.is_flawed));
+        damage.doubted.extend(carried.map(|path| (&path[..], Suspicion::Damaged)));
+        // A package is damaged as a whole.
+        let flawed = scan
+            .changed
+            .iter()
+            .filter(|path| settling.reading(path).is_some_and(|now| now.is_flawed && !now.is_known));
+        let packages: BTreeSet<_> =
+            flawed.map(|path| &path[..]).chain(damage.damaged.iter().copied()).filter_map(package).collect();
+        for path in scan.changed.iter().filter(|path| package(path).is_some_and(|own| packages.contains(own)))
+        {
+            match (settling.reading(path), scan.record(path)) {
+                (Some(now), record) if record.is_none_or(|file| file.hash != now.file.hash) => {
+                    _ = damage.doubted.insert(path, Suspicion::Damaged)
+                }
+                (None, Some(_)) if !scan.found.contains_key(path) => _ = damage.victims.insert(path),
+                _ => {}
+            }
+        }
+        damage
+    }
+
+    fn among(
+        scan: &'a Scan,
+        settling: &Settling,
+        moves: &Moves<'_>,
+        cx: &Context<'_>,
+        was_sound: &dyn Fn(&FileItem) -> bool,
+    ) -> Self {
+        let is_gone = |path: &[u8], file: &FileItem| {
+            matches!(file.presence, Presence::There | Presence::Missing)
+                && !scan.found.contains_key(path)
+                && !moves.left.contains(path)
+                && !moves.unsure.contains(path)
+                && was_sound(sound(file))
+        };
+        let gone = files(&scan.recorded).filter(|(path, file)| is_gone(path, file));
+        let mut gone: BTreeSet<_> = gone.map(|(path, file)| (parent(path), file.bytes, &path[..])).collect();
+        let mut damage = Self::default();
+        for path in &scan.changed {
+            let Some(now) = settling.reading(path).filter(|_| !moves.from.contains_key(&path[..])) else {
+                continue;
+            };
+            let record = scan.record(path).filter(|_| !moves.left.contains(&path[..]));
+            let before = record.and_then(|file| {
+                if file.presence == Presence::Freed { on_disk(file) } else { Some(sound(file)) }
+            });
+            if let Some(before) = before {
+                let is_new = before.hash != now.file.hash
+                    && record.and_then(on_disk).is_none_or(|file| file.hash != now.file.hash);
+                damage.doubted.extend(
+                    judge(path, before, now, was_sound(before))
+                        .filter(|_| is_new)
+                        .map(|kind| (&path[..], kind)),
+                );
+            } else if now.is_flawed && !gone.is_empty() && package(path).is_none() {
+                let (folder, bytes) = (parent(path), now.file.bytes);
+                let begins = (1..path.len())
+                    .rev()
+                    .filter_map(|end| Some((folder, scan.record(&path[..end])?.bytes, &path[..end])));
+                let mut named = begins.filter(|victim| gone.contains(victim) && 2 * bytes >= victim.1);
+                let mut sized = gone.range(
+                    (folder, bytes.saturating_sub(ADDED_BYTES), &[][..])..(folder, bytes + 1, &[][..]),
+                );
+                if let Some(victim) = named.next().or(sized.next_back().copied()) {
+                    gone.remove(&victim);
+                    damage.victims.insert(victim.2);
+                    damage.doubted.insert(path, Suspicion::Damaged);
+                }
+            }
+        }
+        let all = |kind| -> BTreeSet<&'a [u8]> {
+            let earlier =
+                files(&scan.recorded).filter(|(_, file)| is_suspected(file, kind) && counts(file, cx.now_ms));
+            let new =
+                damage.doubted.iter().filter(|(path, own)| **own == kind && scan.record(path).is_some());
+            earlier.map(|(path, _)| &path[..]).chain(new.map(|(path, _)| *path)).collect()
+        };
+        let (many, damaged) =
+            ((cx.frames / 2).clamp(FEW_FILES, MANY_FILES), &all(Suspicion::Damaged) | &damage.victims);
+        Self {
+            is_alarm: damaged.len() >= many,
+            is_rollback: all(Suspicion::Older).len() >= many,
+            damaged,
+            ..damage
+        }
+    }
+
+    /// Whether saves that are doubted like this are too many to be meant.
+    pub fn is_mishap(&self, kind: Suspicion) -> bool {
+        if kind == Suspicion::Damaged { self.is_alarm } else { self.is_rollback }
+    }
+}
+
+/// Whether the doubt about a file is recent, or waits for an answer.
+pub fn counts(file: &FileItem, now_ms: u64) -> bool {
+    file.doubt
+        .is_some_and(|doubt| file.presence == Presence::Missing || doubt.since_ms.abs_diff(now_ms) < DOUBT_MS)
+}
+
+fn judge(path: &[u8], before: &FileItem, now: &Reading, was_sound: bool) -> Option<Suspicion> {
+    let is_stump = now.file.bytes == 0
+        || now.file.head == before.head
+        || (is_raw(split(path).1) && has_lost_a_quarter(before, &now.file));
+    if (was_sound && now.is_flawed) || (is_frame(path) && now.file.bytes < before.bytes && is_stump) {
+        Some(Suspicion::Damaged)
+    } else {
+        (now.is_known && now.file.modified_ns < before.modified_ns).then_some(Suspicion::Older)
+    }
+}
+
+/// Whether a picture may have been cut short, flattened or replaced by a smaller export. Then it takes the place of no other copy.
+pub fn has_shrunk(path: &[u8], before: &FileItem, now: &FileItem) -> bool {
+    is_frame(path) && (has_lost_a_quarter(before, now) || (is_raw(split(path).1) && now.bytes < before.bytes))
+}
+
+fn has_lost_a_quarter(before: &FileItem, now: &FileItem) -> bool {
+    now.bytes < before.bytes / 4 * 3
+}

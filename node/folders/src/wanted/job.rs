@@ -1,0 +1,137 @@
+//! A job as the folders of all studios have it.
+
+use std::collections::BTreeMap;
+
+use safelight_core::files::split;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::{FileItem, Presence, Suspicion};
+
+use crate::lineage::{id, includes};
+use crate::tree::{Path, Tree, bare, files, is_suspected, is_tombstone, package, path_of, sound};
+use crate::view::latest;
+
+/// A file of the job, and where it lies in its source.
+#[derive(Debug, Clone)]
+pub struct Offer {
+    /// What its path has behind the stem of its group.
+    pub ending: Vec<u8>,
+    pub file: FileItem,
+    /// Else it only tells where the others of its group belong.
+    pub is_wanted: bool,
+    /// The contents that its shoot has recorded it as saved over. That counts for files that have no lineage in common.
+    pub replaces: Vec<Hash>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct Source {
+    /// Files that belong together, each group with the stem of its paths.
+    pub groups: Vec<(Path, Vec<Offer>)>,
+    /// Its paths are those of a folder, and not from a template.
+    pub is_folder: bool,
+    pub tombstones: Vec<(Path, FileItem)>,
+}
+
+impl Source {
+    /// The part of a folder's tree that belongs to the job. Of a damaged file it offers the sound state.
+    pub fn of(tree: Tree) -> Self {
+        let tree = latest(tree);
+        let records = files(&tree).map(|(key, file)| {
+            (
+                path_of(key).to_vec(),
+                if is_suspected(file, Suspicion::Damaged) { sound(file) } else { file }.clone(),
+            )
+        });
+        let (tombstones, live) = records.partition(|(_, file)| file.presence == Presence::Removed);
+        Self { tombstones, ..Self::grouped(live) }
+    }
+
+    fn grouped(files: Vec<(Path, FileItem)>) -> Self {
+        let mut groups: BTreeMap<Path, Vec<Offer>> = BTreeMap::new();
+        for (path, file) in files {
+            let (stem, ending) = path.split_at(split(package(&path).unwrap_or(&path)).0.len());
+            let offer = Offer {
+                ending: ending.to_vec(),
+                file: bare(&file, Presence::There),
+                is_wanted: true,
+                replaces: Vec::new(),
+            };
+            groups.entry(stem.to_vec()).or_default().push(offer);
+        }
+        Self { groups: groups.into_iter().collect(), is_folder: true, tombstones: Vec::new() }
+    }
+
+    pub fn offers(&self) -> impl Iterator<Item = &Offer> {
+        self.groups.iter().flat_map(|(_, offers)| offers)
+    }
+
+    /// Else the whole job was taken out of that folder, and its tombstones are no rejects.
+    fn has_the_job(&self) -> bool {
+        self.offers().any(|offer| !offer.file.is_guest)
+    }
+}
+
+pub struct Job {
+    /// Its records in this folder.
+    pub own: Tree,
+    /// Where two lay a file out differently, the first counts.
+    pub sources: Vec<Source>,
+    /// A person has asked for it.
+    pub is_asked: bool,
+}
+
+impl Job {
+    /// From its records in this folder and in others. Who asks for a job that no folder has any more gets all that was removed.
+    pub fn new(mut own: Tree, others: Vec<Tree>, is_asked: bool) -> Self {
+        let mut sources: Vec<Source> = others.into_iter().map(Source::of).collect();
+        let here = Source::of(own.clone());
+        if is_asked && !here.has_the_job() {
+            own.retain(|key, _| !is_tombstone(key));
+            if !sources.iter().any(Source::has_the_job) {
+                let removed = Vec::from_iter(
+                    [&here]
+                        .into_iter()
+                        .chain(&sources)
+                        .map(|source| Source::grouped(source.tombstones.clone())),
+                );
+                sources.extend(removed);
+            }
+        }
+        Self { own, sources, is_asked }
+    }
+
+    /// Its files as they are now, with their paths: without the rejects, and without copies that are behind. Empty where no
+    /// folder has the job.
+    pub fn today(&self) -> Vec<(Path, &FileItem)> {
+        let rivals = self.rivals();
+        let groups =
+            self.sources.iter().filter(|source| source.has_the_job()).flat_map(|source| &source.groups);
+        let all = groups.flat_map(|(stem, offers)| {
+            offers.iter().map(|offer| ([&stem[..], &offer.ending].concat(), &offer.file))
+        });
+        all.filter(|(_, file)| !is_outdated(&rivals, file)).collect()
+    }
+
+    /// The states that make an offer out of date, by id: later ones, and those that were culled.
+    pub(super) fn rivals(&self) -> BTreeMap<u64, Vec<&FileItem>> {
+        let mut rivals: BTreeMap<u64, Vec<&FileItem>> = BTreeMap::new();
+        for source in self.sources.iter().filter(|source| source.has_the_job()) {
+            let mut live: BTreeMap<u64, Vec<&FileItem>> = BTreeMap::new();
+            source.offers().for_each(|offer| live.entry(id(&offer.file)).or_default().push(&offer.file));
+            // A folder that keeps an earlier state of a file, too, means to have it.
+            let is_alone = |file: &&FileItem| {
+                live.get(&id(file)).into_iter().flatten().all(|kept| kept == file || !includes(file, kept))
+            };
+            let offered = source.offers().filter(|offer| offer.is_wanted).map(|offer| &offer.file);
+            for file in offered.chain(source.tombstones.iter().map(|(_, file)| file)).filter(is_alone) {
+                rivals.entry(id(file)).or_default().push(file);
+            }
+        }
+        rivals
+    }
+}
+
+pub(super) fn is_outdated(rivals: &BTreeMap<u64, Vec<&FileItem>>, file: &FileItem) -> bool {
+    let mut rivals = rivals.get(&id(file)).into_iter().flatten();
+    rivals
+        .any(|rival| includes(rival, file) && (rival.presence == Presence::Removed || !includes(file, rival)))
+}

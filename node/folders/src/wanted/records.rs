@@ -1,0 +1,122 @@
+//! Changes of the recorded tree that write nothing on the drive.
+
+use std::collections::BTreeMap;
+
+use safelight_proto::journal::{FileItem, Item, Presence};
+
+use super::occupant;
+use crate::disk::Found;
+use crate::lineage::{Author, id, includes};
+use crate::names::beside;
+use crate::scan::Scan;
+use crate::tree::{Edits, Path, Tree, bare, files, missing, package, path_of, sound, tombstone};
+use crate::view::new_work;
+
+/// A person says that the folder is meant as it lies.
+pub fn accept(tree: &Tree) -> Edits {
+    let mut edits = Edits::new();
+    for (path, item) in tree {
+        match item {
+            Item::Awaited(_) => edits.extend([(path.clone(), None)]),
+            Item::File(file) if file.presence == Presence::Missing || file.doubt.is_some() => {
+                edits.extend([tombstone(path, sound(file)), (path.clone(), occupant(file))]);
+            }
+            _ => {}
+        }
+    }
+    edits
+}
+
+/// A person wants removed files back. At each path that is free, the latest of them is missing.
+pub fn revive(tree: &Tree, author: Author) -> Edits {
+    let mut removed = Vec::from_iter(
+        files(tree).filter(|(key, _)| !tree.contains_key(path_of(key)) && package(path_of(key)).is_none()),
+    );
+    removed.sort_by_key(|(_, file)| file.modified_ns);
+    // One more save, so that it is no reject on other studios.
+    let back = |(key, file): (&Path, &FileItem)| {
+        (path_of(key).to_vec(), Some(Item::File(missing(&author.sign(key, file.clone(), Some(file)), None))))
+    };
+    removed.into_iter().map(back).collect()
+}
+
+/// Another drive stands in for the folder's. What differs on it is missing, however few files that are.
+pub fn on_another_drive(scan: &Scan) -> Edits {
+    let mut edits = Edits::new();
+    for (path, item) in scan.changed.iter().filter_map(|path| scan.recorded.get_key_value(path)) {
+        let is_here = |file: &FileItem| scan.stat(path).is_some_and(|stat| stat.resembles(file));
+        let item = match item {
+            _ if matches!(scan.found.get(path), Some(Found::LeftOut(_))) => continue,
+            Item::File(file) if file.presence == Presence::There && !is_here(file) => {
+                Item::File(missing(sound(file), None))
+            }
+            Item::File(file) => {
+                let Some(work) = new_work(file).filter(|work| !is_here(work)) else { continue };
+                let is_free = |other: &[u8]| !scan.recorded.contains_key(other) && !edits.contains_key(other);
+                edits.insert(beside(path, is_free), Some(Item::File(bare(file, file.presence))));
+                Item::File(missing(work, None))
+            }
+            Item::Folder(_) | Item::Link(_) if !scan.found.contains_key(path) => {
+                Item::Awaited(item.clone().into())
+            }
+            _ => continue,
+        };
+        edits.insert(path.clone(), Some(item));
+    }
+    edits
+}
+
+/// Adds what another tree of the same folder has, as missing: that of a lost computer, or a branch that this one did not know.
+/// `theirs` is a [`crate::view::latest`].
+pub fn inherit(own: &Tree, theirs: &Tree) -> Edits {
+    let mut by_id: BTreeMap<u64, Vec<(&Path, &FileItem)>> = BTreeMap::new();
+    for (path, file) in files(own) {
+        by_id.entry(id(file)).or_default().push((path, file));
+    }
+    let mut edits = Edits::new();
+    for (path, item) in theirs {
+        let Some(file) = item.file().filter(|file| file.presence != Presence::Removed) else {
+            let item = if item.file().is_some() { item.clone() } else { Item::Awaited(item.clone().into()) };
+            edits.extend((!own.contains_key(path)).then(|| (path.clone(), Some(item))));
+            continue;
+        };
+        let (kin, here) =
+            (by_id.get(&id(file)).map_or(&[][..], Vec::as_slice), own.get(path).and_then(Item::file));
+        if kin.iter().any(|(_, mine)| includes(mine, file)) || here.is_some_and(|here| here.hash == file.hash)
+        {
+            continue;
+        }
+        let absent = if file.presence == Presence::There { missing(file, None) } else { file.clone() };
+        let is_behind = |(path, mine): &&(&Path, &FileItem)| {
+            mine.presence == Presence::There && includes(file, mine) && !edits.contains_key(*path)
+        };
+        let (to, record) = match (kin.iter().find(is_behind), here) {
+            (Some((_, mine)), _) if mine.hash == file.hash => continue,
+            (Some((path, mine)), _) => ((*path).clone(), missing(file, Some(mine))),
+            // Its package is not mixed with another state of it.
+            (_, Some(mine))
+                if package(path).is_some()
+                    && mine.presence == Presence::There
+                    && !edits.contains_key(path) =>
+            {
+                (
+                    path.clone(),
+                    FileItem {
+                        other: Some(FileItem { doubt: None, other: None, ..mine.clone() }.into()),
+                        ..absent
+                    },
+                )
+            }
+            _ => {
+                let is_free = |other: &[u8]| {
+                    !own.contains_key(other)
+                        && !edits.contains_key(other)
+                        && (other == path || !theirs.contains_key(other))
+                };
+                (beside(path, is_free), absent)
+            }
+        };
+        edits.insert(to, Some(Item::File(record)));
+    }
+    edits
+}

@@ -1,0 +1,48 @@
+//! Why a folder cannot be used.
+
+use safelight_common::failure::Cause;
+use safelight_common::{Explain, Failure, Notice, Step, notice};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub fn unwritable(error: impl Into<Cause>) -> Failure {
+    Failure::caused(error, |reason| WorkingError::FolderUnwritable { reason })
+}
+
+/// Why the working folder cannot be used.
+#[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "kebab-case")]
+pub enum WorkingError {
+    #[error("this needs a working folder, and this computer has none")]
+    NoWorkingFolder,
+    #[error(
+        "the working folder {path} is not there. Plug its drive in, or name it again with `{}`",
+        Step::Setting { key: "working.folder".into() }
+    )]
+    FolderGone { path: String },
+    #[error(
+        "the folder {path} is not there. Mount its drive or share. If you have moved it, watch it where it is now"
+    )]
+    WatchedFolderGone { path: String },
+    #[error("the drive of the working folder does not answer")]
+    FolderHangs,
+    #[error("the drive of the working folder has no room for {needed}")]
+    FolderFull { needed: String },
+    #[error("the working folder cannot be written to: {reason}")]
+    FolderUnwritable { reason: String },
+    #[error("'{shoot}' is not safe yet, or your other places do not answer, so nothing was removed")]
+    NotSafeYet { shoot: String },
+}
+
+impl Explain for WorkingError {
+    fn quote(&self) -> Option<Notice> {
+        match self {
+            Self::FolderGone { .. } => Some(notice!("`{}`", Step::Setting { key: "working.folder".into() })),
+            _ => None,
+        }
+    }
+
+    fn next(&self) -> Option<Notice> {
+        Some(if matches!(self, Self::NotSafeYet { .. }) { Step::Status } else { Step::WorkingFolder }.into())
+    }
+}

@@ -1,0 +1,285 @@
+//! One folder of this computer: working, watched or imported. Its methods block.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use parking_lot::MutexGuard;
+use safelight_common::clutter::INCOMING;
+use safelight_common::{Failure, random, wall_millis};
+use safelight_engine::settings::working_folder;
+use safelight_folders::exclude::Exclusions;
+use safelight_folders::lineage::Author;
+use safelight_folders::names::NameRules;
+use safelight_folders::scan::{Scan, Scope, scan};
+use safelight_folders::tree::{Edits, Tree, parent};
+use safelight_folders::view::{confined, latest};
+use safelight_folders::wanted::{inherit, on_another_drive};
+use safelight_folders::whereabouts::Identity;
+use safelight_platform::device::has_windows_names;
+use safelight_platform::fs::access::is_closed_for_privacy;
+use safelight_platform::path::real;
+use safelight_proto::id::HistoryId;
+use safelight_proto::journal::{Item, Presence};
+use safelight_store::Store;
+use safelight_store::db::folders::{FolderId, FolderState, Place};
+
+use super::drive::Drive;
+use super::error::WorkingError;
+use super::origins::{Bequest, released_tree};
+use super::place;
+use crate::context::Library;
+use crate::walk::why_unreadable;
+use crate::watches::{Shared, WatchSettings};
+
+/// A folder is known by so many files, which are spread over its first records.
+const PROBES: usize = 32;
+const PROBED_RECORDS: usize = 4096;
+/// When a folder was last seen is written down once an hour.
+const SEEN_MS: u64 = 3600 * 1000;
+
+/// Folders in a folder; `None` for all.
+pub type Within = Option<BTreeSet<Vec<u8>>>;
+
+/// A folder's records, whether it is there or not.
+#[derive(Clone)]
+pub struct Folder {
+    pub library: Arc<Library>,
+    /// As it was added.
+    pub path: PathBuf,
+    pub id: FolderId,
+    pub shared: Arc<Shared>,
+}
+
+/// A folder that is there.
+#[derive(Clone)]
+pub struct Mounted {
+    pub folder: Folder,
+    pub drive: Drive,
+    pub exclusions: Exclusions,
+    place: Place,
+}
+
+impl Folder {
+    /// Never blocks.
+    pub fn at(library: &Arc<Library>, path: &Path) -> Self {
+        let id = FolderId::of(path);
+        Self { library: Arc::clone(library), path: path.to_owned(), id, shared: library.watches.shared(id) }
+    }
+
+    /// Never blocks.
+    pub fn working(library: &Arc<Library>) -> Result<Self, WorkingError> {
+        Ok(Self::at(library, &working_folder(&library.engine.store).ok_or(WorkingError::NoWorkingFolder)?))
+    }
+
+    /// Does blocking work with it.
+    pub async fn with<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T, Failure> {
+        let folder = self.clone();
+        safelight_common::blocking(move || work(&folder)).await
+    }
+
+    pub fn store(&self) -> &Store {
+        &self.library.engine.store
+    }
+
+    pub fn is_working(&self) -> bool {
+        working_folder(self.store()).is_some_and(|working| working == self.path)
+    }
+
+    fn unless_working(&self) -> Option<&Path> {
+        (!self.is_working()).then_some(&self.path)
+    }
+
+    /// Held from a scan to the records that follow from it, so that no scan sees a checkout half done.
+    pub fn lock(&self) -> MutexGuard<'_, ()> {
+        self.shared.lock.lock()
+    }
+
+    /// Adds the folder if it is new.
+    pub fn state(&self) -> Result<FolderState, Failure> {
+        let _alone = self.shared.adding.lock();
+        loop {
+            if let Some(state) = self.store().folder(self.id)? {
+                return Ok(state);
+            }
+            let tree =
+                released_tree(self.store(), self.library.engine.me, &self.path, self.unless_working())?;
+            self.store().add_folder(&self.path, &tree, self.unless_working())?;
+            self.library.watches.recorded.raise();
+        }
+    }
+
+    pub fn recorded(&self, wanted: impl FnMut(&[u8], &Item) -> bool) -> Result<Tree, Failure> {
+        self.state()?;
+        Ok(self.store().recorded(self.id, wanted)?)
+    }
+
+    /// Changes tree and state, durably. A moment follows.
+    pub fn change(&self, edits: &Edits, change: impl Fn(&mut FolderState)) -> Result<(), Failure> {
+        self.store().change_folder(self.id, edits, change)?;
+        self.shared.touched.lock().extend(edits.keys().map(|path| parent(path).to_vec()));
+        self.shared.wake.notify_one();
+        self.library.watches.recorded.raise();
+        Ok(())
+    }
+
+    pub fn record(&self, edits: &Edits) -> Result<(), Failure> {
+        if edits.is_empty() { Ok(()) } else { self.change(edits, |_| ()) }
+    }
+
+    /// Takes in what a moment of another branch or computer has, as missing.
+    pub fn inherit(
+        &self,
+        history: HistoryId,
+        moment: u64,
+        change: impl Fn(&mut FolderState),
+    ) -> Result<(), Failure> {
+        let theirs = latest(confined(self.store().tree(history, moment)?));
+        self.change(&inherit(&self.recorded(|_, _| true)?, &theirs), change)
+    }
+
+    /// Finds the folder. If another stands in for it, what that lacks is missing. A folder that a person has just named, or that
+    /// Safelight only reads, may be a stranger.
+    pub fn mount(&self, is_named: bool) -> Result<Mounted, Failure> {
+        let _alone = self.lock();
+        let last = self.state()?.place;
+        // A folder that a Mac keeps closed would pass for one that is not there.
+        if let Some(refusal) = self.path.read_dir().err().filter(is_closed_for_privacy) {
+            return Err(Failure::new(why_unreadable(&refusal)));
+        }
+        let was_here = self.shared.is_here.swap(false, Ordering::Relaxed);
+        let found = match &last {
+            Some(last) if was_here && last.top.as_path() == real(&self.path) && place::is_at(last) => {
+                Some((last.top.as_path().to_owned(), Identity::Same))
+            }
+            _ => place::find(&self.path, last.as_ref(), &self.probes()?, was_here),
+        };
+        let (top, identity) = found.ok_or_else(|| self.gone())?;
+        if !is_named
+            && (identity == Identity::Absent || (identity == Identity::Stranger && self.is_working()))
+        {
+            return Err(self.gone());
+        }
+        let is_recent = |last: &Place| {
+            last.top.as_path() == top && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS && place::is_at(last)
+        };
+        let place = last.clone().filter(is_recent).unwrap_or_else(|| place::describe(&top));
+        let mounted = self.mounted(place);
+        let note_place = |state: &mut FolderState| {
+            let before = state.place.replace(mounted.place.clone());
+            if identity != Identity::Same {
+                state.displaced = before.filter(|_| identity == Identity::Stranger && !is_named);
+            }
+        };
+        *self.shared.moved_to.lock() = Some(top).filter(|top| *top != real(&self.path));
+        if identity != Identity::Same {
+            self.change(&on_another_drive(&mounted.scan(&None, false)?), note_place)?;
+        } else if last.as_ref() != Some(&mounted.place) && !self.library.engine.home.is_full() {
+            self.store().change_folder(self.id, &Edits::new(), note_place)?;
+        }
+        for heir in [Some(self.path.as_path()), self.unless_working()] {
+            let Some(Bequest { history, moment, .. }) = Bequest::of(self.store(), heir) else { continue };
+            self.inherit(HistoryId(history), moment, |state| state.follows = Some((history, moment)))?;
+            Bequest::keep(self.store(), heir, None)?;
+        }
+        self.shared.is_here.store(true, Ordering::Relaxed);
+        Ok(mounted)
+    }
+
+    /// The same without the lock, if nothing has changed since it was last found.
+    pub fn as_last_found(&self) -> Result<Mounted, Failure> {
+        let is_known = self.shared.is_here.load(Ordering::Relaxed)
+            && Bequest::of(self.store(), self.unless_working()).is_none();
+        self.state()?
+            .place
+            .filter(|place| is_known && place::is_at(place))
+            .map_or_else(|| self.mount(false), |place| Ok(self.mounted(place)))
+    }
+
+    fn mounted(&self, place: Place) -> Mounted {
+        let working =
+            working_folder(self.store()).filter(|_| !self.is_working()).map(|working| real(&working));
+        let exclusions =
+            Exclusions::new(&WatchSettings::of(self.store()).patterns_of(&self.path)).unwrap_or_default();
+        Mounted {
+            folder: self.clone(),
+            drive: Drive { top: place.top.as_path().to_owned(), working, joins_logs: true },
+            exclusions,
+            place,
+        }
+    }
+
+    /// The path that people see it under: its own, unless its drive has another name. Never blocks.
+    pub fn now_at(&self) -> PathBuf {
+        self.library.watches.now_at(&self.path)
+    }
+
+    /// Where the folder is whose path a stranger has taken, if that is plugged in.
+    pub fn displaced(&self) -> Option<PathBuf> {
+        place::born_alike(&self.state().ok()?.displaced?)
+    }
+
+    /// When it was last seen, if that is because its drive is unplugged.
+    pub fn unplugged_since_ms(&self) -> Result<Option<u64>, Failure> {
+        Ok(self.state()?.place.filter(place::is_unplugged).map(|place| place.seen_ms))
+    }
+
+    fn gone(&self) -> Failure {
+        let path = self.path.display().to_string();
+        *self.shared.moved_to.lock() = None;
+        if self.is_working() {
+            WorkingError::FolderGone { path }
+        } else {
+            WorkingError::WatchedFolderGone { path }
+        }
+        .into()
+    }
+
+    fn probes(&self) -> Result<Tree, Failure> {
+        let mut first = Vec::new();
+        self.store().each_record(self.id, |path, item| {
+            first.extend(
+                item.file()
+                    .is_some_and(|file| file.presence == Presence::There)
+                    .then(|| (path.to_vec(), item)),
+            );
+            if first.len() < PROBED_RECORDS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        let step = first.len() / PROBES + 1;
+        Ok(first.into_iter().step_by(step).collect())
+    }
+}
+
+impl Mounted {
+    pub fn scan(&self, within: &Within, keeps_all: bool) -> Result<Scan, Failure> {
+        let lacking = self.folder.shared.lacking.lock().clone();
+        let scope = Scope {
+            folders: within.as_ref(),
+            keeps_all,
+            exclusions: &self.exclusions,
+            lost: &lacking.lost,
+            deleted: &lacking.deleted,
+            now_ms: wall_millis(),
+        };
+        let scan = scan(&self.drive, |path| self.folder.store().recorded_in(self.folder.id, path), &scope)?;
+        // A drive that left during the scan has looked emptied.
+        if place::is_at(&self.place) { Ok(scan) } else { Err(self.folder.gone()) }
+    }
+
+    pub fn name_rules(&self) -> NameRules {
+        let are_windows = has_windows_names(&self.drive.top).unwrap_or(false);
+        NameRules { are_windows, folds: are_windows || self.drive.top.join(INCOMING.to_uppercase()).exists() }
+    }
+}
+
+/// The author of one decision.
+pub fn author() -> Result<Author, Failure> {
+    static RUN: std::sync::OnceLock<u64> = std::sync::OnceLock::new();
+    let nonce = u64::from_le_bytes(random()?);
+    Ok(Author { run: *RUN.get_or_init(|| nonce | 1), nonce })
+}

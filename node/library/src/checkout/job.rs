@@ -1,0 +1,183 @@
+//! Puts a shoot into the working folder: as other folders have it, and what none has had by the naming rules.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use safelight_common::Failure;
+use safelight_core::files::is_litter;
+use safelight_core::files::proof::Proof;
+use safelight_folders::tree::{files, parent};
+use safelight_folders::wanted::{Job, Offer, Source, follow};
+use safelight_platform::path::real;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::FileItem;
+
+use super::account::CopiedDoc;
+use super::error::WorkingError;
+use super::folder::Folder;
+use super::origins::history_path;
+use super::staging::PATIENCE;
+use super::{Checkout, Manner};
+use crate::catalogs::wait_for_catalogs;
+use crate::context::Library;
+use crate::layout::{Layout, Members};
+use crate::listing::kind::Kind;
+use crate::listing::{Listed, Listing, shown};
+use crate::naming::Rules;
+use crate::shoots::{ShootView, shoot_called, title};
+
+/// Which files of a shoot are to come.
+pub enum Part {
+    /// Those of these contents, which were just taken in.
+    Card(HashSet<Hash>),
+    /// What is new, while nobody has asked.
+    News,
+    /// A person has asked for it.
+    All,
+}
+
+impl Checkout {
+    /// For the copy of an ingest. Nothing where there is no working folder, or where the `sources` lie in it already.
+    pub async fn of_card(
+        library: &Arc<Library>,
+        sources: Vec<PathBuf>,
+        reporter: &safelight_common::Reporter,
+    ) -> Option<Result<Self, Failure>> {
+        let folder = Folder::working(library).ok()?;
+        let begin = async {
+            // Without the lock, which a long checkout may hold: that must not keep a card waiting.
+            let mounted = folder.with(|folder| folder.as_last_found()).await?;
+            let top = mounted.drive.top.clone();
+            if safelight_common::blocking(move || sources.iter().all(|source| real(source).starts_with(&top)))
+                .await
+            {
+                return Ok(None);
+            }
+            let mut checkout =
+                Self { mounted, staging: None, manner: Manner::Asked, reporter: reporter.clone() };
+            checkout.staging().await.map(|_| Some(checkout))
+        };
+        tokio::time::timeout(PATIENCE, begin)
+            .await
+            .unwrap_or(Err(WorkingError::FolderHangs.into()))
+            .transpose()
+    }
+
+    pub async fn bring(&self, shoot: &str, part: Part, rules: Rules) -> CopiedDoc {
+        let (folder, engine) = (&self.mounted.folder, &self.mounted.folder.library.engine);
+        let brought = async {
+            let Some(shoot) = shoot_called(engine, shoot).await? else { return Ok(CopiedDoc::default()) };
+            let listing =
+                Listing::of(engine, &shoot, wait_for_catalogs(engine, &shoot.rolls, &self.reporter).await?)
+                    .await?;
+            let job = folder.with(move |folder| job_of(folder, &shoot, &listing, &part, &rules)).await?;
+            let stems = job.sources.iter().flat_map(|source| &source.groups).map(|(stem, _)| stem);
+            let within: BTreeSet<_> = job.own.keys().chain(stems).map(|path| parent(path).to_vec()).collect();
+            let done = self
+                .run(Some(within), Box::new(move |scan, rules, facts| follow(scan, &job, rules, facts)))
+                .await?;
+            Ok(done.document(&self.mounted.drive, &self.reporter))
+        };
+        brought.await.unwrap_or_else(CopiedDoc::failed)
+    }
+}
+
+/// Blocks.
+fn job_of(
+    folder: &Folder,
+    shoot: &ShootView,
+    listing: &Listing,
+    part: &Part,
+    rules: &Rules,
+) -> Result<Job, Failure> {
+    let engine = &folder.library.engine;
+    let (members, listed) =
+        (Members::of(engine, shoot, listing), Vec::from_iter(listing.files(shown(shoot))));
+    let own = folder.recorded(|_, item| {
+        members.has_item(item) || item.file().is_some_and(|file| members.is_named_by(file))
+    })?;
+    let mut layout = if matches!(part, Part::Card(_)) {
+        Layout::default()
+    } else {
+        Layout::read(folder.store(), &members)?
+    };
+    let is_in_folders = files(&own).next().is_some() || layout.trees.iter().any(|(_, tree)| !tree.is_empty());
+    let others = layout
+        .trees
+        .drain(..)
+        .filter(|(history, _)| (history.studio, &history.folder) != (engine.me, &history_path(&folder.path)));
+    let mut job = Job::new(own, others.map(|(_, tree)| tree).collect(), matches!(part, Part::All));
+
+    let mut saved_over: HashMap<(Vec<u8>, Hash), Vec<Hash>> = HashMap::new();
+    for (file, last) in listed.iter().filter_map(|file| Some((file, file.succession?.last_save?))) {
+        saved_over.entry((file.latest_path(), last)).or_default().push(file.entry().hash);
+    }
+    let is_wished = |file: &Listed<'_>| {
+        let (is_new, is_edit) = (!(is_in_folders && layout.has_had(file)), file.entry().details.is_edit);
+        match part {
+            Part::Card(contents) => file.version_of.is_none() && contents.contains(&file.entry().hash),
+            // An edit comes by the moment of its folder, which says where it lies.
+            Part::News => file.version_of.is_none() && is_new && !is_edit,
+            // Also the files that lost their name to another without being replaced by it.
+            Part::All => {
+                is_new
+                    && !file.is_replaced(Proof::Followed)
+                    && !(file.is_earlier && is_edit && Kind::of(file.path) == Kind::Sidecar)
+            }
+        }
+    };
+    job.sources.push(by_rules(&title(shoot), &listed, rules, is_wished));
+    // A file without a lineage has only its shoot's record of what was saved over what.
+    let replaced: HashSet<_> = saved_over
+        .iter()
+        .flat_map(|((name, _), earlier)| earlier.iter().map(move |hash| (name, hash)))
+        .collect();
+    let known = job
+        .sources
+        .iter()
+        .flat_map(Source::offers)
+        .filter(|offer| offer.is_wanted)
+        .map(|offer| &offer.file)
+        .chain(files(&job.own).map(|(_, file)| file));
+    let at_hand: HashSet<_> = known
+        .filter(|file| !replaced.contains(&(&file.name, &file.hash)))
+        .map(|file| file.name.clone())
+        .collect();
+    for offer in job.sources.iter_mut().flat_map(|source| &mut source.groups).flat_map(|(_, offers)| offers) {
+        let FileItem { name, hash, lineage, .. } = &offer.file;
+        offer.is_wanted &= members.contents.contains_key(hash)
+            && !(lineage.is_empty() && replaced.contains(&(name, hash)) && at_hand.contains(name));
+        offer.replaces = saved_over.get(&(name.clone(), *hash)).cloned().unwrap_or_default();
+        // Whoever may work in this folder may work with what comes into it.
+        offer.file.rights = None;
+    }
+    Ok(job)
+}
+
+fn by_rules(
+    shoot: &str,
+    listed: &[Listed<'_>],
+    rules: &Rules,
+    is_wished: impl Fn(&Listed<'_>) -> bool,
+) -> Source {
+    let offer = |(at, ending): (usize, Vec<u8>)| {
+        let entry = listed[at].entry();
+        let file = FileItem {
+            bytes: entry.bytes,
+            head: entry.head,
+            hash: entry.hash,
+            modified_ns: entry.modified_ns.unwrap_or(0),
+            shoot: shoot.to_owned(),
+            name: listed[at].latest_path(),
+            ..FileItem::default()
+        };
+        Offer { ending, file, is_wanted: is_wished(&listed[at]), replaces: Vec::new() }
+    };
+    let groups =
+        rules.groups(shoot, listed).into_iter().filter(|group| !is_litter(listed[group.files[0].0].path));
+    Source {
+        groups: groups.map(|group| (group.stem, group.files.into_iter().map(offer).collect())).collect(),
+        ..Source::default()
+    }
+}

@@ -1,0 +1,110 @@
+//! Choosing another working folder.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use safelight_common::{Failure, Notice, notice};
+use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
+use safelight_folders::history::latest_at;
+use safelight_platform::device::label;
+use safelight_platform::path::real;
+use safelight_proto::journal::Subject;
+
+use super::alarm::Alarm;
+use super::refill::count;
+use crate::checkout::error::unwritable;
+use crate::checkout::folder::Folder;
+use crate::checkout::origins::{Bequest, history_path, own_history};
+use crate::checkout::staging::mark;
+use crate::context::Library;
+use crate::moments;
+use crate::store::with_store;
+use crate::watches::{WatchSettings, WatchedFolder};
+
+/// Makes `value` the working folder. The one before stays protected, and that is told. If it is gone, the new one goes on from it.
+pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Option<Notice>, Failure> {
+    let new = Some(Folder::at(library, Path::new(value))).filter(|_| value != NONE);
+    let old = Folder::working(library).ok().filter(|old| old.path != Path::new(value));
+    if let Some(new) = &new {
+        new.with(|new| mark(&new.path).map_err(unwritable)).await?;
+    }
+    // An earlier version's records become those of the folder that they are of.
+    for folder in old.iter().chain(&new) {
+        folder.with(Folder::state).await?;
+    }
+    library.watches.send_gathered().await;
+    moments::written(library).await;
+    let mut stays = None;
+    if let Some((old, new)) = old.zip(new)
+        && old.with(move |old| hand_over(old, &new.path)).await?
+    {
+        stays = Some(WatchedFolder {
+            shoot: label(&old.path),
+            path: old.path.into(),
+            name_template: None,
+            shoot_per_folder: true,
+        });
+    }
+    let told = stays.as_ref().map(|old| {
+        notice!(
+            "Your former working folder {} is watched from now on, so edits there are still backed up.",
+            old.path.as_path()
+        )
+    });
+    // In this order a crash leaves no folder unwatched.
+    let store = &library.engine.store;
+    if let Some(old) = stays {
+        WatchSettings::change(&library.watches, store, |all| {
+            all.folders.retain(|one| one.path != old.path);
+            all.folders.push(old);
+            Ok(())
+        })
+        .await?;
+    }
+    let text = value.to_owned();
+    with_store(&library.engine, move |store| store.set(WORKING_FOLDER, &text)).await?;
+    let is_new = |one: &WatchedFolder| one.path.as_path() == Path::new(value);
+    if WatchSettings::of(store).folders.iter().any(is_new) {
+        WatchSettings::change(&library.watches, store, |all| {
+            all.folders.retain(|one| !is_new(one));
+            Ok(())
+        })
+        .await?;
+    }
+    library.watches.recorded.raise();
+    Ok(told)
+}
+
+/// Returns whether the old folder is to be watched. Blocks.
+fn hand_over(old: &Folder, new: &Path) -> Result<bool, Failure> {
+    let (top, has_files) = (old.mount(false).ok().map(|mounted| mounted.drive.top), count(old)?.files > 0);
+    let is_same = top.as_ref() == Some(&real(new));
+    // The new one may be a copy of the damage.
+    let is_damaged = Alarm::of(old.store(), &old.path).is_some();
+    if (is_damaged || top.is_none() || is_same || !has_files)
+        && let Some(history) = own_history(old.store(), old.library.engine.me, &old.path)?
+        && let Some(last) = history.at(u64::MAX)
+    {
+        Bequest::keep(old.store(), Some(new), Some(Bequest::new(history.id, last.id)))?;
+    }
+    Ok(has_files
+        && match top {
+            Some(top) => !top.starts_with(real(new)),
+            None => old.unplugged_since_ms()?.is_some(),
+        })
+}
+
+/// Who asks to restore a working folder that never had anything means the one before. Blocks.
+pub fn fill_from_former(folder: &Folder) -> Result<(), Failure> {
+    let (me, path, _alone) = (folder.library.engine.me, history_path(&folder.path), folder.lock());
+    let own =
+        folder.store().histories(|history| history.studio == me && history.subject == Subject::Working, 1)?;
+    if own.iter().all(|history| history.folder != path)
+        && let Some((former, _)) = latest_at(&own, u64::MAX)
+        && let Some(history) =
+            own_history(folder.store(), me, crate::checkout::drive::as_path(&former.folder))?
+    {
+        folder.inherit(history.id, u64::MAX, |_| ())?;
+    }
+    Ok(())
+}

@@ -1,0 +1,271 @@
+//! Gives the files of a round their shoots and names, and stores them.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use safelight_common::{Content, Failure, blocking, notice};
+use safelight_core::files::split;
+use safelight_folders::settling::Reading;
+use safelight_folders::snapshot::Snapshot;
+use safelight_folders::tree::{Path, ancestors, apply, files, is_frame, on_disk, parent, path_of};
+use safelight_platform::fs::times::Times;
+use safelight_platform::path::portable;
+use safelight_proto::id::Hash;
+use safelight_proto::journal::{FileItem, Presence};
+
+use super::origin::{Neighbour, Origins, is_year_or_month};
+use super::round::{Round, is_unchanged};
+use crate::archive;
+use crate::folders::import::stored;
+use crate::ingest::ingest_files;
+use crate::ingest::listed::Listed;
+use crate::ingest::options::Options;
+use crate::ingest::survey::Source;
+use crate::lookup::custody::Custody;
+use crate::lookup::locate::shoots_with;
+use crate::watches::WatchedFolder;
+
+/// A file on its way into a shoot.
+struct Arrival {
+    path: Path,
+    source: Source,
+    is_guest: bool,
+}
+
+impl<'a> Round<'a> {
+    /// The folder's settings, if all of it goes to one shoot.
+    pub fn one_shoot(&self) -> Option<&'a WatchedFolder> {
+        self.watched.filter(|watched| !watched.shoot_per_folder)
+    }
+
+    fn source(&self, path: &[u8], name: &[u8]) -> Source {
+        let bytes = self
+            .settling
+            .reading(path)
+            .map_or(self.scan.stat(path).unwrap_or_default().bytes, |read| read.file.bytes);
+        Source::new(self.copies.get(path).cloned().unwrap_or_else(|| self.drive.at(path)), name, bytes)
+    }
+
+    /// Notes the files that the shoot has or had by name, size and date, from before the folder had records. Deleted ones stay deleted.
+    pub async fn adopt(&mut self, due: &mut Vec<Path>) -> Result<(), Failure> {
+        let Some(watched) = self.one_shoot().filter(|_| self.totals.0 == 0 && !due.is_empty()) else {
+            return Ok(());
+        };
+        let (listed, shoot) =
+            (Listed::of(&self.folder.library.engine, &watched.shoot).await?, watched.shoot.clone());
+        let all = Vec::from_iter(
+            self.scan
+                .changed
+                .iter()
+                .filter_map(|path| Some((self.source(path, path), self.scan.stat(path)?))),
+        );
+        let known = move |(source, stat): (Source, safelight_folders::disk::Stat)| {
+            let like = listed
+                .like_or_deleted(&source, stat.modified_ns)
+                .filter(|like| like.custody != Custody::Lost)?;
+            let is_same = like
+                .is_newer_than(Times { modified_ns: stat.modified_ns, changed_ns: stat.changed_ns })
+                || Content::read(&source.path).is_ok_and(|now| now == like.content);
+            is_same.then(|| stored(&source, &shoot, like.content, stat))
+        };
+        for reading in blocking(move || Vec::from_iter(all.into_iter().filter_map(known))).await {
+            self.settling.note(&reading.file.name.clone(), Some(reading));
+        }
+        due.retain(|path| self.settling.reading(path).is_none());
+        Ok(())
+    }
+
+    /// Returns whether there was anything to store.
+    pub async fn store(&mut self, next: &Snapshot) -> Result<bool, Failure> {
+        let Some(watched) = self.one_shoot() else { return self.store_by_job(next).await };
+        // Its shoot lists each file under every path that it has had.
+        let unlabelled =
+            next.done.iter().filter(|path| self.scan.record(path).is_some_and(|file| file.shoot.is_empty()));
+        let again = next
+            .moved
+            .iter()
+            .map(|(_, to)| to)
+            .chain(unlabelled)
+            .filter(|path| self.settling.reading(path).is_some_and(|read| !read.is_stored));
+        let paths: BTreeSet<&Path> = next.to_store.iter().map(|(path, _)| path).chain(again).collect();
+        if paths.is_empty() {
+            return Ok(false);
+        }
+        let new_names = paths
+            .iter()
+            .filter(|path| self.scan.record(path).and_then(on_disk).is_none())
+            .map(|path| (*path).clone())
+            .collect();
+        let name_template = watched.name_template.clone();
+        let options = Options {
+            no_working_copy: name_template.is_none(),
+            name_template,
+            new_names,
+            ..Options::default()
+        };
+        let arrivals = paths.into_iter().map(|path| Arrival {
+            path: path.clone(),
+            source: self.source(path, path),
+            is_guest: false,
+        });
+        self.ingest(&watched.shoot, arrivals.collect(), options).await;
+        Ok(true)
+    }
+
+    async fn store_by_job(&mut self, next: &Snapshot) -> Result<bool, Failure> {
+        if next.to_store.is_empty() {
+            return Ok(false);
+        }
+        let (neighbours, has_new_stems) = self.neighbours(next).await?;
+        let mut origins = Origins::new(&self.folder.library.engine, neighbours.iter());
+        origins.reserve(neighbours.iter().filter(|file| file.presence != Presence::Removed));
+        if self.watched.is_some() && has_new_stems {
+            let top = self.drive.top.clone();
+            origins.jobs = blocking(move || {
+                archive::folders(&[top])
+                    .into_iter()
+                    .map(|job| (portable(&job.below).into_owned(), job.shoot))
+                    .collect()
+            })
+            .await;
+        }
+        let mut by_shoot: BTreeMap<String, (Vec<Arrival>, Options)> = BTreeMap::new();
+        for (path, saved_over) in &next.to_store {
+            let read = self.settling.reading(path);
+            if read.is_some_and(|read| read.is_stored) {
+                continue;
+            }
+            let (shoot, name) = origins.of(path).await?;
+            let (arrivals, options) = by_shoot.entry(shoot).or_default();
+            let mut earlier =
+                self.scan.recorded.range(path.clone()..).take_while(|(key, _)| path_of(key) == &path[..]);
+            let parent = saved_over.or_else(|| earlier.find_map(|(_, item)| Some(item.file()?.hash)));
+            options.parents.extend(parent.map(|before| (name.clone(), before)));
+            options
+                .saved_over
+                .extend(read.zip(*saved_over).map(|(read, before)| ((name.clone(), read.file.hash), before)));
+            arrivals.push(Arrival {
+                path: path.clone(),
+                source: self.source(path, &name),
+                is_guest: origins.is_guest(path),
+            });
+        }
+        for (shoot, (mut arrivals, options)) in by_shoot {
+            arrivals.sort_by(|a, b| a.source.name_bytes().cmp(b.source.name_bytes()));
+            // One ingest has one file of a name. Another comes in the next round.
+            arrivals.dedup_by(|a, b| a.source.name_bytes() == b.source.name_bytes());
+            self.ingest(&shoot, arrivals, Options { no_working_copy: true, are_edits: true, ..options })
+                .await;
+        }
+        Ok(true)
+    }
+
+    /// The records that tell where the files belong, and whether that took more than their own folders. Notes the guests.
+    async fn neighbours(&mut self, next: &Snapshot) -> Result<(Vec<Neighbour>, bool), Failure> {
+        let mut tree = self.scan.recorded.clone();
+        let stems: HashSet<_> = files(&tree).map(|(path, _)| split(path).0).collect();
+        let jobs: HashSet<Path> = next
+            .to_store
+            .iter()
+            .filter(|(path, _)| !stems.contains(split(path).0))
+            .map(|(path, _)| job_of(path).to_vec())
+            .collect();
+        let new = next
+            .to_store
+            .iter()
+            .filter(|(path, _)| self.watched.is_none() && is_frame(path) && self.scan.record(path).is_none());
+        let guests = Vec::from_iter(new.filter_map(|(path, _)| {
+            Some((
+                path,
+                self.settling.reading(path).filter(|read| read.is_known && read.file.bytes > 0)?.clone(),
+            ))
+        }));
+        let (contents, has_new_stems): (HashSet<Hash>, _) =
+            (guests.iter().map(|(_, read)| read.file.hash).collect(), !jobs.is_empty());
+        if has_new_stems || !contents.is_empty() {
+            tree.extend(
+                self.folder
+                    .with(move |folder| {
+                        folder.recorded(|path, item| {
+                            item.file().is_some_and(|file| {
+                                contents.contains(&file.hash) || jobs.contains(job_of(path))
+                            })
+                        })
+                    })
+                    .await?,
+            );
+        }
+        apply(&mut tree, next.edits.clone());
+        // A second copy of a photo is a file of its own, with edits of its own.
+        let mut here: HashSet<Hash> =
+            files(&tree).filter_map(|(_, file)| Some(on_disk(file)?.hash)).collect();
+        let mut all = Vec::from_iter(
+            files(&tree).map(|(key, file)| Neighbour::new(path_of(key), on_disk(file).unwrap_or(file))),
+        );
+        for (path, read) in guests.into_iter().filter(|(_, read)| here.insert(read.file.hash)) {
+            let shoots = shoots_with(&self.folder.library.engine, Content::of_item(&read.file)).await?;
+            if let Some((shoot, _)) = shoots.into_iter().filter(|(_, is_readable)| *is_readable).min() {
+                let file = FileItem { shoot, name: path.clone(), is_guest: true, ..read.file };
+                all.push(Neighbour::new(path, &file));
+                self.settling.note(path, Some(Reading { file, is_stored: true, ..read }));
+            }
+        }
+        Ok((all, has_new_stems))
+    }
+
+    /// Notes of each file that it is stored, or why it is not.
+    async fn ingest(&mut self, shoot: &str, arrivals: Vec<Arrival>, options: Options) {
+        let (sources, options) = (
+            arrivals.iter().map(|file| file.source.clone()).collect(),
+            Options { list_files: true, ..options },
+        );
+        let done = match ingest_files(&self.folder.library, &self.drive.top, shoot, sources, options).await {
+            Ok(done) => done,
+            Err(failure) => {
+                return arrivals.iter().for_each(|file| self.fail(&file.path, failure.message.clone()));
+            }
+        };
+        self.course.taken += done.files_new + done.files_known;
+        self.course.problem = done.working_copy.and_then(|copy| copy.problem).or(self.course.problem.take());
+        let failed: HashMap<_, _> =
+            done.files_failed.into_iter().map(|file| (file.path, file.error)).collect();
+        let contents: HashMap<_, _> =
+            done.sources.into_iter().flat_map(|source| source.taken).filter_map(|file| file.exact).collect();
+        let mut unread = Vec::new();
+        for Arrival { path, source, is_guest } in arrivals {
+            let why = failed.get(&source.path.display().to_string());
+            match (
+                contents.get(source.name_bytes()).filter(|_| why.is_none()),
+                self.settling.reading(&path).cloned(),
+            ) {
+                (Some(content), None) => {
+                    unread.push((self.scan.stat(&path).unwrap_or_default(), path, source, *content))
+                }
+                (Some(content), Some(read)) if read.file.hash == content.hash => {
+                    let file = FileItem {
+                        shoot: shoot.to_owned(),
+                        name: source.name_bytes().to_vec(),
+                        is_guest,
+                        ..read.file
+                    };
+                    self.settling.note(&path, Some(Reading { file, is_stored: true, ..read }));
+                }
+                _ => {
+                    self.fail(&path, why.cloned().unwrap_or_else(|| notice!("it changed while it was read")))
+                }
+            }
+        }
+        let shoot = shoot.to_owned();
+        let unchanged = unread.into_iter().filter(|(stat, _, source, _)| is_unchanged(&source.path, *stat));
+        let readings = blocking(move || {
+            Vec::from_iter(
+                unchanged.map(|(stat, path, source, content)| (path, stored(&source, &shoot, content, stat))),
+            )
+        });
+        readings.await.into_iter().for_each(|(path, reading)| self.settling.note(&path, Some(reading)));
+    }
+}
+
+/// The outermost folder above a file that has a name of its own.
+fn job_of(path: &[u8]) -> &[u8] {
+    ancestors(path).rfind(|folder| !is_year_or_month(folder)).unwrap_or(parent(path))
+}

@@ -1,0 +1,315 @@
+//! One folder, scanned again and again. An edit that the system tells of costs a look at the folders that lead to it.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use safelight_common::{Failure, Notice, blocking, timing};
+use safelight_folders::scan::{Count, Scan};
+use safelight_folders::settling::Settling;
+use safelight_folders::snapshot::Snapshot;
+use safelight_folders::tree::{Edits, Path};
+use safelight_platform::memory::release_free_memory;
+use safelight_platform::path::portable;
+use safelight_platform::watch::{ChangeHints, Changed};
+
+use super::catalogs::is_paused;
+use super::gathered::Gathered;
+use super::losses::LossCheck;
+use super::round::Round;
+use crate::checkout::drive::{Drive, as_path};
+use crate::checkout::folder::{Folder, Within};
+use crate::checkout::origins::own_history;
+use crate::folders::alarm::Alarm;
+use crate::listing::as_of::AsOf;
+use crate::watches::{WatchState, WatchTarget, WatchedFolder};
+
+/// Between two looks when the system tells of no change: so many times as long as a look takes.
+const RESCAN_FACTOR: u32 = 100;
+/// And this long for each file, without a limit: a look takes some 10 µs for one.
+const RESCAN_PER_FILE: Duration = Duration::from_millis(2);
+/// The same when it does.
+const REST_FACTOR: u32 = 5;
+/// No pause is longer. Those after failures double up to it, and a first look that takes longer is told of.
+const LONGEST: Duration = Duration::from_secs(600);
+/// A later look hangs when it takes this, and `RESCAN_FACTOR` times as long as the one before.
+const HANGS: Duration = Duration::from_secs(30);
+
+/// When to try again what has failed, and when to look at everything.
+struct Pace {
+    again: Option<Instant>,
+    backoff: Duration,
+    rescan: Instant,
+    /// A look that takes longer hangs.
+    patience: Duration,
+    /// Of the last whole look.
+    files: u32,
+}
+
+impl Pace {
+    fn new() -> Self {
+        Self {
+            again: None,
+            backoff: timing().folder_rescan,
+            rescan: Instant::now(),
+            patience: LONGEST,
+            files: 0,
+        }
+    }
+
+    /// Notes a round, with the cost of its look if that was at everything.
+    fn note(&mut self, has_failures: bool, whole_look: Option<Duration>) {
+        if !has_failures {
+            (self.again, self.backoff) = (None, timing().folder_rescan);
+        } else if self.again.is_none() {
+            (self.again, self.backoff) = (Some(Instant::now() + self.backoff), LONGEST.min(2 * self.backoff));
+        }
+        if let Some(cost) = whole_look {
+            let pause = (cost * RESCAN_FACTOR)
+                .clamp(timing().folder_rescan, LONGEST)
+                .max(RESCAN_PER_FILE * self.files);
+            (self.rescan, self.patience) = (Instant::now() + pause, pause.max(HANGS));
+        }
+    }
+}
+
+pub struct Watcher {
+    pub folder: Folder,
+    /// `None` for the working folder.
+    pub watched: Option<WatchedFolder>,
+    pub subject: WatchTarget,
+    pub settling: Settling,
+    /// Why files were not taken in.
+    pub failed: BTreeMap<Path, Notice>,
+    /// By folder, as of its last scan.
+    pub counts: BTreeMap<Path, Count>,
+    pub gathered: Gathered,
+    /// Why the gathered edits were not taken in.
+    pub unsent: Option<Notice>,
+    /// Some changes will be ready soon.
+    pub waits: bool,
+    /// What the next scan has to cover.
+    pub within: Within,
+    pub hints: Arc<ChangeHints>,
+    losses: LossCheck,
+    pace: Pace,
+    began: Instant,
+}
+
+/// Takes in what happens in a folder that is `watched`, or else in the working folder.
+pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedFolder>) {
+    let (settling, failed, counts, unsent, waits, within, hints, losses) = Default::default();
+    let gathered = Gathered::open(&folder.library, &folder.path).await;
+    let (mut hurry, shared) = (folder.library.watches.hurry.subscribe(), Arc::clone(&folder.shared));
+    let mut watcher = Watcher {
+        folder,
+        watched,
+        subject,
+        settling,
+        failed,
+        counts,
+        gathered,
+        unsent,
+        waits,
+        within,
+        hints,
+        losses,
+        pace: Pace::new(),
+        began: Instant::now(),
+    };
+    let mut answered = 0;
+    loop {
+        let asked = shared.asked.load(Ordering::Relaxed);
+        if std::mem::replace(&mut answered, asked) != asked {
+            watcher.within = None;
+        }
+        let cost = match watcher.round().await {
+            Ok(cost) => cost,
+            Err(failure) => {
+                watcher.report_trouble(failure.message).await;
+                (watcher.within, watcher.waits, watcher.pace.rescan) =
+                    (None, false, Instant::now() + timing().folder_rescan);
+                Duration::ZERO
+            }
+        };
+        if !watcher.waits {
+            shared.caught_up.send_replace(asked);
+        }
+        let settled = watcher.waits.then(|| Instant::now() + timing().file_settled - timing().folder_pause);
+        let next = [settled, watcher.gathered_due(), watcher.pace.again]
+            .into_iter()
+            .flatten()
+            .fold(watcher.pace.rescan, Instant::min);
+        let mut changed = Changed::NOWHERE;
+        tokio::select! {
+            () = tokio::time::sleep_until(next.into()) => {}
+            () = shared.wake.notified() => {}
+            more = watcher.hints.changed() => changed = more,
+            _ = hurry.changed() => watcher.gathered.force(Instant::now()),
+        }
+        tokio::time::sleep((cost * REST_FACTOR).clamp(timing().folder_pause, LONGEST)).await;
+        changed.add(watcher.hints.take());
+        match (&mut watcher.within, changed) {
+            (Some(within), Changed::In(folders)) => {
+                within.extend(folders.iter().map(|path| portable(path).into_owned()))
+            }
+            (within, _) => *within = None,
+        }
+    }
+}
+
+impl Watcher {
+    pub fn now_ms(&self) -> u64 {
+        self.began.elapsed().as_millis() as u64
+    }
+
+    /// Returns what its scan has cost, unless files only wait for their turn.
+    async fn round(&mut self) -> Result<Duration, Failure> {
+        self.send_if_due().await;
+        if self.pace.again.take_if(|again| *again <= Instant::now()).is_some() {
+            self.settling.try_again();
+        }
+        if self.losses.run(&self.folder).await? || self.pace.rescan <= Instant::now() {
+            self.within = None;
+        }
+        let begun = Instant::now();
+        let (drive, mut scan, is_whole) = self.scan().await?;
+        let cost = begun.elapsed();
+        self.hints.take_writes();
+        if is_whole {
+            self.counts.clear();
+        }
+        self.counts.extend(std::mem::take(&mut scan.counts));
+        self.within = Some(scan.open.clone());
+        self.settling.observe(&scan, self.now_ms(), timing().file_settled.as_millis() as u64);
+        let (mut due, scan) = (self.settling.due(&scan), Arc::new(scan));
+        due.retain(|path| scan.stat(path).is_some_and(|stat| !is_paused(stat, scan.record(path))));
+        let due = self.gather(&drive, &scan, due).await;
+        let has_read = !due.is_empty();
+        if has_read {
+            self.report(&drive, &scan, &BTreeSet::new(), WatchState::default()).await;
+        }
+        let (settling, is_first) = (std::mem::take(&mut self.settling), self.totals().0 == 0);
+        let mut round = self.begin(&drive, Arc::clone(&scan), settling);
+        let next = tokio::select! {
+            next = round.take(due) => next?,
+            never = self.report_delay(&drive) => never,
+        };
+        let Round { settling, failed, course, .. } = round;
+        self.settling = settling;
+        self.failed.extend(failed);
+        self.failed.retain(|path, _| self.settling.0.get(path).is_some_and(|pending| pending.has_failed));
+        // What was adopted may be deleted, and what was lost may be back.
+        if has_read && (is_first || *self.folder.shared.lacking.lock() != Arc::default()) {
+            self.losses = LossCheck::default();
+        }
+        let is_unsettled = self.settling.0.values().any(|pending| !pending.is_settled);
+        self.waits = is_unsettled || next.as_ref().is_none_or(|next| !next.edits.is_empty() || has_read);
+        if let Some(next) = &next {
+            self.note_damage(next).await?;
+        }
+        self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
+        self.pace.files = self.totals().0 as u32;
+        self.pace.note(!self.failed.is_empty(), is_whole.then_some(cost));
+        if cost > timing().folder_pause {
+            blocking(move || {
+                drop(scan);
+                release_free_memory()
+            })
+            .await;
+        }
+        Ok(if has_read { Duration::ZERO } else { cost })
+    }
+
+    fn totals(&self) -> (usize, usize) {
+        self.counts
+            .values()
+            .fold((0, 0), |(files, frames), count| (files + count.files, frames + count.frames))
+    }
+
+    pub fn begin<'a>(&'a self, drive: &'a Drive, scan: Arc<Scan>, settling: Settling) -> Round<'a> {
+        let (folder, watched) = (&self.folder, self.watched.as_ref());
+        Round {
+            folder,
+            drive,
+            watched,
+            scan,
+            settling,
+            copies: HashMap::new(),
+            totals: self.totals(),
+            failed: BTreeMap::new(),
+            course: WatchState::default(),
+        }
+    }
+
+    /// Also returns whether it covered everything.
+    async fn scan(&mut self) -> Result<(Drive, Scan, bool), Failure> {
+        let (mut within, hints) = (self.within.clone(), Arc::clone(&self.hints));
+        let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
+        let mut scanning = std::pin::pin!(self.folder.with(move |folder| {
+            let mounted = folder.mount(false)?;
+            let _alone = folder.lock();
+            let touched = std::mem::take(&mut *folder.shared.touched.lock());
+            within.iter_mut().for_each(|within| within.extend(touched.iter().cloned()));
+            let mut scan = mounted.scan(&within, false)?;
+            // A file that is gone may have moved to a folder that the system does not tell of.
+            if scan.gone().any(|(path, _)| !known.contains(path)) && within.take().is_some() {
+                scan = mounted.scan(&None, false)?;
+            }
+            if within.is_none() {
+                hints.listen(
+                    &mounted.drive.top,
+                    scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path)),
+                );
+            }
+            Ok((mounted.drive, scan, within.is_none()))
+        }));
+        if let Ok(scanned) = tokio::time::timeout(self.pace.patience, &mut scanning).await {
+            return scanned;
+        }
+        self.report_stuck("its drive is busy, or does not answer".into()).await;
+        scanning.await
+    }
+
+    /// Raises or ends the folder's alarm.
+    async fn note_damage(&self, next: &Snapshot) -> Result<(), Failure> {
+        let (folder, engine) = (&self.folder, &self.folder.library.engine);
+        folder.shared.held.lock().clone_from(&next.held);
+        let is_trusted = folder.shared.is_trusted.load(Ordering::Relaxed);
+        if is_trusted && !self.waits && next.held.is_empty() {
+            folder.shared.is_trusted.store(false, Ordering::Relaxed);
+        }
+        match (next.alarm.filter(|_| !is_trusted), Alarm::of(&engine.store, &folder.path)) {
+            (Some((photos, since_ms)), None) => {
+                let last_good_ms = folder.with(move |folder| {
+                    let history = own_history(folder.store(), folder.library.engine.me, &folder.path)?;
+                    let pin_ms = history
+                        .and_then(|history| history.at(since_ms.saturating_sub(1)))
+                        .map(|mark| mark.time_ms);
+                    folder
+                        .change(&Edits::new(), |state| state.pin_ms = pin_ms)
+                        .map(|()| pin_ms.unwrap_or(since_ms.saturating_sub(1)))
+                });
+                let alarm = Alarm {
+                    folder: folder.path.display().to_string(),
+                    is_working: self.watched.is_none(),
+                    photos: photos as u64,
+                    last_good: AsOf(last_good_ms.await?),
+                    is_accepted: false,
+                };
+                Alarm::change(engine, |all| all.push(alarm)).await
+            }
+            (_, Some(alarm)) if alarm.is_working != self.watched.is_none() => {
+                Alarm::change(engine, move |all| {
+                    all.iter_mut()
+                        .filter(|one| **one == alarm)
+                        .for_each(|one| one.is_working = !alarm.is_working)
+                })
+                .await
+            }
+            (None, Some(_)) if !self.waits => Alarm::end(engine, &folder.path).await,
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Drawn months in the folders of two studios, held to the laws of `node/docs/folders.md`.
+//!
+//! `SAFELIGHT_MONTHS=0..100000 cargo test --release -p folder-simulations` plays more of them.
+
+mod drive;
+mod play;
+mod story;
+mod studio;
+mod writer;
+
+use folder_simulations::planted::{BUGS, awake};
+
+use crate::play::play;
+use crate::story::{Story, draw};
+
+const MONTHS: u64 = 1000;
+
+/// The number of a law, and how it was broken.
+type Verdict<T = ()> = Result<T, (u8, String)>;
+
+fn law(number: u8, holds: bool, how: impl FnOnce() -> String) -> Verdict {
+    if holds { Ok(()) } else { Err((number, how())) }
+}
+
+fn breaks(story: &Story, number: u8) -> bool {
+    play(story).is_err_and(|(broken, _)| broken == number)
+}
+
+/// Leaves out acts while the same law is broken.
+fn shrink(mut story: Story, number: u8) -> Story {
+    loop {
+        let before = story.acts.len();
+        for at in (0..before).rev() {
+            let act = story.acts.remove(at);
+            if !breaks(&story, number) {
+                story.acts.insert(at, act);
+            }
+        }
+        if story.acts.len() == before {
+            return story;
+        }
+    }
+}
+
+#[test]
+fn every_month_keeps_the_laws() {
+    let seeds = std::env::var("SAFELIGHT_MONTHS").unwrap_or(format!("0..{MONTHS}"));
+    let (first, end) = seeds.split_once("..").expect("a range of seeds");
+    let seeds = first.parse::<u64>().expect("a seed")..end.parse().expect("a seed");
+    let failures = seeds.filter_map(|seed| {
+        let story = shrink(draw(seed), play(&draw(seed)).err()?.0);
+        Some(format!("seed {seed}: {:?}\n  {story:?}", play(&story)))
+    });
+    let failures: Vec<String> = failures.take(12).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_planted_bug_breaks_each_law_and_its_story_shrinks() {
+    assert_eq!(BUGS.len(), 12);
+    for (at, bug) in BUGS.iter().enumerate() {
+        let number = at as u8 + 1;
+        let found = awake(Some(at), || {
+            (0..MONTHS).map(draw).find(|story| breaks(story, number)).map(|story| shrink(story, number))
+        });
+        let story = found.unwrap_or_else(|| panic!("{} was not found: {}", bug.name, bug.about));
+        assert!(story.acts.len() < 20 && play(&story).is_ok(), "{}: {story:?}", bug.name);
+    }
+}
