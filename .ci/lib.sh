@@ -251,7 +251,7 @@ offline() { unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"; }
 # shellcheck disable=SC2034 # The parts read these.
 {
   program_sources=(proto/ node/ deploy/safelight.service)
-  test_sources=("${program_sources[@]}" tests/{it/,testdata/,skip.rs} deploy/{alerts.yaml,cloud-init.yaml,grafana.json})
+  test_sources=("${program_sources[@]}" tests/{it/,testdata/,skip.rs} simulations/folders/tests/months/story.rs deploy/{alerts.yaml,cloud-init.yaml,grafana.json})
   shipped=$PWD/target/dist/safelight
 }
 

@@ -1,6 +1,5 @@
 //! No computer is green while a studio has files that are not backed up.
 
-use std::os::unix::fs::symlink;
 use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 
@@ -14,7 +13,7 @@ use crate::words;
 
 const KEY: &str = "not_backed_up_elsewhere";
 
-/// Two studios and a vault. The laptop watches a folder with a photo, and with a link, which cannot be backed up.
+/// Two studios and a vault. The laptop watches a folder with a photo, and with one in a hidden folder, which is not backed up.
 fn laptop_with_a_gap() -> Cluster {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["hdd"]);
@@ -28,7 +27,7 @@ fn laptop_with_a_gap() -> Cluster {
     cluster.ask("laptop", &words!["watch", "add", folder]).done();
     until_files(&cluster, "Tether", 1);
     cluster.until("laptop", "all is safe", |status| status["verdict"] == "safe");
-    symlink(cluster.place("nowhere"), folder.join("link.CR3")).expect("linked");
+    write(&folder, ".out/hidden.CR3", b"not taken in");
     until_warned(&cluster, "laptop has 1 file not backed up");
     cluster
 }
@@ -38,7 +37,7 @@ fn until_warned(cluster: &Cluster, warning: &str) {
     for node in ["studio", "friend"] {
         let status = cluster.until(node, warning, |status| warns(status, warning));
         assert!(status["verdict"] == "at-risk" && status[KEY][0]["files"] == 1, "{status:#}");
-        assert!(!status.to_string().contains("link.CR3"), "{status:#}");
+        assert!(!status.to_string().contains("hidden.CR3"), "{status:#}");
     }
 }
 

@@ -132,6 +132,8 @@ mod thief;
 #[cfg(target_os = "linux")]
 mod tidy;
 #[cfg(target_os = "linux")]
+mod trees;
+#[cfg(target_os = "linux")]
 mod unreadable;
 #[cfg(target_os = "linux")]
 mod verdicts;

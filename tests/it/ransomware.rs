@@ -57,10 +57,13 @@ fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
             cluster.kill("studio");
             cluster.start("studio");
             assert!(warns(&cluster.status("studio"), "ransomware"));
-            assert!(
-                cluster.ask("studio", &words!["history"]).done()["folders"][0]["moments"][0]["pinned"]
-                    == true
-            );
+            cluster.until("studio", "the last good moment is pinned", |_| {
+                let history = cluster.ask("studio", &words!["history"]).done();
+                history["folders"][0]["moments"]
+                    .as_array()
+                    .and_then(|all| all.last())
+                    .is_some_and(|first| first["pinned"] == true)
+            });
         }
         cluster.ask("studio", &words!["working", "restore"]).done();
         assert_eq!(state(&work), good);

@@ -104,7 +104,7 @@ fn the_core_is_pure() {
         "getrandom",
         "std::env",
     ];
-    let core = |name: &str| name.starts_with("node/core/src/");
+    let core = |name: &str| name.starts_with("node/core/src/") || name.starts_with("node/folders/src/");
     assert_none(lines_with(&sources(), &core, &words), "the core does what only the shell may");
 }
 

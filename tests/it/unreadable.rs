@@ -147,7 +147,7 @@ fn no_damage_ends_an_alarm() {
     assert!(has_alarm(&cluster.status("studio")));
 
     damage(&mut cluster, &["damaged-folders"]);
-    assert_told(&cluster, &["held back"]);
+    assert_told(&cluster, &["ransomware alarms"]);
     cluster.ask("studio", &words!["watch", "accept"]).done();
     let status = cluster.until("studio", "the alarm again", has_alarm);
     assert_eq!(status["shoots"][0]["files"], 12, "no noise came in");

@@ -3,11 +3,11 @@
 import json
 import shutil
 import subprocess
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import s3
-from nodes import Nodes, files_in, must, run
+from nodes import ENVIRONMENT, Nodes, files_in, must, run
 from opens import alone
 
 # The laptop knows its folders and its bucket by these.
@@ -59,6 +59,11 @@ def every_moment(by, program, words):
 def update(program, nodes):
     """The laptop goes on with this program, which changes no file in its folders."""
     laptop = nodes.add(program, FOLDER, "laptop", DRIVES)
+    # The records are migrated as the node starts.
+    for tenths in range(1, 12):
+        with suppress(subprocess.TimeoutExpired):
+            words = [program, "--home", laptop.home, "run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"]
+            subprocess.run(words, env=ENVIRONMENT, capture_output=True, timeout=tenths**2 / 100)
     laptop.start()
     (FOLDER / "Exports/new.txt").write_text("after the update")
     laptop.until("a new file is in the history", lambda: "new.txt" in str(laptop.ask("files", "--folder", "Exports")))

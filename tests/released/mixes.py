@@ -1,5 +1,6 @@
 """Nodes of two versions keep one library together."""
 
+import contextlib
 import random
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -96,6 +97,12 @@ def join(newcomer, host):
 
 
 def two_studios(one, other, folder):
+    with studios(one, other, folder) as (host, _):
+        host.until("both are studios", lambda: [node["role"] for node in host.ask("nodes")["nodes"]] == ["studio"] * 2)
+
+
+@contextlib.contextmanager
+def studios(one, other, folder):
     """A studio of version `other` comes in at one of `one`, whose owner says yes where that is asked for."""
     folder.mkdir(parents=True)
     with Nodes() as nodes:
@@ -114,4 +121,28 @@ def two_studios(one, other, folder):
                 time.sleep(0.2)
             joined.result()
         newcomer.start()
-        host.until("both are studios", lambda: [node["role"] for node in host.ask("nodes")["nodes"]] == ["studio"] * 2)
+        yield host, newcomer
+
+
+def edits(one, other, folder):
+    """Studios of two versions take turns at one sidecar, and each restores the other's folder."""
+    with studios(one, other, folder) as both:
+        both[0].ask("rule", "set", "1-1-0")
+        for studio in both:
+            studio.ask("config", "working.folder", folder / f"{studio.name} work")
+            studio.ask("naming", "set", "{shoot}/{stem}{ext}")
+            studio.ask("config", "keep.local", "20000d")
+        (folder / "card").mkdir()
+        for name in ("1.CR3", "1.xmp"):
+            (folder / "card" / name).write_text(name)
+        both[0].ask("ingest", folder / "card", "--shoot", "Smith")
+        jobs = [folder / f"{studio.name} work/Smith" for studio in both]
+        for turn in range(5):
+            if turn:
+                (jobs[turn % 2] / "1.xmp").write_text(f"edit {turn}")
+            wanted = files_in(jobs[turn % 2])
+            both[0].until(f"both have edit {turn}", lambda wanted=wanted: all(files_in(job) == wanted for job in jobs))
+        time.sleep(10)
+        for studio, job in zip(both, reversed(jobs), strict=True):
+            studio.ask("restore", "--folder", job.parent, "--to", folder / f"{studio.name} back")
+            must(files_in(folder / f"{studio.name} back/Smith") == wanted, f"{studio.name} restores another folder")

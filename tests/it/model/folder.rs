@@ -85,7 +85,7 @@ fn free_and_bring_back(cluster: &mut Cluster, work: &Path, seed: u64) {
     for shoot in &shoots {
         cluster.ask("studio", &words!["working", "restore", shoot]).done();
     }
-    // A shoot comes whole, with the files that were taken out of the folder before.
+    // A shoot of which the folder has nothing left comes with all that was removed.
     let mut after = state(work);
     after.retain(|path, _| before.contains_key(path));
     assert_eq!(after, before, "seed {seed}: after freeing");

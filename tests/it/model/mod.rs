@@ -12,6 +12,7 @@
 //! timing, so a fault may take several runs to show again.
 
 mod folder;
+mod months;
 mod pictures;
 mod play;
 mod story;

@@ -14,18 +14,18 @@ mod names;
 mod unreadable;
 
 /// Gives a node a working folder, with a folder for each shoot right in it.
-fn work_in(cluster: &Cluster, node: &str, work: &Path) {
+pub fn work_in(cluster: &Cluster, node: &str, work: &Path) {
     cluster.ask(node, &words!["config", "working.folder", work]).done();
     cluster.ask(node, &words!["naming", "set", "{shoot}/{stem}{ext}"]).done();
 }
 
 /// Waits until the history has the studio's folder as it is now; gives the time of that moment.
 #[track_caller]
-fn recorded(cluster: &Cluster, folder: &Path) -> String {
+pub fn recorded(cluster: &Cluster, folder: &Path) -> String {
     until_moment(cluster, "studio", folder, &state(folder))
 }
 
-fn contents(folder: &Path) -> BTreeSet<[u8; 32]> {
+pub fn contents(folder: &Path) -> BTreeSet<[u8; 32]> {
     tree(folder).into_values().map(|(_, hash)| hash).collect()
 }
 

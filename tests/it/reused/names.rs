@@ -307,7 +307,7 @@ fn an_old_copy_in_the_new_working_folder_is_named_and_hides_no_work() {
         if folder.code == Some(3) && folder.json()["files"] == 1 { Ok(()) } else { Err(folder.out) }
     });
     let said = cluster.ask("new", &words!["working", "restore"]);
-    assert!(said.err.contains("under these names: 'Job/IMG_1.xmp'."), "{said:#?}");
+    assert!(said.err.contains("Job/IMG_1.xmp as Job/IMG_1 (other 2).xmp"), "{said:#?}");
     assert!(contents(&cluster.restore_all("new", "latest", &["--latest"])).is_superset(&finished));
 }
 

@@ -1,0 +1,112 @@
+//! Absent is not empty, and the same path is not the same folder.
+
+use std::fs;
+
+use super::{Plugged, studio};
+use crate::reused::recorded;
+use crate::support::folders::until_files;
+use crate::support::photos::write;
+use crate::support::{Cluster, assert_same, tree, warns};
+use crate::words;
+
+#[test]
+fn an_unplugged_drive_is_safe_is_found_under_another_name_and_is_not_replaced_by_a_namesake() {
+    let cluster = Cluster::easily_safe();
+    let [first, second, image] = ["media/T7", "media/T7 1", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&first, &image, "ext4") else { return };
+    write(&first, "Adams/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", first, "--shoot-per-folder"]).done();
+    let listed = || cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0].clone();
+    cluster.until("studio", "it is in", |_| listed()["tally"]["known"] == 1);
+    drop(drive);
+    cluster.until("studio", "it is safe as last seen", |status| {
+        listed()["last_seen"].is_string() && status["verdict"] == "safe"
+    });
+
+    let drive = Plugged::at(&second, &image, "ext4");
+    write(&second, "Adams/1.xmp", b"an edit");
+    cluster.until("studio", "the edit is in", |_| listed()["tally"]["known"] == 2);
+    assert_eq!(cluster.ask("studio", &words!["working", "--folder", second]).done()["files"], 2);
+    let job = tree(&second.join("Adams"));
+    drop(drive);
+
+    // The top of a drive is dated to the second.
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    let _other = Plugged::at(&first, &cluster.place("other"), "ext4");
+    write(&first, "Leaflet.pdf", b"thank you");
+    cluster.until("studio", "she is asked", |status| warns(status, "2 files are missing"));
+    cluster.ask("studio", &words!["working", "restore", "--folder", "T7"]).done();
+    assert_same(&job, &first.join("Adams"));
+}
+
+#[test]
+fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
+    let cluster = Cluster::easily_safe();
+    let (point, image) = (cluster.place("media/T7"), cluster.place("image"));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let jobs = point.join("Jobs");
+    write(&jobs, "1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", jobs]).done();
+    recorded(&cluster, &jobs);
+    write(&jobs, "2.jpg", b"the last one");
+    drop(drive);
+    cluster.until("studio", "she is told", |status| {
+        status["not_backed_up"].to_string().contains("unplugged before")
+    });
+
+    let _other = Plugged::at(&point, &cluster.place("other"), "ext4");
+    write(&jobs, "3.jpg", b"of another drive");
+    until_files(&cluster, "Jobs", 2);
+    let _first = Plugged::at(&cluster.place("media/T7 1"), &image, "ext4");
+    cluster.until("studio", "she is told", |status| warns(status, "since another has its name"));
+}
+
+#[test]
+fn a_mount_inside_a_folder_is_not_emptied_by_leaving() {
+    let (cluster, work) = studio();
+    let Some(drive) = Plugged::at(&work.join("Films"), &cluster.place("image"), "ext4") else { return };
+    write(&work, "Films/a.mov", b"a film");
+    recorded(&cluster, &work);
+    drop(drive);
+    cluster.until("studio", "she is told", |status| warns(status, "nothing is mounted"));
+    write(&work, "Smith/notes.txt", b"later");
+    let listed = || cluster.ask("studio", &words!["files", "--folder", work]).out;
+    cluster.until("studio", "the next moment", |_| listed().contains("notes.txt"));
+    assert!(listed().contains("a.mov"));
+}
+
+#[test]
+fn a_share_that_is_not_mounted_is_told_at_once() {
+    let cluster = Cluster::easily_safe();
+    let share = cluster.place("share");
+    write(&share, "1.jpg", b"a photo");
+    cluster.ask("studio", &words!["watch", "add", share]).done();
+    recorded(&cluster, &share);
+    fs::rename(&share, cluster.place("server")).and_then(|()| fs::create_dir(&share)).expect("unmounted");
+    cluster.until("studio", "she is told", |status| {
+        warns(status, "is not there") && status["verdict"] == "at-risk"
+    });
+}
+
+#[test]
+fn the_former_working_folder_stays_protected_and_needs_no_marker() {
+    let (cluster, old) = studio();
+    let said = cluster.ask("studio", &words!["config", "working.folder", cluster.place("next year")]);
+    assert!(said.err.contains("still backed up"), "{said:#?}");
+    fs::remove_dir(cluster.place("next year/.safelight-incoming")).expect("tidied away");
+    write(&old, "Smith/IMG_1.xmp", b"brighter");
+    write(&cluster.place("next year"), "Jones/1.jpg", b"new");
+    until_files(&cluster, "Smith", 10);
+    until_files(&cluster, "Jones", 1);
+    assert!(!warns(&cluster.status("studio"), "missing"));
+}
+
+#[test]
+fn a_working_folder_that_died_comes_back_in_the_next() {
+    let (cluster, old) = studio();
+    let (all, new) = (tree(&old), cluster.place("new"));
+    fs::rename(&old, cluster.place("dead")).expect("gone");
+    cluster.ask("studio", &words!["config", "working.folder", new]).done();
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    assert_same(&all, &new);
+}

@@ -1,0 +1,79 @@
+//! What a moment keeps, and what it leaves out.
+
+use std::fs;
+
+use super::studio;
+use crate::support::folders::{not_backed_up, text, until_files};
+use crate::support::photos::write;
+use crate::support::{tree, warns};
+use crate::words;
+use safelight_platform::fs::tags;
+
+#[test]
+fn tags_and_links_come_back_and_no_link_is_followed() {
+    let (cluster, work) = studio();
+    let (outside, tag) = (cluster.place("outside"), vec![(b"user.xdg.tags".to_vec(), b"Album".to_vec())]);
+    write(&outside, "private.jpg", b"not hers to back up");
+    let tagged = ["Smith", "Smith/IMG_1.NEF"];
+    tagged.iter().for_each(|path| {
+        fs::File::open(work.join(path))
+            .and_then(|file| tags::write(&file, &tag, &Vec::new()))
+            .expect("tagged")
+    });
+    std::os::unix::fs::symlink(&outside, work.join("Smith/link")).expect("linked");
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    assert!(warns(&cluster.status("studio"), "What it leads to is not backed up"));
+    let [copy, bare] = ["copy", "bare"].map(|name| cluster.place(name));
+    assert_eq!(cluster.ask("studio", &words!["restore", "--folder", work, "--to", copy]).done()["files"], 9);
+    cluster
+        .homeless(&words![
+            "salvage",
+            cluster.volume("studio", "hdd"),
+            "--phrase-file",
+            cluster.phrase(),
+            "--folder",
+            work,
+            "--to",
+            bare
+        ])
+        .done();
+    fs::rename(work.join("Smith"), cluster.place("bin")).expect("removed");
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    for top in [work, copy, bare] {
+        assert!(tagged.iter().all(|path| tags::read(&top.join(path)).0 == tag), "{top:?}");
+        assert_eq!(fs::read_link(top.join("Smith/link")).expect("a link"), outside);
+    }
+    assert_eq!(tree(&outside).len(), 1);
+}
+
+#[test]
+fn the_owner_leaves_things_out_by_folder_or_pattern_and_takes_that_back() {
+    let (cluster, work) = studio();
+    let said =
+        text(&cluster, &words!["watch", "exclude", work.join("Smith/Try [1]"), "*.psb", "*.NEF", "*.JPG"]);
+    assert!(said.contains("*.psb in all folders") && said.contains("CaptureOne/Cache"), "{said}");
+    for path in ["Try [1]/a.tif", "big.psb", "CaptureOne/Cache/a.cop", "$RECYCLE.BIN/a.jpg", "kept.tif"] {
+        write(&work.join("Smith"), path, path.as_bytes());
+    }
+    assert_eq!(cluster.ask("studio", &words!["working", "restore"]).done()["files"], 4);
+    until_files(&cluster, "Smith", 10);
+    assert!(!warns(&cluster.status("studio"), "missing"));
+    assert_eq!(
+        cluster.ask("studio", &words!["send", "Smith", "*.JPG"]).done()["files"],
+        3,
+        "they were not culled"
+    );
+    cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.psb"]).done();
+    until_files(&cluster, "Smith", 11);
+}
+
+#[test]
+fn a_stored_photo_that_a_cloud_has_evicted_is_still_stored() {
+    let (cluster, work) = studio();
+    ["IMG_1.NEF", "new.NEF"]
+        .iter()
+        .for_each(|name| write(&work, &format!("Smith/.{name}.icloud"), b"a stub"));
+    fs::remove_file(work.join("Smith/IMG_1.NEF")).expect("evicted");
+    assert_eq!(cluster.ask("studio", &words!["working", "restore"]).exit(3)["files"], 9);
+    assert_eq!(not_backed_up(&cluster.status("studio")), ["new.NEF"]);
+}

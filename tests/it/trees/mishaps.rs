@@ -1,0 +1,144 @@
+//! Damage does not become the latest, and what was called safe lies at its path after a fire.
+
+use std::fs;
+
+use super::{studio, take_card};
+use crate::reused::{contents, recorded, work_in};
+use crate::support::folders::until_files;
+use crate::support::moments::{fire, studio_and_friend};
+use crate::support::photos::write;
+use crate::support::{assert_same, tree, warns};
+use crate::words;
+
+fn copy(from: &std::path::Path, to: &std::path::Path) {
+    assert!(std::process::Command::new("cp").arg("-a").args([from, to]).status().expect("cp").success());
+}
+
+#[test]
+fn photos_that_are_cut_short_stay_out_while_new_work_comes_in_and_that_survives_a_fire() {
+    let (mut cluster, work) = studio_and_friend();
+    take_card(&cluster, &work);
+    let good = tree(&work.join("Smith"));
+    good.keys().for_each(|name| fs::write(work.join("Smith").join(name), "").expect("cut"));
+    cluster.until("studio", "the alarm", |status| warns(status, "ransomware"));
+    write(&work, "Jones/1.jpg", b"new work");
+    until_files(&cluster, "Jones", 1);
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    fire(&mut cluster, &[]);
+    let again = cluster.place("again");
+    work_in(&cluster, "new", &again);
+    cluster.until("new", "the alarm", |status| warns(status, "ransomware"));
+    cluster.ask("new", &words!["working", "restore"]).done();
+    assert_same(&good, &again.join("Smith"));
+    assert!(again.join("Jones/1.jpg").exists());
+}
+
+#[test]
+fn last_weeks_clone_is_brought_up_to_date() {
+    let (mut cluster, work) = studio();
+    copy(&work.join("Smith"), &cluster.place("Smith"));
+    write(&work, "Smith/IMG_1.xmp", b"this week's edit");
+    recorded(&cluster, &work);
+    let good = tree(&work);
+    cluster.stop("studio");
+    fs::remove_dir_all(&work).and_then(|()| fs::create_dir(&work)).expect("swapped");
+    copy(&cluster.place("Smith"), &work);
+    cluster.start("studio");
+    cluster.until("studio", "she is asked", |status| warns(status, "1 file is missing"));
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    assert_same(&good, &work);
+}
+
+#[test]
+fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
+    let (mut cluster, work) = studio_and_friend();
+    take_card(&cluster, &work);
+    cluster.stop("studio");
+    copy(&cluster.home("studio"), &cluster.place("image"));
+    cluster.start("studio");
+    write(&work, "Jones/1.jpg", b"of the lost week");
+    recorded(&cluster, &work);
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    let mut all = contents(&work);
+    ["studio", "friend"].into_iter().for_each(|node| cluster.stop(node));
+    [cluster.home("studio"), work.join("Jones")]
+        .iter()
+        .for_each(|path| fs::remove_dir_all(path).expect("gone"));
+    copy(&cluster.place("image"), &cluster.home("studio"));
+    cluster.start("studio");
+    write(&work, "Smith/notes.txt", b"afterwards");
+    recorded(&cluster, &work);
+    all.extend(contents(&work));
+    cluster.start("friend");
+    let port = cluster.address("friend").split('/').nth(4).expect("a port").to_owned();
+    cluster.ask("studio", &words!["nodes", "address", "friend", format!("127.0.0.1:{port}")]).done();
+    cluster.until("studio", "she is asked", |status| warns(status, "1 file is missing"));
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    cluster.ask("studio", &words!["restore", "--folder", work, "--to", cluster.place("back")]).done();
+    assert_eq!(contents(&cluster.place("back")), all);
+}
+
+#[test]
+fn a_card_is_sorted_edited_and_exported_without_a_pause_until_the_computer_is_killed() {
+    let (mut cluster, work) = studio_and_friend();
+    work_in(&cluster, "studio", &work);
+    cluster.ask("studio", &words!["config", "edits.gather", "3s"]).done();
+    cluster.ingest("studio", &crate::photos::card(&cluster), "Smith");
+    let job = work.join("Smith");
+    for (number, name) in tree(&job).keys().enumerate().filter(|(number, _)| number % 2 == 0) {
+        write(&job, &format!("Sorted/{number}.txt"), format!("edit {number}").as_bytes());
+        fs::rename(
+            job.join(name),
+            job.join(format!("Sorted/{number} {}", name.file_name().expect("a name").display())),
+        )
+        .expect("sorted");
+    }
+    let (mut safe, exports) = (tree(&job), std::cell::Cell::new(0));
+    let export = || {
+        let number = exports.replace(exports.get() + 1);
+        write(&job, &format!("Web/{number}.jpg"), format!("export {number}").as_bytes());
+    };
+    cluster.until("studio", "a moment has the sorted job and an export", |_| {
+        export();
+        cluster.ask("studio", &words!["files", "--folder", work]).out.contains("Web/3.jpg")
+    });
+    safe.extend(tree(&job).into_iter().filter(|(path, _)| path.ends_with("Web/3.jpg")));
+    cluster.until("studio", "that is safe", |status| {
+        write(&job, "render.mov", format!("{:?}", std::time::Instant::now()).as_bytes());
+        status["shoots"][0]["verdict"] == "safe"
+            && !warns(status, "on their way")
+            && (status["verdict"] == "safe" || status["not_backed_up"]["files"] == 1)
+    });
+    cluster.burn("studio");
+    cluster
+        .ask(
+            "new",
+            &[
+                cluster.recover_words("new", &cluster.address("friend")),
+                cluster.volume_words("new", &["ssd"]),
+            ]
+            .concat(),
+        )
+        .json();
+    cluster.start("new");
+    cluster.until_online("new", 2);
+    work_in(&cluster, "new", &cluster.place("again"));
+    cluster.ask("new", &words!["working", "restore", "--timeout", "5s"]).json();
+    let back = tree(&cluster.place("again/Smith"));
+    safe.iter().for_each(|(path, file)| assert_eq!(back.get(path), Some(file), "{path:?}"));
+}
+
+#[test]
+fn damage_stays_out_when_its_job_is_renamed_or_copied_to_a_new_working_folder() {
+    let (cluster, work) = studio();
+    let (good, new) = (tree(&work.join("Smith")), cluster.place("new"));
+    good.keys().for_each(|name| fs::write(work.join("Smith").join(name), "").expect("cut"));
+    cluster.until("studio", "the alarm", |status| status["not_backed_up"]["files"] == 9);
+    copy(&work, &new);
+    fs::rename(work.join("Smith"), work.join("Broken")).expect("renamed");
+    work_in(&cluster, "studio", &new);
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    cluster.ask("studio", &words!["working", "restore", "--folder", work]).done();
+    [work, new].iter().for_each(|top| assert_same(&good, &top.join("Smith")));
+    assert_eq!(crate::support::column(&cluster.status("studio")["shoots"], "name"), ["Smith"]);
+}
