@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use crate::support::camera::{jpeg, shoot};
 
 use crate::support::folders::{text, until_files};
-use crate::support::moments::{fire, state, studio_and_friend, until_moment};
+use crate::support::moments::{fire, fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
 use crate::web::client::{Client, send};
@@ -100,7 +100,7 @@ fn after_a_fire_chosen_shoots_and_watched_and_imported_folders_come_back() {
     until_moment(&cluster, "studio", &exports, &state(&exports));
     let others = [&exports, &archive].map(|folder| state(folder));
 
-    fire(&mut cluster, &[]);
+    fire_destroying(&mut cluster, &[&work], &[]);
 
     cluster.ask("new", &words!["restore", "--folders", "--to", cluster.place("all")]).done();
     assert_eq!(["exports", "archive"].map(|name| state(&cluster.place("all").join(name))), others);

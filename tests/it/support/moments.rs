@@ -67,6 +67,11 @@ pub fn studio_and_friend() -> (Cluster, PathBuf) {
 
 /// Waits until the friend has all that the studio has, burns the studio, and recovers on "new", which runs. Gives what `recover` said.
 pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
+    fire_destroying(cluster, &[], extra)
+}
+
+/// The same, and these folders are lost with the studio.
+pub fn fire_destroying(cluster: &mut Cluster, folders: &[&Path], extra: &[&str]) -> Value {
     // By the holdings: a power cut can leave files on a drive that belong to no roll.
     let used = |status: &Value, media: &str| {
         let volumes = status["volumes"].as_array().expect("a list");
@@ -83,6 +88,7 @@ pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
         if is_there { Ok(()) } else { Err(status.to_string()) }
     });
     cluster.burn("studio");
+    folders.iter().for_each(|folder| std::fs::remove_dir_all(folder).expect("deleted"));
     let extra = extra.iter().map(Into::into).collect();
     let recover = [
         cluster.recover_words("new", &cluster.address("friend")),

@@ -675,12 +675,17 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
     };
     tokio::time::sleep(Duration::from_millis(100)).await;
     assert!(!waiting.is_finished(), "wishes are not holdings");
-    for (key, volume) in others {
+    for (key, volume) in others.clone() {
         let held = (0u8..).zip(&layout.volumes).filter(|(_, wanted)| **wanted == volume);
         let held = [(layout.coding, held.map(|(index, _)| index).collect())].into();
         lab.hear(&key, Body::Holding(Holding { roll: layout.roll, volume, held })).await;
     }
-    // These two never answer a question, so this also shows that their news is not waited for without end.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    assert!(!waiting.is_finished(), "they are connected, and do not confirm their drives");
+    // A computer that was switched off a moment ago counts by what it last said.
+    for (key, _) in others {
+        lab.library().engine.core.tell(Event::Disconnected(NodeId(key.verifying_key().to_bytes()))).await;
+    }
     let ended = tokio::time::timeout(Duration::from_secs(120), waiting).await.expect("it ends");
     let outcome = ended.expect("no panic").expect("an outcome");
     let done = outcome.document;
