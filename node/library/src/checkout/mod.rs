@@ -26,7 +26,7 @@ use safelight_folders::checkout::{Facts, Plan, Refusal, Wanted, Wish, checkout, 
 use safelight_folders::disk::Stat;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::Scan;
-use safelight_folders::tree::{Path, package, parent};
+use safelight_folders::tree::{Edits, Path, package, parent};
 use safelight_platform::device::Space;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item};
@@ -171,7 +171,7 @@ impl Run {
         loop {
             let planned;
             (planned, self) = blocking(move || (self.plan(), self)).await;
-            let (wanted, plan) = planned?;
+            let (wanted, plan, _) = planned?;
             if plan.steps.is_empty() && plan.intents.is_empty() {
                 return Ok(self.account(wanted, plan));
             }
@@ -183,8 +183,8 @@ impl Run {
         blocking(move || self.carry_out()).await
     }
 
-    /// Blocks.
-    fn plan(&mut self) -> Result<(Wanted, Plan), Failure> {
+    /// Also gives the litter that came or went. Blocks.
+    fn plan(&mut self) -> Result<(Wanted, Plan, Edits), Failure> {
         loop {
             let scan = self.of.mounted.scan(&self.within, true)?;
             let wanted = (self.want)(&scan, self.of.mounted.name_rules(), self);
@@ -197,7 +197,7 @@ impl Run {
                 .is_none_or(|within| unseen.filter(|folder| within.insert(folder.to_vec())).count() == 0)
             {
                 let plan = checkout(&scan, &wanted, self);
-                return Ok((wanted, plan));
+                return Ok((wanted, plan, scan.litter));
             }
         }
     }
@@ -308,7 +308,8 @@ impl Run {
     fn carry_out(mut self) -> Result<Done, Failure> {
         let Checkout { mounted: Mounted { folder, drive, .. }, staging, reporter, .. } = self.of.clone();
         let _alone = folder.lock();
-        let (wanted, plan) = self.plan()?;
+        let (wanted, plan, mut litter) = self.plan()?;
+        litter.retain(|path, _| !plan.intents.contains_key(path));
         let mut done = self.account(wanted, plan);
         if self.is_dry() {
             return Ok(done);
@@ -317,7 +318,10 @@ impl Run {
         folder.record(&done.plan.intents)?;
         let outcome = execute(&done.plan, &mut writer);
         done.untagged = writer.finish().map_err(unwritable)?;
-        folder.record(&outcome.edits)?;
+        // Litter is worth no moment of its own.
+        if !outcome.edits.is_empty() {
+            folder.record(&litter.into_iter().chain(outcome.edits).collect())?;
+        }
         done.troubles
             .extend(outcome.failed.into_iter().map(|(path, error)| (path, Notice::of_error(&error))));
         Ok(done)

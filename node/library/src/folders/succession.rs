@@ -87,7 +87,7 @@ fn hand_over(old: &Folder, new: &Path) -> Result<bool, Failure> {
     {
         Bequest::keep(old.store(), Some(new), Some(Bequest::new(history.id, last.id)))?;
     }
-    Ok(has_files
+    Ok((has_files || is_damaged)
         && match top {
             Some(top) => !top.starts_with(real(new)),
             None => old.unplugged_since_ms()?.is_some(),

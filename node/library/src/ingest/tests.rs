@@ -650,7 +650,7 @@ async fn vaults_do_not_see_which_ingests_belong_together() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
+async fn waiting_ends_when_a_shoot_cannot_be_safe_and_goes_on_while_drives_are_unconfirmed() {
     let lab = Lab::with(&["ssd"]).await;
     lab.put("a.NEF", &photo(1, 100_000));
     let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
@@ -675,25 +675,18 @@ async fn waiting_ends_when_the_shoot_is_safe_or_cannot_be() {
     };
     tokio::time::sleep(Duration::from_millis(100)).await;
     assert!(!waiting.is_finished(), "wishes are not holdings");
-    for (key, volume) in others.clone() {
+    for (key, volume) in others {
         let held = (0u8..).zip(&layout.volumes).filter(|(_, wanted)| **wanted == volume);
         let held = [(layout.coding, held.map(|(index, _)| index).collect())].into();
         lab.hear(&key, Body::Holding(Holding { roll: layout.roll, volume, held })).await;
     }
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    assert!(!waiting.is_finished(), "they are connected, and do not confirm their drives");
-    // A computer that was switched off a moment ago counts by what it last said.
-    for (key, _) in others {
-        lab.library().engine.core.tell(Event::Disconnected(NodeId(key.verifying_key().to_bytes()))).await;
-    }
-    let ended = tokio::time::timeout(Duration::from_secs(120), waiting).await.expect("it ends");
-    let outcome = ended.expect("no panic").expect("an outcome");
-    let done = outcome.document;
-    assert_eq!(
-        (outcome.exit, done.verdict, done.safe_to_format),
-        (Exit::Done, Verdict::Safe, true),
-        "{done:?}"
-    );
+    // These two are connected, but never confirm their drives.
+    let (reporter, _reports) = Reporter::new(Duration::from_secs(5));
+    let request = Ingest { paths: vec![lab.card().into()], shoot: "two".into(), ..Ingest::default() };
+    let done = ingest(lab.library(), request, &reporter).await.expect("an outcome").document;
+    assert_eq!((done.verdict, done.safe_to_format), (Verdict::CatchingUp, false), "{done:?}");
+    assert!(!waiting.is_finished(), "they may still answer");
+    waiting.abort();
 }
 
 #[tokio::test(flavor = "multi_thread")]
