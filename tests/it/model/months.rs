@@ -106,6 +106,8 @@ impl Month {
                 let (time, truth) = self.moments[moment % self.moments.len()].clone();
                 let _ = fs::remove_file(self.work.join("Main.lrcat.lock"));
                 self.command(&words!["working", "restore", "--as-of", time], mishap);
+                // The mishap may have opened the catalog again.
+                let _ = fs::remove_file(self.work.join("Main.lrcat.lock"));
                 self.cluster.ask("studio", &words!["working", "restore", "--as-of", time]).done();
                 // What was freed then may stay, and so may the spelling of its folder.
                 let now = Vec::from_iter(copy(&self.work));
