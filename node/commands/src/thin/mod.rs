@@ -20,6 +20,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
+use self::plan::Plan;
 use crate::action::Action;
 use crate::app::App;
 
@@ -93,16 +94,11 @@ async fn thin(app: &Arc<App>, keep: Keep, applied: bool, reporter: &Reporter) ->
         let chosen = Chosen { keep: Some(keep), last, is_proven: true };
         with_store(&app.engine, move |store| store.keep_document(KEY, &chosen)).await?;
     }
-    let mut document =
-        ThinDoc { keep, is_on: Chosen::of(&app.engine.store).keep.is_some(), applied, ..ThinDoc::default() };
-    for mut plan in plans {
-        if applied {
-            document.versions_later += plan.apply(app, reporter).await?;
-        }
-        document.versions += plan.versions();
-        document.bytes += plan.bytes();
-    }
-    Ok(document)
+    let due: u64 = plans.iter().map(Plan::versions).sum();
+    let plans = if applied { plan::apply(app, plans, reporter).await? } else { plans };
+    let (versions, bytes) = (plans.iter().map(Plan::versions).sum(), plans.iter().map(Plan::bytes).sum());
+    let is_on = Chosen::of(&app.engine.store).keep.is_some();
+    Ok(ThinDoc { keep, is_on, applied, versions, bytes, versions_later: due - versions })
 }
 
 /// Thins out by the chosen policy.

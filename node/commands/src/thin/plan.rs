@@ -27,6 +27,9 @@ use super::{ThinError, ages, needed};
 use crate::app::App;
 use crate::trash::choose::{Chosen, pieces_of_deleted};
 
+/// Shoots that are thinned in one step, since the checks of a step look at the whole library.
+const SHOOTS_AT_ONCE: usize = 64;
+
 /// What may go of one shoot.
 pub struct Plan {
     shoot: ShootView,
@@ -36,7 +39,6 @@ pub struct Plan {
     staying: Vec<Extent>,
 }
 
-#[derive(Clone)]
 struct Version {
     hash: Hash,
     ingested_ms: u64,
@@ -79,13 +81,7 @@ pub async fn plan(
     let candidates = plans.iter().flat_map(|plan| &plan.going).map(|version| version.hash).collect();
     let judged_ms = plans.iter().flat_map(|plan| &plan.going).map(|version| version.judged_ms).max();
     let needed = needed::in_folders(app, keep, judged_ms.unwrap_or(0), Arc::new(candidates)).await?;
-    for Plan { going, staying, .. } in &mut plans {
-        staying.extend(
-            going
-                .extract_if(.., |version| needed.contains(&version.hash))
-                .flat_map(|version| version.extents),
-        );
-    }
+    plans.iter_mut().for_each(|plan| plan.keep(|version| needed.contains(&version.hash)));
     Ok((plans, judged_ms))
 }
 
@@ -158,23 +154,59 @@ impl Plan {
         covered_bytes(staying.clone().chain(going.copied())) - covered_bytes(staying)
     }
 
-    /// Deletes as many as may go now, and keeps these in the plan. Gives the number of the others.
-    pub async fn apply(&mut self, app: &App, reporter: &Reporter) -> Result<u64, Failure> {
+    /// The versions that `stay` leave the plan.
+    fn keep(&mut self, stay: impl Fn(&Version) -> bool) {
+        let kept = self.going.extract_if(.., |version| stay(version));
+        self.staying.extend(kept.flat_map(|version| version.extents));
+    }
+
+    /// Nothing goes unless the shoot is safe, and shows all that it did when the plan was made: the version that replaces one may
+    /// have been deleted meanwhile.
+    fn holds(&self, node: &Node) -> bool {
+        let (manifest, shoot, none) = (node.manifest(), &self.shoot, BTreeSet::new());
+        let is_same = shoot.rolls.iter().all(|roll| {
+            let hidden = shoot.hidden.get(&roll.roll).unwrap_or(&none);
+            manifest
+                .body(&roll.roll)
+                .is_some_and(|now| manifest.is_shown(now) && manifest.hidden(now) == *hidden)
+        });
+        is_same && shoot.find(node, &node.visible_drives()).judgement.verdict == Verdict::Safe
+    }
+
+    /// The rolls that die by the plan, and the records that carry it out.
+    fn deletion(&self, node: &Node) -> (Vec<RollId>, Vec<Body>) {
+        let mut chosen = Chosen::default();
+        for (roll, place) in self.going.iter().flat_map(|version| &version.places) {
+            chosen.add(*roll, *place, 0);
+        }
+        let (pieces, places) = (pieces_of_deleted(&self.shoot, &chosen), chosen.only_places());
+        let emptied = self.shoot.rolls.iter().filter(|roll| {
+            let hidden = self.shoot.hidden.get(&roll.roll).map_or(0, BTreeSet::len);
+            places.get(&roll.roll).is_some_and(|places| (places.len() + hidden) as u64 >= roll.files)
+        });
+        let dying = emptied.map(|roll| roll.roll).chain(pieces.iter().copied()).collect();
+        let records = node.manifest().deleting(&places).into_iter().map(Body::Trash);
+        (dying, records.chain(pieces.into_iter().map(trash_whole_roll)).collect())
+    }
+}
+
+/// Deletes as many versions as may go now, and gives the plans with only these.
+pub async fn apply(app: &App, mut plans: Vec<Plan>, reporter: &Reporter) -> Result<Vec<Plan>, Failure> {
+    let mut done = Vec::new();
+    while !plans.is_empty() {
+        let mut batch = Vec::from_iter(plans.drain(..plans.len().min(SHOOTS_AT_ONCE)));
         // An earlier version is all that is left if the pieces of its edit have gone bad.
         let mut work =
             Work::new(&app.engine, Target::Nowhere, Vec::new(), reporter, "checking the versions that stay");
-        let edits = self.going.iter().map(|version| version.last_edit).collect();
+        let edits = batch.iter().flat_map(|plan| &plan.going).map(|version| version.last_edit).collect();
         let sound = rebuildable(&app.engine, &mut work, edits).await?;
-        let mut later: Vec<Version> =
-            self.going.extract_if(.., |version| !sound.contains(&version.last_edit.hash)).collect();
+        batch.iter_mut().for_each(|plan| plan.keep(|version| !sound.contains(&version.last_edit.hash)));
         let _one = CHANGE_LOCK.lock().await;
-        let (shoot, going) = (self.shoot.clone(), self.going.clone());
-        let (count, words) = app.engine.core.ask(move |node| deletions(node, &shoot, &going)).await?;
-        app.engine.core.settle(Event::Say(words)).await?;
-        later.extend(self.going.split_off(count));
-        self.staying.extend(later.iter().flat_map(|version| &version.extents));
-        Ok(later.len() as u64)
+        let (records, batch) = app.engine.core.ask(move |node| (deletions(node, &mut batch), batch)).await?;
+        app.engine.core.settle(Event::Say(records)).await?;
+        done.extend(batch);
     }
+    Ok(done)
 }
 
 /// Whether a file has nothing but zeros, as a crash during a save leaves it. Entries of 0.4.0 record no flaws. Blocks.
@@ -183,45 +215,22 @@ fn is_zeroed(content: Content) -> bool {
     blake3::Hasher::new().update_reader(zeros).is_ok_and(|hasher| content.hash == hasher.finalize().into())
 }
 
-/// How many of the first versions can go now, and the records that delete them. None can unless the shoot is safe, and shows all
-/// that it did when they were chosen: the version that replaces one may have been deleted meanwhile.
-fn deletions(node: &Node, shoot: &ShootView, going: &[Version]) -> (usize, Vec<Body>) {
-    let (manifest, none) = (node.manifest(), BTreeSet::new());
-    let hidden = |roll: &RollId| shoot.hidden.get(roll).unwrap_or(&none);
-    let is_same = shoot.rolls.iter().all(|roll| {
-        manifest
-            .body(&roll.roll)
-            .is_some_and(|now| manifest.is_shown(now) && manifest.hidden(now) == *hidden(&now.roll))
-    });
-    let may = !going.is_empty()
-        && is_same
-        && shoot.find(node, &node.visible_drives()).judgement.verdict == Verdict::Safe;
-    for count in
-        std::iter::successors(may.then_some(going.len()), |count| Some(count / 2).filter(|half| *half > 0))
-    {
-        let mut chosen = Chosen::default();
-        going[..count]
-            .iter()
-            .flat_map(|version| &version.places)
-            .for_each(|(roll, place)| chosen.add(*roll, *place, 0));
-        let (pieces, places) = (pieces_of_deleted(shoot, &chosen), chosen.only_places());
-        let emptied = shoot.rolls.iter().filter(|roll| {
-            places
-                .get(&roll.roll)
-                .is_some_and(|places| (places.len() + hidden(&roll.roll).len()) as u64 >= roll.files)
-        });
-        let dying: Vec<RollId> = emptied.map(|roll| roll.roll).chain(pieces.iter().copied()).collect();
-        if dying.is_empty() || node.is_gentle(&dying) {
-            return (
-                count,
-                manifest
-                    .deleting(&places)
-                    .into_iter()
-                    .map(Body::Trash)
-                    .chain(pieces.into_iter().map(trash_whole_roll))
-                    .collect(),
-            );
+/// Cuts the plans down to what can go now without setting off a brake, and gives the records that delete that.
+fn deletions(node: &Node, plans: &mut Vec<Plan>) -> Vec<Body> {
+    plans.retain(|plan| !plan.going.is_empty() && plan.holds(node));
+    let all = Vec::from_iter(plans.iter().flat_map(|plan| plan.deletion(node).0));
+    let (is_gentle, mut dying, mut records) = (node.is_gentle(&all), Vec::new(), Vec::new());
+    for plan in plans {
+        while !plan.going.is_empty() {
+            let (rolls, own) = plan.deletion(node);
+            if is_gentle || rolls.is_empty() || node.is_gentle(&[&dying[..], &rolls].concat()) {
+                dying.extend(rolls);
+                records.extend(own);
+                break;
+            }
+            let later = plan.going.split_off(plan.going.len() / 2);
+            plan.staying.extend(later.into_iter().flat_map(|version| version.extents));
         }
     }
-    (0, Vec::new())
+    records
 }
