@@ -6,22 +6,24 @@ use safelight_core::files::clutter::{INCOMING, SET_ASIDE};
 use safelight_proto::journal::{FileItem, Item, Presence};
 
 use crate::names::beside;
-use crate::tree::{Tree, bare, files, on_disk, package, path_of, tombstone};
+use crate::tree::{Tree, bare, files, is_tombstone, on_disk, package, path_of, tombstone};
 
 /// A tree from the journal, without the paths that no scan can have found: they would lead out of the folder, or into what
 /// Safelight keeps there. Files that an earlier version noted as removed become tombstones.
-pub fn confined(tree: Tree) -> Tree {
+pub fn confined(mut tree: Tree) -> Tree {
     let is_name =
         |name: &[u8]| ["", ".", "..", INCOMING, SET_ASIDE].iter().all(|other| name != other.as_bytes());
-    let sound = tree.into_iter().filter(|(key, _)| path_of(key).split(|byte| *byte == b'/').all(is_name));
-    sound
-        .filter_map(|(key, item)| match &item {
-            Item::File(file) if file.presence == Presence::Removed => {
-                Some((tombstone(path_of(&key), file).0, item))
-            }
-            _ => (!key.contains(&0)).then_some((key, item)),
-        })
-        .collect()
+    let mut removed = Vec::new();
+    tree.retain(|key, item| match item.file() {
+        _ if !path_of(key).split(|byte| *byte == b'/').all(is_name) => false,
+        Some(file) if file.presence == Presence::Removed => {
+            removed.push((tombstone(path_of(key), file).0, item.clone()));
+            false
+        }
+        _ => !is_tombstone(key),
+    });
+    tree.extend(removed);
+    tree
 }
 
 /// What lay in the folder, and the freed files.

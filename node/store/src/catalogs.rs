@@ -3,17 +3,26 @@
 //! They are sealed; a vault keeps them without being able to read them, so that a studio that starts anew finds them
 //! wherever it looks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use safelight_core::restore::{CatalogBlobError, open_catalog};
-use safelight_core::seal::{ReadingKey, WrappedKey};
+use safelight_core::seal::{Opener, ReadingKey, RollKey, WrappedKey};
 use safelight_platform::fs::{durable, file};
 use safelight_proto::catalog::Catalog;
-use safelight_proto::id::{Hash, LibraryId};
+use safelight_proto::id::{Hash, LibraryId, RollId};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::StreamShape;
+
+/// Most roll keys that are kept unwrapped. Unwrapping one costs more than reading a small catalog, and each save of a file reads
+/// all catalogs of its shoot.
+const MAX_KEYS: usize = 4096;
+
+/// Boxed, so that the map leaves no copy of a key behind.
+type Keys = BTreeMap<(RollId, WrappedKey), Box<RollKey>>;
 
 /// Why a catalog cannot be had.
 #[derive(Debug, thiserror::Error)]
@@ -44,13 +53,14 @@ impl From<(&Roll, CatalogBlobError)> for CatalogError {
 #[derive(Debug, Clone)]
 pub struct Catalogs {
     folder: PathBuf,
+    keys: Arc<Mutex<Keys>>,
 }
 
 impl Catalogs {
     /// The catalogs in `folder`, which is made if it is not there.
     pub fn open(folder: &Path) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
-        Ok(Self { folder: folder.to_owned() })
+        Ok(Self { folder: folder.to_owned(), keys: Arc::default() })
     }
 
     fn path(&self, hash: &Hash) -> PathBuf {
@@ -103,10 +113,23 @@ impl Catalogs {
     ) -> Result<Catalog, CatalogError> {
         let blob = self.read(&roll.catalog_hash)?;
         let shape = StreamShape { data_bytes: roll.data_bytes, catalog_bytes: roll.catalog_bytes };
-        let opened = WrappedKey(roll.wrapped_key)
-            .open(key, library, roll.roll)
-            .map_err(|error| CatalogError::Sealed { roll: roll.roll.short(), error: error.to_string() })?;
-        let opener = safelight_core::seal::Opener::new(&opened, library, roll.roll);
+        let opener = Opener::new(&self.key_of(library, roll, key)?, library, roll.roll);
         open_catalog(blob, shape, &opener).map_err(|error| (roll, error).into())
+    }
+
+    fn key_of(&self, library: LibraryId, roll: &Roll, key: &ReadingKey) -> Result<RollKey, CatalogError> {
+        let (wrapped, id) = (WrappedKey(roll.wrapped_key), roll.roll);
+        if let Some(known) = self.keys.lock().get(&(id, wrapped)) {
+            return Ok(RollKey::clone(known));
+        }
+        let opened = wrapped
+            .open(key, library, id)
+            .map_err(|error| CatalogError::Sealed { roll: id.short(), error: error.to_string() })?;
+        let mut keys = self.keys.lock();
+        if keys.len() >= MAX_KEYS {
+            keys.clear();
+        }
+        keys.insert((id, wrapped), opened.clone().into());
+        Ok(opened)
     }
 }

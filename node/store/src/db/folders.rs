@@ -96,8 +96,8 @@ impl Store {
     /// The records right in one folder of a tree.
     pub fn recorded_in(&self, id: FolderId, folder: &[u8]) -> Result<Recorded> {
         self.db.read(|read| {
-            let (mut tree, mut below) = (Tree::new(), BTreeSet::new());
-            let Some(table) = optional(read, TREES)? else { return Ok((tree, below)) };
+            let (mut tree, mut below) = (Vec::new(), BTreeSet::new());
+            let Some(table) = optional(read, TREES)? else { return Ok(Recorded::default()) };
             let start = id.row(&join(folder, b""));
             let mut rows = table.range(&start[..]..)?;
             while let Some((key, value)) = rows.next().transpose()? {
@@ -111,7 +111,7 @@ impl Store {
                     None => tree.extend(item(value.value())?.map(|item| (join(folder, name), item))),
                 }
             }
-            Ok((tree, below))
+            Ok((tree.into_iter().collect(), below))
         })
     }
 

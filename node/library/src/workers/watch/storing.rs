@@ -6,7 +6,7 @@ use safelight_common::{Content, Failure, blocking, notice};
 use safelight_core::files::split;
 use safelight_folders::settling::Reading;
 use safelight_folders::snapshot::Snapshot;
-use safelight_folders::tree::{Path, ancestors, apply, files, is_frame, on_disk, parent, path_of};
+use safelight_folders::tree::{Path, Tree, ancestors, apply, files, is_frame, on_disk, parent, path_of};
 use safelight_platform::fs::times::Times;
 use safelight_platform::path::portable;
 use safelight_proto::id::Hash;
@@ -15,6 +15,7 @@ use safelight_proto::journal::{FileItem, Presence};
 use super::origin::{Neighbour, Origins, is_year_or_month};
 use super::round::{Round, is_unchanged};
 use crate::archive;
+use crate::checkout::folder::Folder;
 use crate::folders::import::stored;
 use crate::ingest::ingest_files;
 use crate::ingest::listed::Listed;
@@ -181,19 +182,7 @@ impl<'a> Round<'a> {
         }));
         let (contents, has_new_stems): (HashSet<Hash>, _) =
             (guests.iter().map(|(_, read)| read.file.hash).collect(), !jobs.is_empty());
-        if has_new_stems || !contents.is_empty() {
-            tree.extend(
-                self.folder
-                    .with(move |folder| {
-                        folder.recorded(|path, item| {
-                            item.file().is_some_and(|file| {
-                                contents.contains(&file.hash) || jobs.contains(job_of(path))
-                            })
-                        })
-                    })
-                    .await?,
-            );
-        }
+        tree.extend(self.folder.with(move |folder| records_of(folder, &jobs, &contents)).await?);
         apply(&mut tree, next.edits.clone());
         // A second copy of a photo is a file of its own, with edits of its own.
         let mut here: HashSet<Hash> =
@@ -263,6 +252,22 @@ impl<'a> Round<'a> {
         });
         readings.await.into_iter().for_each(|(path, reading)| self.settling.note(&path, Some(reading)));
     }
+}
+
+/// The records in these jobs, and those of these contents anywhere. Blocks.
+fn records_of(folder: &Folder, jobs: &HashSet<Path>, contents: &HashSet<Hash>) -> Result<Tree, Failure> {
+    let mut tree = Tree::new();
+    if !contents.is_empty() {
+        tree = folder.recorded(|_, item| item.file().is_some_and(|file| contents.contains(&file.hash)))?;
+    }
+    let mut queue = Vec::from_iter(jobs.iter().cloned());
+    while let Some(within) = queue.pop() {
+        let (recorded, below) = folder.store().recorded_in(folder.id, &within)?;
+        tree.extend(recorded);
+        // The folders in a year are other jobs.
+        queue.extend(below.into_iter().filter(|path| !is_year_or_month(job_of(path))));
+    }
+    Ok(tree)
 }
 
 /// The outermost folder above a file that has a name of its own.
