@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use clap::Args;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::volumes::VolumeState;
-use safelight_common::Failure;
 use safelight_common::units::{ago, bytes, counted, listed, number, plain};
+use safelight_common::{Failure, Verdict};
 use safelight_core::shown::option;
 use safelight_library::drill::document::{CertificateDoc, DrillDoc, DrillFailureDoc};
 use safelight_library::drill::{Drill, Extent};
@@ -65,7 +65,13 @@ pub(super) fn page(document: &DrillDoc) -> String {
     let lines = failures(&document.failed);
     lines.iter().take(MAX_TOLD).for_each(|line| text.push_str(&format!("  {line}\n")));
     text.extend(untold(lines.len(), MAX_TOLD));
-    text.push_str(safety(document.verdict));
+    text.push_str(match document.verdict {
+        // The verdict goes by records, and the drill has just tried them.
+        Verdict::Safe => {
+            "Keep your originals until a drill passes.\nNext: safelight verify, then this drill again\n"
+        }
+        verdict => safety(verdict),
+    });
     text
 }
 
@@ -163,7 +169,6 @@ fn amount(some: u64, all: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use safelight_common::Verdict;
     use safelight_library::restore::document::SourceDoc;
 
     fn document() -> DrillDoc {
@@ -213,6 +218,7 @@ mod tests {
         let text = page(&DrillDoc { passed: false, failed: vec![shard.clone()], ..document() });
         assert!(text.contains("FAILED. 100 of the 100 files tested came back"), "{text}");
         assert!(text.contains("piece 2 of 5b5b5b5b on nas\u{fffd} (friend): it was damaged"), "{text}");
+        assert!(text.contains("Keep your originals") && !text.contains("are safe"), "{text}");
         let away = DrillFailureDoc { path: Some("Smith/b.CR3".into()), ..file.clone() };
         let late = DrillFailureDoc { error: "another".into(), ..file.clone() };
         let failed = [vec![shard; 60], vec![file, away, late]].concat();
