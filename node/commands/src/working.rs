@@ -225,7 +225,10 @@ impl WorkingRestore {
             let (at, studios) = choice.of_own(engine, &folder.path, folder.is_working()).await?;
             at.announce(&studios, reporter);
             if studios.names.keys().any(|studio| !studios.own.contains(studio)) {
-                reporter.notice("Going back counts as an edit: other studios that keep these files get the earlier contents, too.");
+                reporter.notice(
+                    "Going back counts as an edit: other studios that keep these files get the earlier \
+                     contents, too.",
+                );
             }
             let then = at.tree(engine).await?;
             if let Some(path) = paths.iter().find(|meant| !then.keys().any(|path| is_within(path, meant))) {

@@ -51,6 +51,10 @@ pub fn sound(file: &FileItem) -> &FileItem {
     file.other.as_deref().filter(|_| file.presence == Presence::There).unwrap_or(file)
 }
 
+pub fn is_missing(item: &Item) -> bool {
+    item.file().is_some_and(|file| file.presence == Presence::Missing)
+}
+
 pub fn is_suspected(file: &FileItem, kind: Suspicion) -> bool {
     file.doubt.is_some_and(|doubt| doubt.kind == kind)
 }

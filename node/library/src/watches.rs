@@ -190,6 +190,8 @@ pub struct Shared {
     pub(crate) lacking: Mutex<Arc<Lacking>>,
     /// Damaged files that wait for an answer.
     pub(crate) held: Mutex<BTreeSet<Vec<u8>>>,
+    /// The paths that are recorded as missing only because a checkout is writing them now.
+    pub(crate) coming: Mutex<BTreeSet<Vec<u8>>>,
     /// The folders in it whose records have changed since the last scan.
     pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
     pub(crate) wake: Notify,
@@ -263,6 +265,9 @@ impl Watches {
         let mut warnings = Vec::new();
         for (subject, course) in self.courses.lock().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
+                WatchTarget::Folder(folder) if why.contains(&folder.display().to_string()) => {
+                    notice!("watched-folder", "a watched folder: {}", why)
+                }
                 WatchTarget::Folder(folder) => {
                     notice!("watched-folder", "the watched folder {}: {}", folder, why)
                 }

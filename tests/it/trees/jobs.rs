@@ -118,7 +118,11 @@ fn one_file_goes_back_alone() {
 #[test]
 fn a_delete_takes_the_copies_along_when_asked() {
     let (cluster, work) = studio();
-    cluster.ask("studio", &words!["delete", "Smith", "*IMG_1.*", "--with-copies"]).done();
+    let delete = words!["delete", "Smith", "*IMG_1.*", "--with-copies"];
+    fs::rename(&work, cluster.place("away")).expect("moved");
+    cluster.ask("studio", &delete).refused(&["nothing was deleted"]);
+    fs::rename(cluster.place("away"), &work).expect("moved back");
+    cluster.ask("studio", &delete).done();
     assert_eq!(tree(&work).len(), 6);
     recorded(&cluster, &work);
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
@@ -128,4 +132,16 @@ fn a_delete_takes_the_copies_along_when_asked() {
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
     cluster.ask("studio", &words!["working", "restore", "Smith"]).json();
     assert_eq!(tree(&work).len(), 9);
+}
+
+#[test]
+fn files_that_are_being_written_are_not_called_missing() {
+    let (cluster, _) = studio();
+    let card = cluster.place("second card");
+    (0..300).for_each(|at| write(&card, &format!("{at}.CR3"), at.to_string().as_bytes()));
+    let mut ingest = cluster.begin("studio", &words!["ingest", card, "--shoot", "Jones"]);
+    while !ingest.has_ended() {
+        assert_eq!(cluster.ask("studio", &words!["working"]).done()["missing"], 0);
+    }
+    assert_eq!(ingest.finish().done()["working_copy"]["files"], 300);
 }

@@ -80,7 +80,10 @@ impl Action for LinkAdd {
             ));
         }
         if app.library.watches.has_missing() {
-            reporter.notice("Files that are missing in your folders are sent, too. If you culled them, say so first and make a new link.");
+            reporter.notice(
+                "Files that are missing in your folders are sent, too. If you culled them, say so first \
+                 and make a new link.",
+            );
         }
         let measured_at = index::name(&album.shoot);
         let Sending { files, cover, names } =

@@ -93,7 +93,7 @@ impl Action for Delete {
             .collect();
         let name = shoots::title(&found);
         let copies = copies_of(app, &found, is_going).await?;
-        let are_gone = deal_with_copies(app, copies, self.with_copies, reporter).await;
+        let are_gone = deal_with_copies(app, copies, self.with_copies, reporter).await?;
         let document = discard(engine, found, bodies, (files, bytes)).await?;
         let deleted = contents.iter().map(|content| content.hash).collect();
         let lost = lost_to_histories(engine, contents).await.inspect_err(|failure| {
@@ -104,9 +104,10 @@ impl Action for Delete {
         });
         for (folder, files) in lost.unwrap_or_default() {
             reporter.notice(format!(
-"{} also in the history of {folder}. Going back to an earlier day will not bring back what is deleted.",
-counted(files, "of these files is", "of these files are")
-));
+                "{} also in the history of {folder}. Going back to an earlier day will not bring back \
+                 what is deleted.",
+                counted(files, "of these files is", "of these files are")
+            ));
         }
         drop(one);
         withdraw_from_clients(app, &name, &deleted, reporter).await;
@@ -139,43 +140,59 @@ async fn copies_of(
 }
 
 /// Removes the copies in folders while the library can still rebuild them, or tells of them. Returns whether all went that were to.
-async fn deal_with_copies(app: &App, copies: back::Chosen, are_to_go: bool, reporter: &Reporter) -> bool {
-    let mut is_all = true;
+async fn deal_with_copies(
+    app: &App,
+    copies: back::Chosen,
+    are_to_go: bool,
+    reporter: &Reporter,
+) -> Result<bool, Failure> {
+    let mut checkouts = Vec::new();
     for folder in all_folders(&app.library) {
-        let (chosen, path) = (Arc::clone(&copies), &folder.path);
+        let chosen = Arc::clone(&copies);
         let found = folder
             .with(move |folder| folder.recorded(|path, item| chosen(path, item)))
             .await
             .unwrap_or_default();
-        let (count, jobs) =
-            (found.len() as u64, BTreeSet::from_iter(found.keys().map(|path| text(parent(path)))));
-        if count > 0 && are_to_go {
-            let removed = async {
-                free(&Checkout::begin(&folder, Manner::Asked, reporter).await?, Arc::clone(&copies)).await
-            };
-            let (files, kept) = removed.await.map_or_else(
-                |failure| (0, vec![failure.message.to_string()]),
-                |done| (done.files, done.kept),
-            );
+        if found.is_empty() {
+            continue;
+        }
+        if are_to_go {
+            // Copies on an absent drive could not follow later, so that stops the delete.
+            let checkout = Checkout::begin(&folder, Manner::Asked, reporter).await.map_err(|failure| {
+                Failure::new(notice!("nothing was deleted, since {}", failure.message))
+                    .next("try again when that folder is there, or delete without the copies")
+            })?;
+            checkouts.push((checkout, BTreeSet::from_iter(found.keys().map(|path| text(parent(path))))));
+        } else {
             reporter.notice(notice!(
-                "Removed from {}: {}, in {}.",
-                path,
-                counted(files, "copy", "copies"),
-                sample(&Vec::from_iter(jobs))
+                "{} in {}, where they count as not backed up. Remove them there, or undelete and delete \
+                 again with {}.",
+                counted(found.len() as u64, "copy stays", "copies stay"),
+                folder.path,
+                terminal("--with-copies", "\"Also remove the copies\"")
             ));
-            is_all &= kept.is_empty();
-            if !kept.is_empty() {
-                reporter.notice(notice!(
-                    "Not removed: {}. To try again, undelete and delete once more.",
-                    sample(&kept)
-                ));
-            }
-        } else if count > 0 {
-            reporter.notice(notice!("{} in {}, where they count as not backed up. Remove them there, or undelete and delete again with {}.",
-counted(count, "copy stays", "copies stay"), path, terminal("--with-copies", "\"Also remove the copies\"")));
         }
     }
-    is_all
+    let mut is_all = true;
+    for (checkout, jobs) in checkouts {
+        let (files, kept) = free(&checkout, Arc::clone(&copies))
+            .await
+            .map_or_else(|failure| (0, vec![failure.message.to_string()]), |done| (done.files, done.kept));
+        reporter.notice(notice!(
+            "Removed from {}: {}, in {}.",
+            checkout.mounted.folder.path,
+            counted(files, "copy", "copies"),
+            sample(&Vec::from_iter(jobs))
+        ));
+        is_all &= kept.is_empty();
+        if !kept.is_empty() {
+            reporter.notice(notice!(
+                "Not removed: {}. To try again, undelete and delete once more.",
+                sample(&kept)
+            ));
+        }
+    }
+    Ok(is_all)
 }
 
 /// A name means one version, but whoever deletes the latest may mean the photo.

@@ -115,7 +115,11 @@ impl Done {
             self.wanted.beside.iter().filter(|(_, to)| !self.troubles.contains_key(to)).cloned(),
         );
         if !beside.is_empty() {
-            reporter.notice(notice!("The folder has different files under some names. Nothing was overwritten, and these came beside them: {}.", sample(&renamings(&beside))));
+            reporter.notice(notice!(
+                "The folder has different files under some names. Nothing was overwritten, and these came \
+                 beside them: {}.",
+                sample(&renamings(&beside))
+            ));
         }
         tell_of_untagged(&Vec::from_iter(self.untagged.iter().map(|path| text(path))), reporter);
         copied

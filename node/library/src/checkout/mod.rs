@@ -26,7 +26,7 @@ use safelight_folders::checkout::{Facts, Plan, Refusal, Wanted, Wish, checkout, 
 use safelight_folders::disk::Stat;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::Scan;
-use safelight_folders::tree::{Edits, Path, package, parent};
+use safelight_folders::tree::{Edits, Path, is_missing, package, parent};
 use safelight_platform::device::Space;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Item};
@@ -314,17 +314,12 @@ impl Run {
         if self.is_dry() {
             return Ok(done);
         }
-        let mut writer = FolderWriter::new(&drive, staging.as_deref(), &reporter).map_err(unwritable)?;
-        folder.record(&done.plan.intents)?;
-        let outcome = execute(&done.plan, &mut writer);
-        done.untagged = writer.finish().map_err(unwritable)?;
-        // Litter is worth no moment of its own.
-        if !outcome.edits.is_empty() {
-            folder.record(&litter.into_iter().chain(outcome.edits).collect())?;
-        }
-        done.troubles
-            .extend(outcome.failed.into_iter().map(|(path, error)| (path, Notice::of_error(&error))));
-        Ok(done)
+        let writer = FolderWriter::new(&drive, staging.as_deref(), &reporter).map_err(unwritable)?;
+        let new = done.plan.steps.iter().filter(|(_, step)| !step.before.as_ref().is_some_and(is_missing));
+        *folder.shared.coming.lock() = new.map(|(path, _)| path.clone()).collect();
+        let written = write(&folder, writer, &mut done, litter);
+        folder.shared.coming.lock().clear();
+        written.map(|()| done)
     }
 
     fn account(&self, wanted: Wanted, plan: Plan) -> Done {
@@ -349,4 +344,22 @@ impl Run {
             untagged: Vec::new(),
         }
     }
+}
+
+/// Carries a plan out, between the record of its intents and that of its outcome. Blocks.
+fn write(
+    folder: &Folder,
+    mut writer: FolderWriter<'_>,
+    done: &mut Done,
+    litter: Edits,
+) -> Result<(), Failure> {
+    folder.record(&done.plan.intents)?;
+    let outcome = execute(&done.plan, &mut writer);
+    done.untagged = writer.finish().map_err(unwritable)?;
+    // Litter is worth no moment of its own.
+    if !outcome.edits.is_empty() {
+        folder.record(&litter.into_iter().chain(outcome.edits).collect())?;
+    }
+    done.troubles.extend(outcome.failed.into_iter().map(|(path, error)| (path, Notice::of_error(&error))));
+    Ok(())
 }

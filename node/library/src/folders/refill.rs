@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
 use safelight_common::{Failure, Step, notice};
-use safelight_folders::tree::{Path, is_within, package, parent, path_of};
+use safelight_folders::tree::{Path, is_missing, is_within, on_disk, package, parent, path_of};
 use safelight_folders::wanted::{accept, restore, revive};
 use safelight_proto::journal::{Item, Presence, Suspicion};
 
@@ -24,7 +24,11 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
         .with(move |folder| folder.recorded(|path, item| is_absent(item) && chosen(path, item)))
         .await?;
     if let Some(alarm) = Alarm::of(folder.store(), &folder.path) {
-        checkout.reporter.notice(format!("Files of this folder were damaged after {}, as by ransomware. They come back in their last good state.", alarm.last_good.local()));
+        checkout.reporter.notice(format!(
+            "Files in this folder were damaged after {}, perhaps by ransomware. They come back in their \
+             last good state.",
+            alarm.last_good.local()
+        ));
     }
     // Packages come last and together, as do empty folders and links.
     let mut turns: BTreeMap<(usize, &str), BTreeSet<Path>> = BTreeMap::new();
@@ -62,8 +66,12 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
             .is_some_and(|doubt| doubt.kind == Suspicion::Older && doubt.since_ms > 0)
     };
     if absent.values().any(is_old_copy) {
-        checkout.reporter.notice(notice!("This folder was an older copy, so it may still have files that you renamed or removed since, such as sidecars beside \
-             the wrong photos. To be rid of them, go back to its last good moment: `{}` lists the moments.", Step::History));
+        checkout.reporter.notice(notice!(
+            "This folder was an older copy, so it may still have files that you renamed or removed since, \
+             such as sidecars beside the wrong photos. To be rid of them, go back to its last good moment: \
+             `{}` lists the moments.",
+            Step::History
+        ));
     }
     let litter = absent.iter().filter(|(_, item)| **item == Item::Awaited(Item::LeftOut.into()));
     refilled.note_left_out(checkout, litter.map(|(path, _)| text(path)).collect()).await;
@@ -122,12 +130,12 @@ pub struct Totals {
 
 /// Blocks.
 pub fn count(folder: &Folder) -> Result<Totals, Failure> {
-    let mut totals = Totals::default();
-    folder.recorded(|_, item| {
-        if let Some(here) = item.file().and_then(safelight_folders::tree::on_disk) {
+    let (mut totals, coming) = (Totals::default(), folder.shared.coming.lock());
+    folder.recorded(|path, item| {
+        if let Some(here) = item.file().and_then(on_disk) {
             (totals.files, totals.bytes) = (totals.files + 1, totals.bytes + here.bytes);
         }
-        totals.missing += u64::from(item.file().is_some_and(|file| file.presence == Presence::Missing));
+        totals.missing += u64::from(is_missing(item) && !coming.contains(path));
         false
     })?;
     Ok(totals)

@@ -1,28 +1,23 @@
 //! Accounts for every file of a folder: in the library, left out by a rule, waiting, or a gap in the backlog.
 
 use std::collections::{BTreeSet, HashMap};
-use std::path::PathBuf;
 
-use safelight_common::clutter::SET_ASIDE;
-use safelight_common::notice::public;
-use safelight_common::units::plain;
-use safelight_common::{Notice, Step, blocking, notice, timing, wall_millis};
+use safelight_common::{Notice, notice, timing, wall_millis};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Path, ancestors, files, package, parent};
-use safelight_platform::path::canonical;
 use safelight_proto::journal::Presence;
 use safelight_store::db::backlog::Gap;
 
 use super::catalogs::{is_paused, open_note};
 use super::gathering::ONLY_HERE;
+use super::remarks::reminder;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::drive::Drive;
-use crate::listing::as_of::AsOf;
 use crate::tally::Fate;
 use crate::walk::{VANISHED, why_unreadable};
-use crate::watches::{WatchSettings, WatchState};
+use crate::watches::WatchState;
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
@@ -36,11 +31,6 @@ const QUEUED: &str = "queued";
 const STUCK: &str = "folder-stuck";
 /// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
 const STALE_MS: u64 = 12 * 3600 * 1000;
-/// People are reminded of a drive that has been unplugged for 30 days.
-const REMINDER_MS: u64 = 30 * 24 * 3600 * 1000;
-
-/// So many links are checked for where they lead.
-const MAX_LINKS: usize = 256;
 
 impl Watcher {
     fn shoot(&self) -> Option<&str> {
@@ -138,40 +128,6 @@ impl Watcher {
         library.backlog.report(vec![(self.subject.inlet(), gaps)]).await;
     }
 
-    /// What people may take for backed up, and is not.
-    async fn remarks(&self, drive: &Drive, scan: &Scan) -> Vec<Notice> {
-        let unmounted = scan.closed.iter().filter(|(_, why)| why.is_none());
-        let mut notes = Vec::from_iter(unmounted.map(|(path, _)| {
-            notice!(
-                "folder-unmounted",
-                "nothing is mounted at {}. The library has that folder as it was last seen",
-                drive.at(path)
-            )
-        }));
-        let links = Vec::from_iter(
-            self.counts.values().flat_map(|count| &count.links).take(MAX_LINKS).map(|path| drive.at(path)),
-        );
-        let watched = WatchSettings::of(self.folder.store())
-            .folders
-            .into_iter()
-            .map(|one| one.path.as_path().to_owned());
-        let (tops, aside) = (
-            Vec::from_iter([drive.top.clone()].into_iter().chain(drive.working.clone()).chain(watched)),
-            drive.top.join(SET_ASIDE),
-        );
-        let folder = self.folder.clone();
-        blocking(move || {
-let displaced = folder.displaced().filter(|top| !tops.contains(top));
-notes.extend(displaced.map(|top| notice!("folder-displaced", "the drive that was at {} is at {} now, and is not backed up there, since another has its name. Watch it there, too", folder.path, top)));
-let leads_out = |link: &&PathBuf| canonical(link).is_ok_and(|to| !tops.iter().any(|top| to.starts_with(top)));
-notes.extend(links.iter().find(leads_out).map(|link| notice!("link-leads-out", "{} is a symbolic link. What it leads to is not backed up: watch that folder, too, or leave the link out", link)));
-notes.extend(aside.exists().then(|| notice!("set-aside",
-                    "going back has put files into {}, which is not backed up and may hold the only copy of \
-                     your latest work. Take out what you need before you delete that folder", aside)));
-notes
-}).await
-    }
-
     /// Files become overdue also while a slow or hanging drive is read. Never returns.
     pub async fn report_delay<T>(&self, drive: &Drive) -> T {
         tokio::time::sleep(timing().file_overdue - timing().file_settled).await;
@@ -203,13 +159,11 @@ notes
             gaps.entry(path.clone())
                 .or_insert(Gap { files: last.tally.waiting.max(1), ..file_gap(why, self.shoot()) });
         }
-        let reminder = (wall_millis().saturating_sub(seen_ms) > REMINDER_MS).then(|| notice!("folder-away",
-"{} is backed up as last seen on {}. Plug its drive in, in case it has changed; `{}` lists the folders", plain(&path), public(&AsOf(seen_ms).local()), Step::Watches));
         library.backlog.report(vec![(inlet, gaps)]).await;
         let course = WatchState {
             unplugged_since_ms: Some(seen_ms),
             missing: last.missing,
-            notes: Vec::from_iter(reminder),
+            notes: Vec::from_iter(reminder(&path, seen_ms)),
             ..WatchState::default()
         };
         library.watches.note(self.subject.clone(), course);

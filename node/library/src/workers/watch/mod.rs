@@ -10,6 +10,7 @@ mod gathering;
 mod losses;
 mod origin;
 mod recent;
+mod remarks;
 mod round;
 mod storing;
 mod watcher;

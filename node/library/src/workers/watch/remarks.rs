@@ -1,0 +1,95 @@
+//! Warnings about what people may take for backed up with a folder, and is not.
+
+use std::path::{Path, PathBuf};
+
+use safelight_common::clutter::SET_ASIDE;
+use safelight_common::notice::public;
+use safelight_common::units::plain;
+use safelight_common::{Notice, Step, blocking, notice, wall_millis};
+use safelight_folders::scan::Scan;
+use safelight_platform::path::canonical;
+
+use super::watcher::Watcher;
+use crate::checkout::drive::Drive;
+use crate::checkout::folder::Folder;
+use crate::listing::as_of::AsOf;
+use crate::watches::WatchSettings;
+
+/// People are reminded of a drive that has been unplugged for 30 days.
+const REMINDER_MS: u64 = 30 * 24 * 3600 * 1000;
+/// Most symbolic links whose targets are checked.
+const MAX_LINKS: usize = 256;
+
+impl Watcher {
+    pub async fn remarks(&self, drive: &Drive, scan: &Scan) -> Vec<Notice> {
+        let links = self.counts.values().flat_map(|count| &count.links).take(MAX_LINKS);
+        let links = Vec::from_iter(links.map(|path| drive.at(path)));
+        let (folder, Drive { top, working, .. }) = (self.folder.clone(), drive.clone());
+        let others = blocking(move || {
+            let watched = WatchSettings::of(folder.store()).folders;
+            let watched = watched.iter().map(|one| one.path.as_path().to_owned());
+            let protected = Vec::from_iter(watched.chain(working).chain([top.clone()]));
+            [displaced(&folder, &protected), leading_out(&links, &protected), set_aside(&top)]
+        })
+        .await;
+        let mounts = scan.closed.iter().filter(|(_, why)| why.is_none());
+        mounts.map(|(path, _)| unmounted(&drive.at(path))).chain(others.into_iter().flatten()).collect()
+    }
+}
+
+fn unmounted(path: &Path) -> Notice {
+    notice!(
+        "folder-unmounted",
+        "nothing is mounted at {}. The library has that folder as it was last seen",
+        path
+    )
+}
+
+/// Blocks.
+fn displaced(folder: &Folder, protected: &[PathBuf]) -> Option<Notice> {
+    let top = folder.displaced().filter(|top| !protected.contains(top))?;
+    Some(notice!(
+        "folder-displaced",
+        "the drive that was at {} is at {} now, and is not backed up there, since another has its name. \
+         Watch it there, too",
+        folder.path,
+        top
+    ))
+}
+
+/// Blocks.
+fn leading_out(links: &[PathBuf], protected: &[PathBuf]) -> Option<Notice> {
+    let is_outside = |target: PathBuf| !protected.iter().any(|top| target.starts_with(top));
+    let link = links.iter().find(|link| canonical(link).is_ok_and(is_outside))?;
+    Some(notice!(
+        "link-leads-out",
+        "{} is a symbolic link. What it leads to is not backed up: watch that folder, too, or leave the \
+         link out",
+        link
+    ))
+}
+
+/// Blocks.
+fn set_aside(top: &Path) -> Option<Notice> {
+    let aside = Some(top.join(SET_ASIDE)).filter(|aside| aside.exists())?;
+    Some(notice!(
+        "set-aside",
+        "going back has put files into {}, which is not backed up and may hold the only copy of your \
+         latest work. Take out what you need before you delete that folder",
+        aside
+    ))
+}
+
+/// For a folder whose drive is unplugged.
+pub fn reminder(path: &str, seen_ms: u64) -> Option<Notice> {
+    (wall_millis().saturating_sub(seen_ms) > REMINDER_MS).then(|| {
+        notice!(
+            "folder-away",
+            "{} is backed up as last seen on {}. Plug its drive in, in case it has changed; `{}` lists \
+             the folders",
+            plain(path),
+            public(&AsOf(seen_ms).local()),
+            Step::Watches
+        )
+    })
+}
