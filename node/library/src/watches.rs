@@ -265,9 +265,6 @@ impl Watches {
         let mut warnings = Vec::new();
         for (subject, course) in self.courses.lock().iter() {
             warnings.extend(course.problem.as_ref().map(|why| match subject {
-                WatchTarget::Folder(folder) if why.contains(&folder.display().to_string()) => {
-                    notice!("watched-folder", "a watched folder: {}", why)
-                }
                 WatchTarget::Folder(folder) => {
                     notice!("watched-folder", "the watched folder {}: {}", folder, why)
                 }
