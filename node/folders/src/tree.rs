@@ -59,6 +59,11 @@ pub fn is_suspected(file: &FileItem, kind: Suspicion) -> bool {
     file.doubt.is_some_and(|doubt| doubt.kind == kind)
 }
 
+/// Whether its last save looks damaged, and counts as the latest all the same.
+pub fn looks_damaged(file: &FileItem) -> bool {
+    file.presence == Presence::There && is_suspected(file, Suspicion::Damaged)
+}
+
 /// The file alone, without what was noted of its path.
 pub fn bare(file: &FileItem, presence: Presence) -> FileItem {
     FileItem { presence, doubt: None, other: None, changed_ns: None, saved_in: 0, ..file.clone() }

@@ -107,7 +107,7 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
 pub(super) fn page(document: &RecoverDoc) -> String {
     let mut text = "This computer is a studio of your library again.\n".to_owned();
     if let Some(as_of) = &document.as_of {
-        text.push_str(&format!("It knows the library as it was at {}.\n", moment(as_of)));
+        text.push_str(&format!("It knows the library as it was at {}, or later.\n", moment(as_of)));
     }
     if document.restored.files > 0 || !document.restored.files_failed.is_empty() {
         text.push_str(&came_back(&document.restored));

@@ -34,9 +34,46 @@ fn an_unplugged_drive_is_safe_is_found_under_another_name_and_is_not_replaced_by
     std::thread::sleep(std::time::Duration::from_secs(1));
     let _other = Plugged::at(&first, &cluster.place("other"), "ext4");
     write(&first, "Leaflet.pdf", b"thank you");
-    cluster.until("studio", "she is asked", |status| warns(status, "2 files are missing"));
+    cluster.until("studio", "she is asked", |status| {
+        warns(status, "2 files are missing") && warns(status, "If you use both")
+    });
     cluster.ask("studio", &words!["working", "restore", "--folder", "T7"]).done();
     assert_same(&job, &first.join("Adams"));
+}
+
+#[test]
+fn two_drives_of_one_name_are_told_apart_by_following_the_advice() {
+    let cluster = Cluster::easily_safe();
+    let plug = |name: &str, image: &str| {
+        Plugged::at(&cluster.place("media").join(name), &cluster.place(image), "ext4")
+    };
+    let [shared, red, blue] =
+        ["T7", "Red", "Blue"].map(|name| cluster.place("media").join(name).join("Jobs"));
+    let Some(first) = plug("T7", "red") else { return };
+    write(&shared, "Wedding/1.jpg", b"of the Adams");
+    cluster.ask("studio", &words!["watch", "add", shared]).done();
+    recorded(&cluster, &shared);
+    drop(first);
+    // The top of a drive is dated to the second.
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    let second = plug("Blue", "blue");
+    write(&blue, "Wedding/1.jpg", b"of the Browns");
+    drop(second);
+    let second = plug("T7", "blue");
+    cluster.until("studio", "she is told", |status| warns(status, "If you use both"));
+    until_files(&cluster, "Jobs", 2);
+    drop(second);
+
+    let (_second, first) = (plug("Blue", "blue"), plug("T7", "red"));
+    cluster.until("studio", "she is told", |status| warns(status, "is not backed up"));
+    drop(first);
+    let _first = plug("Red", "red");
+    for (top, back) in [(red, "red back"), (blue, "blue back")] {
+        cluster.ask("studio", &words!["watch", "add", top]).done();
+        recorded(&cluster, &top);
+        cluster.ask("studio", &words!["restore", "--folder", top, "--to", cluster.place(back)]).done();
+        assert_same(&tree(&top), &cluster.place(back));
+    }
 }
 
 #[test]

@@ -1,18 +1,20 @@
 //! A job lies, and is shown, as it is in her folders now.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 
 use super::studio;
 use crate::reused::{contents, recorded, work_in};
 use crate::support::folders::until_files;
 use crate::support::http::Http;
+use crate::support::moments::{state, until_moment};
 use crate::support::photos::write;
-use crate::support::{assert_same, column, tree};
+use crate::support::{Cluster, assert_same, column, tree};
 use crate::web::client::{Client, send};
 use crate::words;
 
 /// Renames one photo, culls another, and exports.
-fn sort(job: &std::path::Path) {
+fn sort(job: &Path) {
     write(job, "Output/Web/best.jpg", b"an export");
     for ending in ["NEF", "JPG", "xmp"] {
         fs::rename(job.join(format!("IMG_1.{ending}")), job.join(format!("Ceremony.{ending}")))
@@ -21,22 +23,54 @@ fn sort(job: &std::path::Path) {
     }
 }
 
+/// Waits until the laptop knows the `desk` as it is now, and all `files` of the job.
+fn until_known(cluster: &Cluster, desk: &Path, files: u64) {
+    until_moment(cluster, "laptop", desk, &state(desk));
+    cluster.until("laptop", "it has the shoot", |status| {
+        status["verdict"] == "safe" && status["shoots"][0]["files"] == files
+    });
+}
+
+/// Fetches the job, with one file more than the card had, on a second studio. Returns its working folder.
+fn take_along(cluster: &mut Cluster, desk: &Path) -> PathBuf {
+    let road = cluster.place("road");
+    recorded(cluster, desk);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    work_in(cluster, "laptop", &road);
+    until_known(cluster, desk, 10);
+    cluster.ask("laptop", &words!["working", "restore", "Smith"]).done();
+    assert_same(&tree(desk), &road);
+    road
+}
+
+#[test]
+fn a_catalog_that_was_changed_on_two_studios_comes_once_the_other_is_renamed() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/Job.lrcat", b"imported");
+    let road = take_along(&mut cluster, &desk);
+    let fetch = || cluster.ask("laptop", &words!["working", "restore", "Smith"]);
+    let both = || {
+        ["Job", "Mine"].map(|name| fs::read_to_string(road.join(format!("Smith/{name}.lrcat"))).expect(name))
+    };
+    write(&road, "Smith/Job.lrcat", b"rated");
+    write(&desk, "Smith/Job.lrcat", b"developed");
+    until_known(&cluster, &desk, 12);
+    assert!(fetch().out.contains("rename this one"));
+    fs::rename(road.join("Smith/Job.lrcat"), road.join("Smith/Mine.lrcat")).expect("renamed");
+    fetch().done();
+    assert_eq!(both(), ["developed", "rated"]);
+    write(&desk, "Smith/Job.lrcat", b"retouched");
+    until_known(&cluster, &desk, 13);
+    fetch().done();
+    assert_eq!(both(), ["retouched", "rated"]);
+}
+
 #[test]
 fn a_job_is_fetched_as_it_lies_and_edits_of_two_studios_come_together() {
     let (mut cluster, desk) = studio();
-    let road = cluster.place("road");
     sort(&desk.join("Smith"));
-    recorded(&cluster, &desk);
-    cluster.join_studio("laptop", &["ssd"]);
-    cluster.start("laptop");
-    work_in(&cluster, "laptop", &road);
-    crate::support::moments::until_moment(&cluster, "laptop", &desk, &crate::support::moments::state(&desk));
-    cluster.until("laptop", "it has the shoot", |status| {
-        status["verdict"] == "safe" && status["shoots"][0]["files"] == 10
-    });
-    cluster.ask("laptop", &words!["working", "restore", "Smith"]).done();
-    assert_same(&tree(&desk), &road);
-
+    let road = take_along(&mut cluster, &desk);
     write(&desk, "Smith/Ceremony.xmp", b"developed");
     write(&road, "Smith/Ceremony.xmp", b"five stars");
     write(&road, "Smith/IMG_3.xmp", b"cropped");
@@ -44,7 +78,7 @@ fn a_job_is_fetched_as_it_lies_and_edits_of_two_studios_come_together() {
         cluster.ask(node, &words!["config", "keep.local", "20000d"]).done();
     }
     cluster.until("studio", "both have all", |_| {
-        let has = |top: &std::path::Path, name: &str, text: &str| {
+        let has = |top: &Path, name: &str, text: &str| {
             fs::read(top.join("Smith").join(name)).is_ok_and(|found| found == text.as_bytes())
         };
         has(&desk, "IMG_3.xmp", "cropped")

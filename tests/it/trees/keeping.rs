@@ -77,3 +77,17 @@ fn a_stored_photo_that_a_cloud_has_evicted_is_still_stored() {
     assert_eq!(cluster.ask("studio", &words!["working", "restore"]).exit(3)["files"], 9);
     assert_eq!(not_backed_up(&cluster.status("studio")), ["new.NEF"]);
 }
+
+#[test]
+fn a_freed_job_that_is_left_out_keeps_its_path() {
+    let (cluster, work) = studio();
+    let (all, job) = (tree(&work), work.join("Smith"));
+    cluster.ask("studio", &words!["working", "free", "Smith"]).done();
+    fs::create_dir_all(&job).expect("made");
+    cluster.ask("studio", &words!["watch", "exclude", job]).done();
+    let said = cluster.ask("studio", &words!["working", "restore", "Smith"]);
+    assert!(said.out.contains("you have left its folder out") && tree(&work).is_empty(), "{said:#?}");
+    cluster.ask("studio", &words!["watch", "exclude", "--remove", job]).done();
+    cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
+    assert_eq!(tree(&work), all);
+}

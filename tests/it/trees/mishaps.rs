@@ -34,6 +34,20 @@ fn photos_that_are_cut_short_stay_out_while_new_work_comes_in_and_that_survives_
 }
 
 #[test]
+fn one_photo_that_was_cut_short_is_named_by_restores_after_a_fire() {
+    let (mut cluster, work) = studio_and_friend();
+    take_card(&cluster, &work);
+    write(&work, "Smith/IMG_2.NEF", b"");
+    recorded(&cluster, &work);
+    fire(&mut cluster, &[]);
+    let copied = cluster.ask("new", &words!["restore", "--folder", work, "--to", cluster.place("copy")]);
+    work_in(&cluster, "new", &cluster.place("again"));
+    for said in [copied, cluster.ask("new", &words!["working", "restore"])] {
+        assert!(said.err.contains("Smith/IMG_2.NEF looks damaged"), "{said:#?}");
+    }
+}
+
+#[test]
 fn last_weeks_clone_is_brought_up_to_date() {
     let (mut cluster, work) = studio();
     copy(&work.join("Smith"), &cluster.place("Smith"));

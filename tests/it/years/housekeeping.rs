@@ -114,13 +114,15 @@ fn a_pinned_moment_outlasts_thinning() {
 #[test]
 fn thinning_leaves_the_brake_quiet_and_is_no_vault_s_to_choose() {
     let (cluster, _) = studio_and_friend();
+    // The brake counts all shoots together.
     let take_in = |number| {
-        write(&cluster.place("job"), "cover.xmp", &noise(3, number, 100_000));
+        let shoot = format!("Job {}", number % 4);
+        write(&cluster.place(&shoot), "cover.xmp", &noise(3, number, 100_000));
         let ingest =
-            words!["ingest", cluster.place("job"), "--shoot", "Job", "--no-working-copy", "--wait", "safe"];
+            words!["ingest", cluster.place(&shoot), "--shoot", shoot, "--no-working-copy", "--wait", "safe"];
         cluster.ask("studio", &ingest).done();
     };
-    (0..14).for_each(take_in);
+    (0..16).for_each(take_in);
     cluster.ask("friend", &words!["thin", "--apply"]).refused(&["studio"]);
     let done = thin(&cluster, &["--apply"]).done();
     assert!(done["versions"] != 0 && done["versions_later"] != 0, "{done}");

@@ -59,6 +59,8 @@ pub enum Refusal {
     Package,
     /// It is a package that was changed on two studios.
     Conflict,
+    /// The owner has left its folder out.
+    Excluded,
 }
 
 /// What a plan rests on besides the scan.

@@ -14,7 +14,9 @@ use crate::checkout::{Facts, Refusal, Wanted, Wish};
 use crate::lineage::{id, includes};
 use crate::names::{NameRules, Stems, caseless};
 use crate::scan::Scan;
-use crate::tree::{Path, ancestors, bare, files, is_frame, is_tombstone, join, package, parent, path_of};
+use crate::tree::{
+    Path, ancestors, bare, files, is_frame, is_tombstone, join, last_name, package, parent, path_of,
+};
 
 /// The scan has to keep the folders of the job's records, and those that get a wish.
 pub fn follow(scan: &Scan, job: &Job, rules: NameRules, facts: &dyn Facts) -> Wanted {
@@ -134,6 +136,7 @@ impl Placer<'_> {
             let news: Vec<&Matched<'_>> =
                 group.iter().filter(|(offer, copies)| self.is_news(offer, copies)).collect();
             let Some((first, _)) = news.first() else { continue };
+            let their_name = last_name(stem);
             let stem = match anchor(group) {
                 Some((_, copy)) if copy.presence != Presence::There && !self.is_asked => continue,
                 Some((here, _)) => here.to_vec(),
@@ -148,11 +151,14 @@ impl Placer<'_> {
             };
             for own in BTreeSet::from_iter(news.iter().filter_map(|(offer, _)| package_of(offer))) {
                 let members = group.iter().filter(|(offer, _)| package_of(offer).as_ref() == Some(&own));
-                self.mirror(
-                    &own,
-                    members.map(|(offer, _)| ([&stem[..], &offer.ending].concat(), *offer)).collect(),
-                    source,
-                );
+                let offers = Vec::from_iter(members.map(|(offer, _)| *offer));
+                // Renaming one of two rival catalogs makes room for the other.
+                let theirs = join(parent(&stem), their_name);
+                let is_placed = self.mirror(&stem, &offers, source)
+                    || (self.has_room(&theirs, &offers) && self.mirror(&theirs, &offers, source));
+                if !is_placed {
+                    self.wanted.refused.insert(own, Refusal::Conflict);
+                }
             }
             for (offer, copies) in news.into_iter().filter(|(offer, _)| package_of(offer).is_none()) {
                 self.place([&stem[..], &offer.ending].concat(), offer, copies);
@@ -233,13 +239,22 @@ impl Placer<'_> {
         self.wanted.wishes.insert(path, Wish::Put(Item::File(file.clone())));
     }
 
-    /// Makes a package as the source has it, if the source knows all that it has here.
-    fn mirror(&mut self, own: &[u8], members: BTreeMap<Path, &Offer>, source: &Source) {
+    /// Whether a package can have this stem: it is free, or has a part of the package already.
+    fn has_room(&self, stem: &[u8], offers: &[&Offer]) -> bool {
+        let is_free = self.paths.rules.held_path(stem) == stem && !self.taken_stems.contains(&caseless(stem));
+        is_free || offers.iter().any(|offer| self.scan.record(&[stem, &offer.ending].concat()).is_some())
+    }
+
+    /// Makes a package as the source has it. Returns false if it has something here that the source does not know.
+    fn mirror(&mut self, stem: &[u8], offers: &[&Offer], source: &Source) -> bool {
+        let members =
+            BTreeMap::from_iter(offers.iter().map(|offer| ([stem, &offer.ending].concat(), *offer)));
+        let Some(own) = members.keys().find_map(|path| package(path)) else { return false };
         let is_member = |path: &Path| package(path) == Some(own) && !is_tombstone(path);
         if members.values().any(|offer| !offer.is_wanted)
             || self.scan.changed.iter().chain(self.wanted.wishes.keys()).any(is_member)
         {
-            return;
+            return true;
         }
         let here: BTreeMap<&Path, &FileItem> =
             files(&self.scan.recorded).filter(|(path, _)| is_member(path)).collect();
@@ -260,8 +275,7 @@ impl Placer<'_> {
                 })
             });
         if !is_related || !here.iter().all(is_known) {
-            self.wanted.refused.insert(own.to_vec(), Refusal::Conflict);
-            return;
+            return false;
         }
         self.wanted.wishes.extend(
             here.keys()
@@ -273,6 +287,7 @@ impl Placer<'_> {
                 self.put(path, &offer.file);
             }
         }
+        true
     }
 }
 

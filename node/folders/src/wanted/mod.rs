@@ -15,6 +15,7 @@ pub use self::job::{Job, Offer, Source};
 pub use self::records::{accept, inherit, on_another_drive, revive};
 use crate::checkout::{Facts, Refusal, Wanted, Wish};
 use crate::disk::Found;
+use crate::exclude::BY_THE_OWNER;
 use crate::names::{NameRules, beside};
 use crate::scan::Scan;
 use crate::tree::{Path, ancestors, bare, files, on_disk, package};
@@ -53,7 +54,11 @@ pub fn restore(
         let is_free = !scan.found.contains_key(path)
             || scan.stat(path).is_some_and(|stat| facts.holds(path, stat, file));
         let mut to = path.clone();
-        if is_outdated || held.contains(path) {
+        if ancestors(path).any(|folder| matches!(scan.found.get(folder), Some(Found::LeftOut(BY_THE_OWNER))))
+        {
+            wanted.refused.insert(path.clone(), Refusal::Excluded);
+            continue;
+        } else if is_outdated || held.contains(path) {
             wanted.forced.insert(path.clone());
         } else if let Some(folder) = ancestors(path).rfind(|folder| no_folders.contains(&rules.key(folder))) {
             let home = beside(folder, |other| !no_folders.contains(&rules.key(other)));

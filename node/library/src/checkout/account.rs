@@ -7,7 +7,7 @@ use safelight_common::units::{counted, sample};
 use safelight_common::{Failure, Notice, Reporter, notice};
 use safelight_folders::checkout::{Plan, Refusal, Step, Wanted};
 use safelight_folders::names::Renamed;
-use safelight_folders::tree::{Path, parent};
+use safelight_folders::tree::{Path, Tree, file_at, files, looks_damaged, parent};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +63,24 @@ pub fn tell_of_untagged(paths: &[String], reporter: &Reporter) {
     }
 }
 
+/// Few damaged files raise no alarm, since the guess may be wrong, and come back as they lay. After a recovery only the
+/// `inherited` tree has the doubt.
+pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
+    let damaged = files(coming).filter(|(path, file)| {
+        looks_damaged(file)
+            || file_at(inherited, path).is_some_and(|then| then.hash == file.hash && looks_damaged(then))
+    });
+    let paths = Vec::from_iter(damaged.map(|(path, _)| text(path)));
+    if !paths.is_empty() {
+        reporter.notice(notice!(
+            "The last save of {} looks damaged, and that is what comes back. The library also has the \
+             save before it: `{}` lists the times to go back to.",
+            sample(&paths),
+            safelight_common::Step::History
+        ));
+    }
+}
+
 pub(super) fn reason(refusal: Refusal) -> &'static str {
     match refusal {
         Refusal::Taken => "something else has its name, and stays. Rename that, then try again",
@@ -71,6 +89,9 @@ pub(super) fn reason(refusal: Refusal) -> &'static str {
         Refusal::Unseen => "it cannot be read here, or its folder cannot",
         Refusal::Open => {
             "this catalog is open. Close its program. If that is not running, delete the .lock or -shm file beside the catalog"
+        }
+        Refusal::Excluded => {
+            "you have left its folder out of the backup. Take that back, or restore to another folder"
         }
         Refusal::Package => "it changes only together with the rest of its catalog",
         Refusal::Conflict => {

@@ -43,6 +43,10 @@ impl Explain for WorkingError {
     }
 
     fn next(&self) -> Option<Notice> {
-        Some(if matches!(self, Self::NotSafeYet { .. }) { Step::Status } else { Step::WorkingFolder }.into())
+        Some(match self {
+            Self::NotSafeYet { .. } => Step::Status.into(),
+            Self::FolderFull { .. } => "make room on that drive, then try again".into(),
+            _ => Step::WorkingFolder.into(),
+        })
     }
 }

@@ -173,7 +173,7 @@ impl Folder {
         let note_place = |state: &mut FolderState| {
             let before = state.place.replace(mounted.place.clone());
             if identity != Identity::Same {
-                state.displaced = before.filter(|_| identity == Identity::Stranger && !is_named);
+                state.displaced = before.filter(|_| !is_named);
             }
         };
         *self.shared.moved_to.lock() = Some(top).filter(|top| *top != real(&self.path));
@@ -219,9 +219,19 @@ impl Folder {
         self.library.watches.now_at(&self.path)
     }
 
-    /// Where the folder is whose path a stranger has taken, if that is plugged in.
+    /// Where the folder is whose path another has taken, if that is plugged in.
     pub fn displaced(&self) -> Option<PathBuf> {
         place::born_alike(&self.state().ok()?.displaced?)
+    }
+
+    /// Whether it is on another drive than before, under the same name, and no person has said so.
+    pub fn has_changed_drive(&self) -> bool {
+        self.state().is_ok_and(|state| {
+            state
+                .displaced
+                .zip(state.place)
+                .is_some_and(|(before, now)| before.drive_born_ns != now.drive_born_ns)
+        })
     }
 
     /// When it was last seen, if that is because its drive is unplugged.

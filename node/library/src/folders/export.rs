@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{FolderAt, FolderChoice, all, left_out};
-use crate::checkout::account::{tell_of_untagged, text};
+use crate::checkout::account::{tell_of_damaged, tell_of_untagged, text};
 use crate::checkout::contents::{NOT_IN_LIBRARY, Sources};
 use crate::destination::RestoreTarget;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
@@ -50,9 +50,10 @@ pub async fn restore_folders(
     let mut exports = Vec::new();
     for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
         at.announce(&studios, reporter);
-        exports.push(Export { tree: at.tree(engine).await?, at, below });
+        let export = Export { tree: at.tree(engine).await?, at, below };
+        export.tell_of_exceptions(&export.at.inherited(engine).await?, reporter);
+        exports.push(export);
     }
-    exports.iter().for_each(|export| export.tell_of_freed(reporter));
     let sources = Sources::of(engine, exports.iter().flat_map(Export::items).collect()).await?;
     let to = request.to.clone();
     let (target, files, doc, exports, filter) = blocking(move || {
@@ -137,12 +138,15 @@ impl Export {
         self.at.files(&self.tree).map(|(_, file)| file)
     }
 
-    pub fn tell_of_freed(&self, reporter: &Reporter) {
+    /// Tells of the files that look damaged, and of those that stay in the library.
+    pub fn tell_of_exceptions(&self, inherited: &Tree, reporter: &Reporter) {
+        tell_of_damaged(&self.tree, inherited, reporter);
         let freed = files(&self.tree).filter(|(_, file)| file.presence == Presence::Freed).count() as u64;
         if freed > 0 {
             let files = counted(freed, "file that was", "files that were");
             reporter.notice(format!(
-                "Left out: {files} freed in {}. Freed files come back with their shoots.",
+                "Left out: {files} freed in {}. Freed files come back with their shoots, unless you have \
+                 deleted them.",
                 self.at.path()
             ));
         }

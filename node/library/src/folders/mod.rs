@@ -165,6 +165,12 @@ impl FolderAt {
         with_store(engine, move |store| Ok(at.view(store.tree(at.history.id, at.mark.id)?))).await
     }
 
+    /// The recorded tree that its history goes on from.
+    async fn inherited(&self, engine: &Engine) -> Result<Tree, Failure> {
+        let Some((history, moment)) = self.history.follows else { return Ok(Tree::new()) };
+        with_store(engine, move |store| store.tree(history, moment)).await
+    }
+
     /// What people mean by its recorded tree.
     pub(crate) fn view(&self, recorded: Tree) -> Tree {
         if self.has_missing { latest(confined(recorded)) } else { as_it_lay(confined(recorded)) }

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
 use safelight_common::{Failure, Step, notice};
-use safelight_folders::tree::{Path, is_missing, is_within, on_disk, package, parent, path_of};
+use safelight_folders::tree::{Path, Tree, is_missing, is_within, on_disk, package, parent, path_of};
 use safelight_folders::wanted::{accept, restore, revive};
+use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence, Suspicion};
 
 use super::alarm::Alarm;
 use super::back::{Chosen, Refilled};
-use crate::checkout::account::{CopiedDoc, text};
+use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
 use crate::checkout::{Checkout, Manner};
 use crate::layout::Members;
@@ -29,6 +30,9 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
              last good state.",
             alarm.last_good.local()
         ));
+    }
+    if !absent.is_empty() {
+        tell_of_damaged(&absent, &folder.with(inherited).await?, &checkout.reporter);
     }
     // Packages come last and together, as do empty folders and links.
     let mut turns: BTreeMap<(usize, &str), BTreeSet<Path>> = BTreeMap::new();
@@ -76,6 +80,12 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let litter = absent.iter().filter(|(_, item)| **item == Item::Awaited(Item::LeftOut.into()));
     refilled.note_left_out(checkout, litter.map(|(path, _)| text(path)).collect()).await;
     Ok(refilled)
+}
+
+/// The tree of the lost folder that this one goes on from. Blocks.
+fn inherited(folder: &Folder) -> Result<Tree, Failure> {
+    let Some((history, moment)) = folder.state()?.follows else { return Ok(Tree::new()) };
+    Ok(folder.store().tree(HistoryId(history), moment)?)
 }
 
 /// Has the files that were removed at these paths come back, unless something there is missing or freed. Returns whether anything

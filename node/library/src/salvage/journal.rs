@@ -59,7 +59,7 @@ impl Found {
             at.announce(&Studios::default(), reporter);
             exports.push(Export { tree: at.view(self.journal.0.tree(at.history.id, at.mark.id)), at, below });
         }
-        exports.iter().for_each(|export| export.tell_of_freed(reporter));
+        exports.iter().for_each(|export| export.tell_of_exceptions(&Default::default(), reporter));
         let wanted: HashSet<Hash> = exports.iter().flat_map(Export::items).map(|file| file.hash).collect();
         let mut sources = Sources::default();
         for &roll in shoots.values().flatten() {

@@ -46,7 +46,7 @@ pub struct FolderState {
     pub path: RawPath,
     /// `None` before it was first seen.
     pub place: Option<Place>,
-    /// Where it was before a stranger took its path.
+    /// Where it was before another took its path.
     pub displaced: Option<Place>,
     /// History and id of the moment that the unpublished changes apply to.
     pub head: Option<([u8; 16], u64)>,

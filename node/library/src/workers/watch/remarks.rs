@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::clutter::SET_ASIDE;
+use safelight_common::clutter::{SET_ASIDE, is_clutter};
 use safelight_common::notice::public;
 use safelight_common::units::plain;
 use safelight_common::{Notice, Step, blocking, notice, wall_millis};
 use safelight_folders::scan::Scan;
+use safelight_folders::tree::is_missing;
 use safelight_platform::path::canonical;
 
 use super::watcher::Watcher;
@@ -25,11 +26,15 @@ impl Watcher {
         let links = self.counts.values().flat_map(|count| &count.links).take(MAX_LINKS);
         let links = Vec::from_iter(links.map(|path| drive.at(path)));
         let (folder, Drive { top, working, .. }) = (self.folder.clone(), drive.clone());
+        let has_missing = scan.recorded.values().any(is_missing);
         let others = blocking(move || {
             let watched = WatchSettings::of(folder.store()).folders;
             let watched = watched.iter().map(|one| one.path.as_path().to_owned());
             let protected = Vec::from_iter(watched.chain(working).chain([top.clone()]));
-            [displaced(&folder, &protected), leading_out(&links, &protected), set_aside(&top)]
+            let namesake = displaced(&folder, &protected)
+                .or_else(|| passed_over(&folder))
+                .or_else(|| swapped(&folder).filter(|_| has_missing));
+            [namesake, leading_out(&links, &protected), set_aside(&top)]
         })
         .await;
         let mounts = scan.closed.iter().filter(|(_, why)| why.is_none());
@@ -55,6 +60,31 @@ fn displaced(folder: &Folder, protected: &[PathBuf]) -> Option<Notice> {
         folder.path,
         top
     ))
+}
+
+/// The folder was followed to its drive's new name, and something else has the old one. Blocks.
+fn passed_over(folder: &Folder) -> Option<Notice> {
+    let top = Some(folder.now_at()).filter(|top| *top != folder.path)?;
+    folder.path.read_dir().ok()?.flatten().find(|entry| !is_clutter(&entry.file_name()))?;
+    Some(notice!(
+        "folder-passed-over",
+        "the drive that was at {} is backed up at {} now. Another has its old name, and is not backed up. \
+         Give that a name of its own, and watch it",
+        folder.path,
+        top
+    ))
+}
+
+/// Nothing tells a new drive in place of a dead one from two drives that take turns. Blocks.
+fn swapped(folder: &Folder) -> Option<Notice> {
+    folder.has_changed_drive().then(|| {
+        notice!(
+            "folder-swapped",
+            "{} is on another drive than before. If you use both, do not put the missing files back: give \
+         each drive a new name of its own, and watch both",
+            folder.path
+        )
+    })
 }
 
 /// Blocks.
