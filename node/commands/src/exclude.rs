@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use safelight_common::{Failure, Outcome, Reporter};
 use safelight_folders::exclude::{Exclusions, fixed_list, literal};
@@ -57,12 +58,23 @@ impl Action for WatchExclude {
         };
         let named: Vec<Excluded> = self.patterns.iter().flat_map(meant).collect();
         if !named.is_empty() {
+            let wider = Vec::from_iter(
+                named
+                    .iter()
+                    .filter(|one| one.pattern.starts_with('!') != self.remove)
+                    .map(|one| one.folder.clone()),
+            );
             WatchSettings::change(&app.library.watches, &app.engine.store, |all| {
                 change(&mut all.excluded, named, self.remove)
                     .map_err(|why| Failure::usage(format!("{why}; nothing was changed")))
             })
             .await?;
-            folders.iter().for_each(|folder| _ = folder.shared.rescan());
+            for folder in &folders {
+                let is_wider =
+                    wider.contains(&None) || wider.contains(&Some(folder.path.display().to_string()));
+                folder.shared.was_widened.fetch_or(is_wider, Ordering::Relaxed);
+                folder.shared.rescan();
+            }
         }
         Ok(Outcome::done(ExcludedDoc {
             excluded: WatchSettings::of(&app.engine.store).excluded,

@@ -109,6 +109,8 @@ steps! {
     Takeover => "takeover STUDIO",
     Lockout => "lockout",
     WatchFolder { shoot } => format!("watch add FOLDER {}", option("--shoot", shoot)),
+    WatchJobs { folder } => format!("watch add --shoot-per-folder {}", last_word(folder)),
+    AcceptInFolder { path } => format!("watch accept {path}"),
     RefillFolder { path } => format!("working restore --folder {path}"),
     ForgetInFolder { path } => format!("working forget --folder {path}"),
     RestoreFolder { path, time } => format!("restore --folder {path} --as-of {time} --to DIR"),

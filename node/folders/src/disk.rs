@@ -60,7 +60,8 @@ pub trait Disk {
 
 /// The writes of a checkout. None of them follows a link.
 pub trait Writer {
-    /// Fails unless `file` lies at `path` with all its bytes, and was not touched since it was `seen`.
+    /// Fails unless `file` lies at `path` with all its bytes, and was not touched since it was `seen`. A change is
+    /// [`io::ErrorKind::InvalidData`].
     fn verify(&mut self, path: &[u8], file: &FileItem, seen: Stat) -> io::Result<()>;
     fn remove(&mut self, path: &[u8]) -> io::Result<()>;
     /// Moves a file among the staged ones.

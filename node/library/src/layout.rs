@@ -166,7 +166,6 @@ impl Today {
         with_store(engine, move |store| {
             let revision = Revisions::read(store)?.of(&reader, &shoot);
             let mut today = Self { revision, layout: Layout::read(store, &members)?, paths: HashMap::new() };
-            // What lies in this computer's folders counts, even if another has culled it.
             let trees = std::mem::take(&mut today.layout.trees);
             let own = trees
                 .iter()
@@ -180,12 +179,9 @@ impl Today {
             ]
             .map(|trees| Job::new(Tree::new(), trees, false));
             // A job that has left all folders is shown as it last lay.
-            let mut files =
-                Some(anywhere.today()).filter(|files| !files.is_empty()).unwrap_or_else(|| last.today());
-            let known: HashSet<_> = files.iter().map(|(_, file)| key(file.hash, &file.name)).collect();
-            files.extend(
-                here.today().into_iter().filter(|(_, file)| !known.contains(&key(file.hash, &file.name))),
-            );
+            let mut files = Some(anywhere.seen_from(&here))
+                .filter(|files| !files.is_empty())
+                .unwrap_or_else(|| last.today());
             files.sort_by_key(|(_, file)| file.is_guest);
             let holds_all =
                 |folder: &&[u8]| files.iter().all(|(path, file)| file.is_guest || is_within(path, folder));

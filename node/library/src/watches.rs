@@ -187,6 +187,8 @@ pub struct Shared {
     pub(crate) moved_to: Mutex<Option<PathBuf>>,
     /// A person has said that its present changes are meant.
     pub(crate) is_trusted: AtomicBool,
+    /// Less is left out than at the last whole scan.
+    pub was_widened: AtomicBool,
     pub(crate) lacking: Mutex<Arc<Lacking>>,
     /// Damaged files that wait for an answer.
     pub(crate) held: Mutex<BTreeSet<Vec<u8>>>,

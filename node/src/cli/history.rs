@@ -91,7 +91,7 @@ pub(super) fn files(document: &FolderFilesDoc) -> String {
 }
 
 pub(super) fn never_kept(left_out: &[String]) -> String {
-    paths("Caches and litter that were there, and were never kept", left_out)
+    paths("Left out as caches or litter, or by your patterns", left_out)
 }
 
 /// Paths under a heading; nothing where there are none.

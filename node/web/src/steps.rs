@@ -45,7 +45,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
             ("Bring files back", "/recover/history")
         }
-        AcceptChanges => ("Accept the changes", "/recover/history"),
+        AcceptChanges | AcceptInFolder { .. } => ("Accept the changes", "/recover/history"),
         Versions { .. } => ("See your shoots", "/shoots"),
         Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {
             ("Change the setting", "/settings/access")
@@ -55,9 +55,14 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Lockout => ("End all links and sign-ins", "/settings/lockout"),
         CheckPhrase => ("Check the words", "/settings/phrase"),
         Alerts | AddAlert | RemoveAlert | TestAlerts => ("See your alerts", "/settings/alerts"),
-        NamingHelp | Landing | AddLanding | RemoveLanding | Watches | WorkingFolder | WatchFolder { .. } => {
-            ("See the folders", "/settings/folders")
-        }
+        NamingHelp
+        | Landing
+        | AddLanding
+        | RemoveLanding
+        | Watches
+        | WorkingFolder
+        | WatchFolder { .. }
+        | WatchJobs { .. } => ("See the folders", "/settings/folders"),
         _ => return None,
     })
 }

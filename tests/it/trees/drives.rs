@@ -94,8 +94,46 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
     let _other = Plugged::at(&point, &cluster.place("other"), "ext4");
     write(&jobs, "3.jpg", b"of another drive");
     until_files(&cluster, "Jobs", 2);
+    assert!(cluster.status("studio")["not_backed_up"].to_string().contains("unplugged before"));
     let _first = Plugged::at(&cluster.place("media/T7 1"), &image, "ext4");
     cluster.until("studio", "she is told", |status| warns(status, "since another has its name"));
+}
+
+#[test]
+fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
+    let cluster = Cluster::easily_safe();
+    let (point, image) = (cluster.place("media/T7"), cluster.place("image"));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    ["1.jpg", "2.psb"].iter().for_each(|name| write(&point, name, name.as_bytes()));
+    cluster.ask("studio", &words!["watch", "exclude", "*.psb"]).done();
+    cluster.ask("studio", &words!["watch", "add", point]).done();
+    cluster.ask("studio", &words!["working", "restore", "--folder", point]).done();
+    drop(drive);
+    cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.psb"]).done();
+    cluster.until("studio", "she is told", |status| {
+        status["not_backed_up"].to_string().contains("no longer leave out")
+    });
+    let _drive = Plugged::at(&point, &image, "ext4");
+    until_files(&cluster, "T7", 2);
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+}
+
+#[test]
+fn an_edit_that_exfat_hides_is_stored_once_freeing_has_found_it() {
+    let cluster = Cluster::easily_safe();
+    let point = cluster.place("media/T7");
+    let Some(_drive) = Plugged::at(&point, &cluster.place("image"), "exfat") else { return };
+    let save = |text: &[u8]| {
+        write(&point, "Adams/1.xmp", text);
+        let date = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
+        fs::File::open(point.join("Adams/1.xmp")).and_then(|file| file.set_modified(date)).expect("dated");
+    };
+    save(b"3 stars");
+    cluster.ask("studio", &words!["watch", "add", point, "--shoot-per-folder"]).done();
+    cluster.ask("studio", &words!["working", "restore", "--folder", point]).done();
+    save(b"5 stars");
+    cluster.ask("studio", &words!["working", "free", "Adams", "--folder", point]).json();
+    until_files(&cluster, "Adams", 2);
 }
 
 #[test]

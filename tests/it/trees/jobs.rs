@@ -39,6 +39,7 @@ fn take_along(cluster: &mut Cluster, desk: &Path) -> PathBuf {
     cluster.start("laptop");
     work_in(cluster, "laptop", &road);
     until_known(cluster, desk, 10);
+    assert!(cluster.ask("laptop", &words!["working", "restore"]).err.contains("safelight takeover"));
     cluster.ask("laptop", &words!["working", "restore", "Smith"]).done();
     assert_same(&tree(desk), &road);
     road
@@ -86,6 +87,41 @@ fn a_job_is_fetched_as_it_lies_and_edits_of_two_studios_come_together() {
             && has(&road, "Ceremony (other 2).xmp", "developed")
     });
     assert_eq!(contents(&desk.join("Smith")), contents(&road.join("Smith")));
+}
+
+#[test]
+fn an_edit_of_another_studio_follows_its_photo_into_a_link_or_out_of_it() {
+    let (mut cluster, desk) = studio();
+    write(&desk, "Smith/Output/Web/best.jpg", b"an export");
+    let road = take_along(&mut cluster, &desk);
+    sort(&road.join("Smith"));
+    until_moment(&cluster, "laptop", &road, &state(&road));
+    write(&desk, "Smith/IMG_1.xmp", b"of the ceremony");
+    write(&desk, "Smith/IMG_2.xmp", b"of the reject");
+    until_known(&cluster, &desk, 12);
+    let found = |name: &str| cluster.ask("laptop", &words!["find", name]).done()["files"].clone();
+    assert_eq!(column(&found("IMG_1.xmp"), "today"), ["Ceremony.xmp"]);
+    assert_eq!(cluster.ask("laptop", &words!["send", "Smith", "*.xmp"]).done()["files"], 2);
+}
+
+#[test]
+fn going_back_and_undoing_it_makes_no_conflict() {
+    let (mut cluster, desk) = studio();
+    let morning = recorded(&cluster, &desk);
+    write(&desk, "Smith/IMG_1.xmp", b"developed");
+    let noon = recorded(&cluster, &desk);
+    let road = take_along(&mut cluster, &desk);
+    for time in [morning, noon] {
+        cluster.ask("studio", &words!["working", "restore", "--as-of", time]).done();
+    }
+    write(&desk, "Smith/notes.txt", b"tells that the laptop has heard of it");
+    until_known(&cluster, &desk, 11);
+    cluster.ask("laptop", &words!["working", "restore", "Smith"]).done();
+    write(&road, "Smith/IMG_1.xmp", b"cropped");
+    until_moment(&cluster, "studio", &road, &state(&road));
+    until_files(&cluster, "Smith", 12);
+    cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
+    assert_same(&tree(&road), &desk);
 }
 
 #[test]

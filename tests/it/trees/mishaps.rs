@@ -48,6 +48,34 @@ fn one_photo_that_was_cut_short_is_named_by_restores_after_a_fire() {
 }
 
 #[test]
+fn a_restore_after_an_alarm_names_the_files_that_it_cannot_judge() {
+    let (cluster, work) = studio();
+    let photos = tree(&work);
+    write(&work, "Smith/album.afpub", b"scrambled, perhaps");
+    recorded(&cluster, &work);
+    photos.keys().for_each(|name| fs::write(work.join(name), "").expect("cut"));
+    let answer = format!("watch accept {}", work.display());
+    cluster.until("studio", "the alarm names its folder", |status| warns(status, &answer));
+    let said = cluster.ask("studio", &words!["working", "restore"]);
+    assert!(said.err.contains("whether they are damaged: Smith/album.afpub."), "{said:#?}");
+}
+
+#[test]
+fn a_folder_of_jobs_is_watched_as_such_again_after_a_fire() {
+    let (mut cluster, _) = studio_and_friend();
+    let jobs = cluster.place("Jobs");
+    write(&jobs, "Adams/1.jpg", b"a photo");
+    let watch = words!["watch", "add", "--shoot-per-folder", jobs];
+    cluster.ask("studio", &watch).done();
+    recorded(&cluster, &jobs);
+    fire(&mut cluster, &["Jobs"]);
+    assert!(warns(&cluster.status("new"), "watch add --shoot-per-folder"));
+    fs::create_dir(&jobs).expect("made");
+    cluster.ask("new", &watch).done();
+    assert!(!warns(&cluster.status("new"), "watch add"));
+}
+
+#[test]
 fn last_weeks_clone_is_brought_up_to_date() {
     let (mut cluster, work) = studio();
     copy(&work.join("Smith"), &cluster.place("Smith"));

@@ -142,7 +142,11 @@ async fn watched(
                  come back; then watch it again with `{}`",
                 plain(&text("path")),
                 Step::History,
-                Step::WatchFolder { shoot: text("shoot") }
+                if folder["shoot_per_folder"] == true {
+                    Step::WatchJobs { folder: text("path") }
+                } else {
+                    Step::WatchFolder { shoot: text("shoot") }
+                }
             )),
         }
     }

@@ -97,7 +97,12 @@ impl TakeoverDoc {
     /// One warning for each watched folder of that studio whose shoot has none here yet.
     pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Notice> + use<> {
         let watched = WatchSettings::of(store).folders;
-        let is_open = move |step: &Step| matches!(step, Step::WatchFolder { shoot } if watched.iter().all(|folder| folder.shoot != *shoot));
+        let is_open = move |step: &Step| match step {
+            Step::WatchFolder { shoot } => watched.iter().all(|one| one.shoot != *shoot),
+            // Such a folder has its last name for a shoot.
+            Step::WatchJobs { folder } => !watched.iter().any(|one| folder.ends_with(&one.shoot)),
+            _ => false,
+        };
         Self::last(store)
             .into_iter()
             .flat_map(|done| done.to_do)

@@ -136,7 +136,14 @@ impl<'a> Run<'a> {
         let stays_missing =
             step.coming().is_some() && (package(path).is_some() || (step.is_forced && step.before.is_none()));
         if !self.cleared.contains(path) && !stays_missing {
-            self.outcome.edits.insert(path.to_vec(), step.before.clone());
+            let mut before = step.before.clone();
+            // The next scan reads it: on FAT it may have changed without a trace in its listing.
+            if let Some(Item::File(file)) = &mut before
+                && error.kind() == io::ErrorKind::InvalidData
+            {
+                file.changed_ns = None;
+            }
+            self.outcome.edits.insert(path.to_vec(), before);
         }
         self.outcome.failed.insert(path.to_vec(), error);
     }

@@ -133,6 +133,7 @@ impl Placer<'_> {
             }
         }
         for (stem, group) in &groups {
+            group.iter().for_each(|(offer, copies)| self.adopt_lineage(offer, copies));
             let news: Vec<&Matched<'_>> =
                 group.iter().filter(|(offer, copies)| self.is_news(offer, copies)).collect();
             let Some((first, _)) = news.first() else { continue };
@@ -167,6 +168,24 @@ impl Placer<'_> {
         for (path, file) in std::mem::take(&mut self.placed) {
             self.taken_stems.insert(caseless(split(&path).0));
             self.copies.add(&path, file);
+        }
+    }
+
+    /// Saves that end at the content which lies here write nothing. The next edit here still has to descend from them.
+    fn adopt_lineage(&mut self, offer: &Offer, copies: &[Copy]) {
+        for (path, copy) in copies {
+            let is_behind = includes(&offer.file, copy) && !includes(copy, &offer.file);
+            // A renamed picture is a look that its studio keeps.
+            if is_behind
+                && copy.hash == offer.file.hash
+                && copy.presence == Presence::There
+                && !is_frame(path)
+                && self.scan.record(path) == Some(copy)
+                && self.scan.unchanged(path).is_some()
+            {
+                let file = FileItem { lineage: offer.file.lineage.clone(), saved_in: 0, ..copy.clone() };
+                self.wanted.edits.insert(path.clone(), Some(Item::File(file)));
+            }
         }
     }
 

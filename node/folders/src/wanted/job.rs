@@ -1,13 +1,13 @@
 //! A job as the folders of all studios have it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_core::files::split;
+use safelight_core::files::{Rank, split};
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{FileItem, Presence, Suspicion};
 
 use crate::lineage::{id, includes};
-use crate::tree::{Path, Tree, bare, files, is_suspected, is_tombstone, package, path_of, sound};
+use crate::tree::{Path, Tree, bare, files, is_frame, is_suspected, is_tombstone, package, path_of, sound};
 use crate::view::latest;
 
 /// A file of the job, and where it lies in its source.
@@ -103,12 +103,45 @@ impl Job {
     /// folder has the job.
     pub fn today(&self) -> Vec<(Path, &FileItem)> {
         let rivals = self.rivals();
-        let groups =
-            self.sources.iter().filter(|source| source.has_the_job()).flat_map(|source| &source.groups);
-        let all = groups.flat_map(|(stem, offers)| {
+        let all = self.groups().flat_map(|(stem, offers)| {
             offers.iter().map(|offer| ([&stem[..], &offer.ending].concat(), &offer.file))
         });
         all.filter(|(_, file)| !is_outdated(&rivals, file)).collect()
+    }
+
+    /// The same for a computer whose own folders have the job as `here`. Their names and rejects go first, and what other
+    /// studios have saved follows its photo.
+    pub fn seen_from<'a>(&'a self, here: &'a Self) -> Vec<(Path, &'a FileItem)> {
+        let (mut files, rivals) = (here.today(), self.rivals());
+        let known = BTreeSet::from_iter(files.iter().map(|&(_, file)| (file.hash, &file.name)));
+        let stems = BTreeMap::from_iter(
+            here.groups()
+                .rev()
+                .flat_map(|(stem, offers)| offers.iter().map(move |offer| (id(&offer.file), stem))),
+        );
+        let removed =
+            here.sources.iter().filter(|source| source.has_the_job()).flat_map(|source| &source.tombstones);
+        let culled =
+            BTreeSet::from_iter(removed.map(|(_, file)| id(file)).filter(|id| !stems.contains_key(id)));
+        for (stem, offers) in self.groups() {
+            let (rejects, mut kept): (Vec<_>, Vec<_>) =
+                offers.iter().partition(|offer| culled.contains(&id(&offer.file)));
+            let has_frame = |offers: &[&Offer]| offers.iter().any(|offer| is_frame(&offer.ending));
+            if has_frame(&rejects) && !has_frame(&kept) {
+                continue;
+            }
+            kept.sort_by_key(|offer| Rank::of(&offer.ending));
+            let stem = kept.iter().find_map(|offer| stems.get(&id(&offer.file)).copied()).unwrap_or(stem);
+            kept.retain(|Offer { file, .. }| {
+                !known.contains(&(file.hash, &file.name)) && !is_outdated(&rivals, file)
+            });
+            files.extend(kept.into_iter().map(|offer| ([&stem[..], &offer.ending].concat(), &offer.file)));
+        }
+        files
+    }
+
+    fn groups(&self) -> impl DoubleEndedIterator<Item = &(Path, Vec<Offer>)> {
+        self.sources.iter().filter(|source| source.has_the_job()).flat_map(|source| &source.groups)
     }
 
     /// The states that make an offer out of date, by id: later ones, and those that were culled.

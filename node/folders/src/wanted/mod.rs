@@ -45,7 +45,7 @@ pub fn restore(
         .map(|(path, _)| path)
         .chain(links.map(|(path, _)| path))
         .filter(|path| !owners.contains_key(&rules.key(path)));
-    let no_folders: BTreeSet<Path> = no_folders.chain(to_come).map(|path| rules.key(path)).collect();
+    let mut no_folders: BTreeSet<Path> = no_folders.chain(to_come).map(|path| rules.key(path)).collect();
     let absent = files(&scan.recorded)
         .filter(|(_, file)| matches!(file.presence, Presence::Missing | Presence::Freed));
     for (path, file) in absent.filter(|(path, _)| chosen(path, &scan.recorded[*path])) {
@@ -62,6 +62,7 @@ pub fn restore(
             wanted.forced.insert(path.clone());
         } else if let Some(folder) = ancestors(path).rfind(|folder| no_folders.contains(&rules.key(folder))) {
             let home = beside(folder, |other| !no_folders.contains(&rules.key(other)));
+            paths.taken.insert(rules.key(&home));
             to = paths.relocate(path, &[&home, &path[folder.len()..]].concat(), file, &mut wanted);
             wanted.beside.push((path.clone(), to.clone()));
         } else if !is_fit {
@@ -74,6 +75,7 @@ pub fn restore(
             wanted.refused.insert(path.clone(), Refusal::Taken);
             continue;
         }
+        no_folders.insert(rules.key(&to));
         wanted.wishes.insert(to, Wish::Put(Item::File(bare(file, Presence::There))));
     }
     let above: BTreeSet<Path> =

@@ -95,7 +95,7 @@ pub(super) fn reason(refusal: Refusal) -> &'static str {
         }
         Refusal::Package => "it changes only together with the rest of its catalog",
         Refusal::Conflict => {
-            "this catalog was changed on two computers. The library has both. To get the other one here, rename this one and fetch the shoot again"
+            "this catalog was changed on two computers. The library has both. To get the other one here, rename this one, with its .lrcat-data folder if it has one, and fetch the shoot again"
         }
     }
 }

@@ -46,6 +46,7 @@ impl Explain for WorkingError {
         Some(match self {
             Self::NotSafeYet { .. } => Step::Status.into(),
             Self::FolderFull { .. } => "make room on that drive, then try again".into(),
+            Self::WatchedFolderGone { .. } => Step::Watches.into(),
             _ => Step::WorkingFolder.into(),
         })
     }

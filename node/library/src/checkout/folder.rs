@@ -227,10 +227,9 @@ impl Folder {
     /// Whether it is on another drive than before, under the same name, and no person has said so.
     pub fn has_changed_drive(&self) -> bool {
         self.state().is_ok_and(|state| {
-            state
-                .displaced
-                .zip(state.place)
-                .is_some_and(|(before, now)| before.drive_born_ns != now.drive_born_ns)
+            state.displaced.zip(state.place).is_some_and(|(before, now)| {
+                now.drive_born_ns.is_none() || before.drive_born_ns != now.drive_born_ns
+            })
         })
     }
 

@@ -146,7 +146,7 @@ impl Writer for FolderWriter<'_> {
         let is_same = Stat { changed_ns: seen.changed_ns, ..before } == seen
             && Content::read(&path)?.hash == file.hash
             && stat(&path)? == before;
-        if is_same { Ok(()) } else { Err(io::Error::other(CHANGED)) }
+        if is_same { Ok(()) } else { Err(io::Error::new(io::ErrorKind::InvalidData, CHANGED)) }
     }
 
     fn remove(&mut self, path: &[u8]) -> io::Result<()> {

@@ -74,7 +74,7 @@ impl Alarm {
             plain(&self.folder),
             public(&self.last_good.local()),
             back,
-            Step::AcceptChanges
+            Step::AcceptInFolder { path: quoted(&self.folder) }
         )
     }
 }

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
+use safelight_common::units::sample;
 use safelight_common::{Failure, Step, notice};
+use safelight_core::files::Rank;
 use safelight_folders::tree::{Path, Tree, is_missing, is_within, on_disk, package, parent, path_of};
 use safelight_folders::wanted::{accept, restore, revive};
 use safelight_proto::id::HistoryId;
@@ -15,6 +17,10 @@ use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
 use crate::checkout::{Checkout, Manner};
 use crate::layout::Members;
+use crate::listing::as_of::AsOf;
+
+/// Ransomware may work on other files for an hour before it reaches the photos.
+const BEFORE_ALARM_MS: u64 = 3600 * 1000;
 
 /// Puts the chosen missing and freed files back, shoot by shoot, beginning with the `first`.
 pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> Result<Refilled, Failure> {
@@ -25,11 +31,7 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
         .with(move |folder| folder.recorded(|path, item| is_absent(item) && chosen(path, item)))
         .await?;
     if let Some(alarm) = Alarm::of(folder.store(), &folder.path) {
-        checkout.reporter.notice(format!(
-            "Files in this folder were damaged after {}, perhaps by ransomware. They come back in their \
-             last good state.",
-            alarm.last_good.local()
-        ));
+        tell_of_alarm(checkout, alarm.last_good).await?;
     }
     if !absent.is_empty() {
         tell_of_damaged(&absent, &folder.with(inherited).await?, &checkout.reporter);
@@ -80,6 +82,35 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let litter = absent.iter().filter(|(_, item)| **item == Item::Awaited(Item::LeftOut.into()));
     refilled.note_left_out(checkout, litter.map(|(path, _)| text(path)).collect()).await;
     Ok(refilled)
+}
+
+/// Also names what has changed around that time in formats whose damage cannot be told from an edit.
+async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failure> {
+    checkout.reporter.notice(format!(
+        "Files in this folder were damaged after {}, perhaps by ransomware. They come back in their last \
+         good state.",
+        last_good.local()
+    ));
+    let since_ns = (last_good.0.saturating_sub(BEFORE_ALARM_MS) as i64).saturating_mul(1_000_000);
+    let is_unsure = move |path: &[u8], item: &Item| {
+        Rank::of(path) == Rank::Other
+            && item.file().is_some_and(|file| {
+                let changed_ns = file.changed_ns.unwrap_or(0).max(file.modified_ns);
+                matches!(file.presence, Presence::There | Presence::Missing)
+                    && file.doubt.is_none()
+                    && changed_ns >= since_ns
+            })
+    };
+    let unsure = checkout.mounted.folder.with(move |folder| folder.recorded(is_unsure)).await?;
+    if !unsure.is_empty() {
+        checkout.reporter.notice(notice!(
+            "These changed around that time and stay as last saved, since Safelight cannot tell whether they are \
+             damaged: {}. Open them. If one is damaged, go back to an earlier time: `{}` lists the times.",
+            sample(&Vec::from_iter(unsure.keys().map(|path| text(path)))),
+            Step::History
+        ));
+    }
+    Ok(())
 }
 
 /// The tree of the lost folder that this one goes on from. Blocks.

@@ -1,9 +1,11 @@
 //! Choosing another working folder.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use safelight_common::{Failure, Notice, notice};
+use safelight_common::units::sample;
+use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_folders::history::latest_at;
 use safelight_platform::device::label;
@@ -11,7 +13,7 @@ use safelight_platform::path::real;
 use safelight_proto::journal::Subject;
 
 use super::alarm::Alarm;
-use super::refill::count;
+use super::refill::{Totals, count};
 use crate::checkout::error::unwritable;
 use crate::checkout::folder::Folder;
 use crate::checkout::origins::{Bequest, history_path, own_history};
@@ -105,6 +107,23 @@ pub fn fill_from_former(folder: &Folder) -> Result<(), Failure> {
             own_history(folder.store(), me, crate::checkout::drive::as_path(&former.folder))?
     {
         folder.inherit(history.id, u64::MAX, |_| ())?;
+    }
+    Ok(())
+}
+
+/// A recovery cannot tell which of several silent studios this one replaces, and then leaves its folder without records.
+pub async fn tell_of_other_studios(folder: &Folder, reporter: &Reporter) -> Result<(), Failure> {
+    let (all, studios) = super::all(&folder.library.engine).await?;
+    let others =
+        all.iter().filter(|one| one.subject == Subject::Working && !studios.own.contains(&one.studio));
+    let names = BTreeSet::from_iter(others.map(|one| studios.name(one.studio)));
+    if !names.is_empty() && matches!(folder.with(count).await?, Totals { files: 0, missing: 0, .. }) {
+        reporter.notice(notice!(
+            "Nothing is missing in this empty folder. The library has the working folders of {}. If this \
+             computer replaces one, say `{}`, then restore again.",
+            sample(&Vec::from_iter(names)),
+            Step::Takeover
+        ));
     }
     Ok(())
 }

@@ -89,7 +89,7 @@ impl Writer for Hands<'_> {
         let path = self.step(path)?;
         self.has_just_verified =
             self.drive.file(&path).is_some_and(|now| now.hash == file.hash && seen.matches(&now));
-        require(self.has_just_verified, ErrorKind::Other)
+        require(self.has_just_verified, ErrorKind::InvalidData)
     }
 
     fn remove(&mut self, path: &[u8]) -> io::Result<()> {

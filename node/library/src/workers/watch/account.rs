@@ -1,6 +1,7 @@
 //! Accounts for every file of a folder: in the library, left out by a rule, waiting, or a gap in the backlog.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::atomic::Ordering;
 
 use safelight_common::{Notice, notice, timing, wall_millis};
 use safelight_folders::disk::Found;
@@ -29,6 +30,11 @@ const IN_PACKAGE: &str =
 const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
 const STUCK: &str = "folder-stuck";
+/// The code of the gap of a drive that is away, and may have files that the library lacks.
+const UNPLUGGED: &str = "folder-unplugged";
+const LEFT_EARLY: &str = "its drive was unplugged before the latest changes were backed up. Plug it in again";
+const WAS_EXCLUDED: &str = "its drive may have files that you no longer leave out. Plug it in";
+const STILL_AWAY: &str = "its drive was unplugged before the latest changes were backed up, and the one that is here now may be another. Plug the first in again, and answer the question about missing files";
 /// A catalog that has been locked for longer than a working day was left open, or its program has crashed.
 const STALE_MS: u64 = 12 * 3600 * 1000;
 
@@ -77,6 +83,11 @@ impl Watcher {
         let (mut before, held) =
             (library.backlog.gaps(&self.subject.inlet()), self.folder.shared.held.lock().clone());
         let was_late = before.get(&shown(b"")).is_some_and(|gap| gap.reason.code() == QUEUED);
+        let own = self.folder.path.display().to_string();
+        let may_be_another = course.missing > 0 || scan.gone().next().is_some();
+        let away = before.get(&own).filter(|gap| may_be_another && gap.reason.code() == UNPLUGGED);
+        let away =
+            away.map(|gap| (own, Gap { reason: Notice::from(STILL_AWAY).coded(UNPLUGGED), ..gap.clone() }));
         let (mut queued, mut open_catalog) = (0, None);
         for (path, pending) in self.settling.0.iter().filter(|(path, _)| !held.contains(*path)) {
             let Some(stat) = scan.stat(path) else { continue };
@@ -119,6 +130,7 @@ impl Watcher {
             );
         }
         gaps.extend((queued > 0).then(|| (shown(b""), self.queue(queued))));
+        gaps.extend(away);
         gaps.extend((!held.is_empty()).then(|| {
             (shown(b""), Gap { files: held.len() as u64 + queued, ..file_gap(HELD, self.shoot()) })
         }));
@@ -152,12 +164,18 @@ impl Watcher {
             (&self.folder.library, self.subject.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));
         gaps.retain(|_, gap| gap.reason.code() != STUCK);
+        let queued = gaps.extract_if(.., |_, gap| gap.reason.code() == QUEUED);
+        let files = last.tally.waiting + queued.map(|(_, gap)| gap.files).sum::<u64>();
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         self.hints.take();
-        if self.hints.take_writes() || last.tally.waiting > 0 {
-            let why = "its drive was unplugged before the latest changes were backed up. Plug it in again";
-            gaps.entry(path.clone())
-                .or_insert(Gap { files: last.tally.waiting.max(1), ..file_gap(why, self.shoot()) });
+        let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
+        let why = (self.hints.take_writes() || files > 0).then_some(LEFT_EARLY);
+        if let Some(why) = why.or(was_widened.then_some(WAS_EXCLUDED)) {
+            let gap =
+                Gap { files: files.max(1), ..file_gap(Notice::from(why).coded(UNPLUGGED), self.shoot()) };
+            if gaps.get(&path).is_none_or(|known| known.is_left_out) {
+                gaps.insert(path.clone(), gap);
+            }
         }
         library.backlog.report(vec![(inlet, gaps)]).await;
         let course = WatchState {

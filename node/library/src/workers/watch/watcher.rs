@@ -179,6 +179,7 @@ impl Watcher {
         self.hints.take_writes();
         if is_whole {
             self.counts.clear();
+            self.folder.shared.was_widened.store(false, Ordering::Relaxed);
         }
         self.counts.extend(std::mem::take(&mut scan.counts));
         self.within = Some(scan.open.clone());

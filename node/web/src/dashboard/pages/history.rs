@@ -238,7 +238,7 @@ pub fn earlier_versions(paths: &[String]) -> Markup {
 }
 
 pub fn never_kept(paths: &[String]) -> Markup {
-    list("Caches and litter that were there, and were never kept", paths, |path| html! { p { (path) } })
+    list("Left out as caches or litter, or by your patterns", paths, |path| html! { p { (path) } })
 }
 
 /// What this computer took over from the studio that it replaces, and the way to its working folder.
