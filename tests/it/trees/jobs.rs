@@ -115,11 +115,11 @@ fn going_back_and_undoing_it_makes_no_conflict() {
         cluster.ask("studio", &words!["working", "restore", "--as-of", time]).done();
     }
     write(&desk, "Smith/notes.txt", b"tells that the laptop has heard of it");
-    until_known(&cluster, &desk, 11);
+    until_known(&cluster, &desk, 13);
     cluster.ask("laptop", &words!["working", "restore", "Smith"]).done();
     write(&road, "Smith/IMG_1.xmp", b"cropped");
     until_moment(&cluster, "studio", &road, &state(&road));
-    until_files(&cluster, "Smith", 12);
+    until_files(&cluster, "Smith", 14);
     cluster.ask("studio", &words!["working", "restore", "Smith"]).done();
     assert_same(&tree(&road), &desk);
 }

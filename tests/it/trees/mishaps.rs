@@ -5,7 +5,7 @@ use std::fs;
 use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
 use crate::support::folders::until_files;
-use crate::support::moments::{fire, studio_and_friend};
+use crate::support::moments::{fire, fire_destroying, studio_and_friend};
 use crate::support::photos::write;
 use crate::support::{assert_same, tree, warns};
 use crate::words;
@@ -43,7 +43,7 @@ fn one_photo_that_was_cut_short_is_named_by_restores_after_a_fire() {
     let copied = cluster.ask("new", &words!["restore", "--folder", work, "--to", cluster.place("copy")]);
     work_in(&cluster, "new", &cluster.place("again"));
     for said in [copied, cluster.ask("new", &words!["working", "restore"])] {
-        assert!(said.err.contains("Smith/IMG_2.NEF looks damaged"), "{said:#?}");
+        assert!(said.err.contains("'Smith/IMG_2.NEF' looks damaged"), "{said:#?}");
     }
 }
 
@@ -57,7 +57,7 @@ fn a_restore_after_an_alarm_names_the_files_that_it_cannot_judge() {
     let answer = format!("watch accept {}", work.display());
     cluster.until("studio", "the alarm names its folder", |status| warns(status, &answer));
     let said = cluster.ask("studio", &words!["working", "restore"]);
-    assert!(said.err.contains("whether they are damaged: Smith/album.afpub."), "{said:#?}");
+    assert!(said.err.contains("whether they are damaged: 'Smith/album.afpub'."), "{said:#?}");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_folder_of_jobs_is_watched_as_such_again_after_a_fire() {
     let watch = words!["watch", "add", "--shoot-per-folder", jobs];
     cluster.ask("studio", &watch).done();
     recorded(&cluster, &jobs);
-    fire(&mut cluster, &["Jobs"]);
+    fire_destroying(&mut cluster, &[&jobs], &[]);
     assert!(warns(&cluster.status("new"), "watch add --shoot-per-folder"));
     fs::create_dir(&jobs).expect("made");
     cluster.ask("new", &watch).done();

@@ -11,7 +11,7 @@
 //! - Inlined blobs would stay in the database's pages after their removal, so nothing is inlined.
 //! - A database whose creation was interrupted never opens, and one whose commit failed answers nothing more.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -85,7 +85,7 @@ impl BlobStore {
     pub(super) fn retain(&self, wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
         let (_writing, paths) = (self.writing.lock(), &self.options.path);
         let names = self.run(false, async |store| {
-            let (mut names, mut files) = (BTreeSet::new(), BTreeSet::from([self.database.clone()]));
+            let (mut names, mut files) = (BTreeSet::new(), HashSet::from([self.database.clone()]));
             for tag in store.tags().list().await?.try_collect::<Vec<_>>().await? {
                 let (name, data) = (String::from_utf8_lossy(tag.name.as_ref()), paths.data_path(&tag.hash));
                 if wanted(&name) && data.exists() {
@@ -142,11 +142,11 @@ impl BlobStore {
             let _ = Handle::current().block_on(store.shutdown());
             self.discarded.raise();
         }
-        self.remove_files_except(&BTreeSet::new());
+        self.remove_files_except(&HashSet::new());
     }
 
     /// Also removes the loose files that versions up to 0.2 keep in the folder. Failures are retried by the next call.
-    fn remove_files_except(&self, kept: &BTreeSet<PathBuf>) {
+    fn remove_files_except(&self, kept: &HashSet<PathBuf>) {
         let folders = [&self.folder, &self.options.path.data_path, &self.options.path.temp_path];
         let entries = folders.into_iter().flat_map(fs::read_dir).flatten().flatten();
         for path in entries.map(|entry| entry.path()).filter(|path| !kept.contains(path)) {

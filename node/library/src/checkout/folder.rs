@@ -280,6 +280,10 @@ impl Mounted {
         if place::is_at(&self.place) { Ok(scan) } else { Err(self.folder.gone()) }
     }
 
+    pub fn is_share(&self) -> bool {
+        self.place.is_share
+    }
+
     pub fn name_rules(&self) -> NameRules {
         let are_windows = has_windows_names(&self.drive.top).unwrap_or(false);
         NameRules { are_windows, folds: are_windows || self.drive.top.join(INCOMING.to_uppercase()).exists() }

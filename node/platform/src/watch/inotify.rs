@@ -33,22 +33,26 @@ impl Default for Listener {
 
 impl Listener {
     /// Of too many folders it listens to those that come last, as recent years do.
-    pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) {
-        let Some(queue) = &self.queue else { return };
+    pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) -> bool {
+        let Some(queue) = &self.queue else { return false };
         let changes = WatchFlags::CLOSE_WRITE
             | WatchFlags::CREATE
             | WatchFlags::DELETE
             | WatchFlags::ATTRIB
             | WatchFlags::MOVE_SELF
             | WatchFlags::MOVE;
-        let mut folders = HashMap::new();
-        for folder in [Path::new("")].into_iter().chain(below.rev().take(MAX_FOLDERS)) {
+        let (mut folders, mut below, mut hears_all) = (HashMap::new(), below.rev(), true);
+        for folder in [Path::new("")].into_iter().chain(below.by_ref().take(MAX_FOLDERS)) {
             match add_watch(queue, top.join(folder), changes) {
                 Ok(number) => drop(folders.insert(number, folder.to_owned())),
-                Err(error) => tracing::debug!(%error, "changes in a folder are found by looking alone"),
+                Err(error) => {
+                    tracing::debug!(%error, "changes in a folder are found by looking alone");
+                    hears_all = false;
+                }
             }
         }
         *self.folders.lock().unwrap_or_else(PoisonError::into_inner) = folders;
+        hears_all && below.next().is_none()
     }
 
     pub fn take(&self) -> Changed {

@@ -38,9 +38,9 @@ impl Changed {
 }
 
 impl ChangeHints {
-    /// Listens to `top`, a path without links, and to sorted folders below it. Blocks.
-    pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) {
-        self.0.listen(top, below);
+    /// Listens to `top`, a path without links, and to sorted folders below it. Returns whether it hears all. Blocks.
+    pub fn listen<'a>(&self, top: &Path, below: impl DoubleEndedIterator<Item = &'a Path>) -> bool {
+        self.0.listen(top, below)
     }
 
     /// What has changed since the last call.

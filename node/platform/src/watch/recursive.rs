@@ -48,15 +48,17 @@ impl Heard {
 
 impl Listener {
     /// Watches anew each time, since a watch ends when its drive is unplugged. The one before ends after that, so nothing is missed.
-    pub fn listen<'a>(&self, top: &Path, below: impl Iterator<Item = &'a Path>) {
+    pub fn listen<'a>(&self, top: &Path, below: impl Iterator<Item = &'a Path>) -> bool {
         self.heard.lock().folders =
             Folders { top: top.to_owned(), below: below.map(Path::to_owned).collect() };
         let heard = Arc::clone(&self.heard);
         let watcher = notify::recommended_watcher(move |event| heard.lock().note(event))
             .and_then(|mut watcher| watcher.watch(top, RecursiveMode::Recursive).map(|()| watcher));
+        let hears_all = watcher.is_ok();
         *self.watcher.lock() = watcher
             .inspect_err(|error| tracing::debug!(%error, "changes in a folder are found by looking alone"))
             .ok();
+        hears_all
     }
 
     pub fn take(&self) -> Changed {

@@ -27,9 +27,11 @@ use crate::watches::{WatchState, WatchTarget, WatchedFolder};
 
 /// Between two looks when the system tells of no change: so many times as long as a look takes.
 const RESCAN_FACTOR: u32 = 100;
-/// And this long for each file, without a limit: a look takes some 10 µs for one.
+/// And this long for each file, without a limit: a look takes up to 16 µs for one.
 const RESCAN_PER_FILE: Duration = Duration::from_millis(2);
-/// The same when it does.
+/// The same where the system tells of every change, so that a look is only a precaution.
+const RESCAN_PER_HEARD_FILE: Duration = Duration::from_millis(10);
+/// After a change: so many times as long as the last look took.
 const REST_FACTOR: u32 = 5;
 /// No pause is longer. Those after failures double up to it, and a first look that takes longer is told of.
 const LONGEST: Duration = Duration::from_secs(600);
@@ -45,6 +47,7 @@ struct Pace {
     patience: Duration,
     /// Of the last whole look.
     files: u32,
+    hears_all: bool,
 }
 
 impl Pace {
@@ -55,6 +58,7 @@ impl Pace {
             rescan: Instant::now(),
             patience: LONGEST,
             files: 0,
+            hears_all: false,
         }
     }
 
@@ -69,7 +73,8 @@ impl Pace {
             let pause = (cost * RESCAN_FACTOR)
                 .clamp(timing().folder_rescan, LONGEST)
                 .max(RESCAN_PER_FILE * self.files);
-            (self.rescan, self.patience) = (Instant::now() + pause, pause.max(HANGS));
+            let rest = if self.hears_all { pause.max(RESCAN_PER_HEARD_FILE * self.files) } else { pause };
+            (self.rescan, self.patience) = (Instant::now() + rest, pause.max(HANGS));
         }
     }
 }
@@ -174,10 +179,11 @@ impl Watcher {
             self.within = None;
         }
         let begun = Instant::now();
-        let (drive, mut scan, is_whole) = self.scan().await?;
+        let (drive, mut scan, hears_all) = self.scan().await?;
         let cost = begun.elapsed();
         self.hints.take_writes();
-        if is_whole {
+        if let Some(hears_all) = hears_all {
+            self.pace.hears_all = hears_all;
             self.counts.clear();
             self.folder.shared.was_widened.store(false, Ordering::Relaxed);
         }
@@ -212,7 +218,7 @@ impl Watcher {
         }
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
         self.pace.files = self.totals().0 as u32;
-        self.pace.note(!self.failed.is_empty(), is_whole.then_some(cost));
+        self.pace.note(!self.failed.is_empty(), hears_all.map(|_| cost));
         if cost > timing().folder_pause {
             blocking(move || {
                 drop(scan);
@@ -220,7 +226,7 @@ impl Watcher {
             })
             .await;
         }
-        Ok(if has_read { Duration::ZERO } else { cost })
+        Ok(if has_read || (is_first && is_unsettled) { Duration::ZERO } else { cost })
     }
 
     fn totals(&self) -> (usize, usize) {
@@ -244,8 +250,8 @@ impl Watcher {
         }
     }
 
-    /// Also returns whether it covered everything.
-    async fn scan(&mut self) -> Result<(Drive, Scan, bool), Failure> {
+    /// If it covered everything, it also returns whether the system tells of every change from now on.
+    async fn scan(&mut self) -> Result<(Drive, Scan, Option<bool>), Failure> {
         let (mut within, hints) = (self.within.clone(), Arc::clone(&self.hints));
         let known: BTreeSet<Path> = self.settling.0.keys().cloned().collect();
         let mut scanning = std::pin::pin!(self.folder.with(move |folder| {
@@ -258,13 +264,10 @@ impl Watcher {
             if scan.gone().any(|(path, _)| !known.contains(path)) && within.take().is_some() {
                 scan = mounted.scan(&None, false)?;
             }
-            if within.is_none() {
-                hints.listen(
-                    &mounted.drive.top,
-                    scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path)),
-                );
-            }
-            Ok((mounted.drive, scan, within.is_none()))
+            let folders = scan.counts.iter().filter(|(_, count)| count.exists).map(|(path, _)| as_path(path));
+            let is_local = !mounted.is_share() && scan.counts.values().all(|count| !count.has_mounts);
+            let hears_all = within.is_none().then(|| hints.listen(&mounted.drive.top, folders) && is_local);
+            Ok((mounted.drive, scan, hears_all))
         }));
         if let Ok(scanned) = tokio::time::timeout(self.pace.patience, &mut scanning).await {
             return scanned;
