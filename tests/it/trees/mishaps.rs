@@ -76,6 +76,24 @@ fn a_folder_of_jobs_is_watched_as_such_again_after_a_fire() {
 }
 
 #[test]
+fn a_folder_comes_back_when_only_its_pieces_got_out_before_the_fire() {
+    let (mut cluster, work) = studio_and_friend();
+    take_card(&cluster, &work);
+    recorded(&cluster, &work);
+    cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    cluster.burn("studio");
+    cluster.stop("friend");
+    fs::remove_dir_all(cluster.home("friend").join("catalogs")).expect("never fetched");
+    cluster.start("friend");
+    let recover =
+        [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
+    cluster.ask("new", &recover.concat()).done();
+    cluster.start("new");
+    cluster.ask("new", &words!["restore", "--folder", work, "--to", cluster.place("back")]).done();
+    assert_same(&tree(&work), &cluster.place("back"));
+}
+
+#[test]
 fn last_weeks_clone_is_brought_up_to_date() {
     let (mut cluster, work) = studio();
     copy(&work.join("Smith"), &cluster.place("Smith"));
@@ -103,7 +121,8 @@ fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
     let mut all = contents(&work);
     ["studio", "friend"].into_iter().for_each(|node| cluster.stop(node));
-    [cluster.home("studio"), work.join("Jones")]
+    // Safe goes by the pieces. The friend need not have the lists of files yet.
+    [cluster.home("studio"), work.join("Jones"), cluster.home("friend").join("catalogs")]
         .iter()
         .for_each(|path| fs::remove_dir_all(path).expect("gone"));
     copy(&cluster.place("image"), &cluster.home("studio"));

@@ -34,6 +34,8 @@ use safelight_engine::startup::{Loaded, Running, StartError};
 use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::naming::template::Template;
 use safelight_library::restore::document::RestoreDoc;
+use safelight_library::restore::target::Target;
+use safelight_library::restore::work::Work;
 use safelight_library::restore::{self, Restore};
 use safelight_library::salvage::strays;
 use safelight_library::store::with_store;
@@ -259,6 +261,11 @@ async fn restore_and_tell(
     name_template: Option<Template>,
     reporter: &Reporter,
 ) -> Result<Gathered, Failure> {
+    if engine.core.ask(|node| node.missing_catalogs()).await? > 0 {
+        Work::new(engine, Target::Nowhere, Vec::new(), reporter, "reading lists of files")
+            .rebuild_catalogs()
+            .await?;
+    }
     // It has the names of shoots.
     read_new(engine).await?;
     let as_of = match way.bucket() {

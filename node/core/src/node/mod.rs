@@ -108,6 +108,11 @@ impl Node {
         self.router.catalogs.missing()
     }
 
+    /// Whether this is one of those.
+    pub fn lacks_catalog(&self, hash: &Hash) -> bool {
+        self.router.catalogs.lacks(hash)
+    }
+
     /// The invite of this secret's hash, if it was given out here.
     pub fn invited(&self, invite: &Hash) -> Option<&InviteState> {
         self.router.invites.get(invite)

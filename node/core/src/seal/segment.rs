@@ -7,9 +7,9 @@
 use std::fmt;
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use safelight_proto::id::{LibraryId, RollId};
+use safelight_proto::id::{Hash, LibraryId, RollId};
 use safelight_proto::limit::TAG;
-use safelight_proto::shard::{Part, Segment};
+use safelight_proto::shard::{Part, Segment, StreamShape};
 
 use super::keys::{FreshKey, RollKey};
 
@@ -88,6 +88,20 @@ impl Opener {
         }
         let aad = aad(self.library, self.roll, segment.number, segment.part, segment.last);
         self.key.open_in_place(nonce(segment.number), Aad::from(aad), sealed).map_err(|_| bad)
+    }
+
+    /// The catalog blob that `plain` was read from. It is given only if it has the roll's `hash`, so no other bytes are ever
+    /// seen under a used nonce.
+    pub fn catalog_blob(&self, shape: StreamShape, mut plain: &[u8], hash: Hash) -> Option<Vec<u8>> {
+        let mut blob = Vec::with_capacity(plain.len() + TAG);
+        for number in shape.catalog_segments() {
+            let (segment, start) = (shape.segment(number)?, blob.len());
+            blob.extend_from_slice(plain.split_off(..segment.sealed_len() - TAG)?);
+            let aad = Aad::from(aad(self.library, self.roll, number, segment.part, segment.last));
+            let tag = self.key.seal_in_place_separate_tag(nonce(number), aad, &mut blob[start..]).ok()?;
+            blob.extend_from_slice(tag.as_ref());
+        }
+        (Hash::of(&blob) == hash).then_some(blob)
     }
 }
 

@@ -64,11 +64,10 @@ pub fn tell_of_untagged(paths: &[String], reporter: &Reporter) {
 }
 
 /// Few damaged files raise no alarm, since the guess may be wrong, and come back as they lay. After a recovery only the
-/// `inherited` tree has the doubt.
+/// `inherited` damage tells.
 pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
     let damaged = files(coming).filter(|(path, file)| {
-        looks_damaged(file)
-            || file_at(inherited, path).is_some_and(|then| then.hash == file.hash && looks_damaged(then))
+        looks_damaged(file) || file_at(inherited, path).is_some_and(|then| then.hash == file.hash)
     });
     let paths = Vec::from_iter(damaged.map(|(path, _)| text(path)));
     if !paths.is_empty() {

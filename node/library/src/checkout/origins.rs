@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use safelight_folders::history::{History, latest_at};
-use safelight_folders::tree::{Edits, Tree, file_at, missing};
+use safelight_folders::tree::{Edits, Tree, file_at, looks_damaged, missing};
 use safelight_folders::view::confined;
 use safelight_platform::fs::tags;
 use safelight_platform::path::portable;
@@ -69,6 +69,19 @@ pub fn own_history(store: &Store, me: NodeId, path: &Path) -> Result<Option<Hist
         usize::MAX,
     )?;
     Ok(latest_at(&all, u64::MAX).map(|(history, _)| history.clone()))
+}
+
+/// The files that looked damaged in the moment that a folder `follows`, or in those that this goes on from.
+pub fn inherited_damage(store: &Store, mut follows: Option<(HistoryId, u64)>) -> Result<Tree, StoreError> {
+    let (mut unvisited, mut damaged) = (store.histories(|_| true, 0)?, Tree::new());
+    while let Some((id, moment)) = follows {
+        let mut earlier = store.tree(id, moment)?;
+        earlier.retain(|path, item| item.file().is_some_and(looks_damaged) && !damaged.contains_key(path));
+        damaged.extend(earlier);
+        follows =
+            unvisited.extract_if(.., |history| history.id == id).next().and_then(|history| history.follows);
+    }
+    Ok(damaged)
 }
 
 /// The files as an earlier version recorded them, with the rights and folders of their history. An import has only that.

@@ -120,7 +120,7 @@ async fn exports(
             let name = names.name(&export.at.name());
             export.at.announce(&studios, reporter);
             reporter.notice(format!("It comes back as the folder {name}."));
-            export.tell_of_exceptions(&export.at.inherited(engine).await?, reporter);
+            export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
             exports.push(Export { below: name + "/", ..export });
         }
     }

@@ -51,7 +51,7 @@ pub async fn restore_folders(
     for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
         at.announce(&studios, reporter);
         let export = Export { tree: at.tree(engine).await?, at, below };
-        export.tell_of_exceptions(&export.at.inherited(engine).await?, reporter);
+        export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
         exports.push(export);
     }
     let sources = Sources::of(engine, exports.iter().flat_map(Export::items).collect()).await?;

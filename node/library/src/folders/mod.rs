@@ -29,7 +29,7 @@ use safelight_proto::journal::{FileItem, Item, Presence, Subject};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::checkout::origins::history_path;
+use crate::checkout::origins::{history_path, inherited_damage};
 use crate::journal::{checked_histories, lineage};
 use crate::listing::as_of::AsOf;
 use crate::store::with_store;
@@ -165,10 +165,9 @@ impl FolderAt {
         with_store(engine, move |store| Ok(at.view(store.tree(at.history.id, at.mark.id)?))).await
     }
 
-    /// The recorded tree that its history goes on from.
-    async fn inherited(&self, engine: &Engine) -> Result<Tree, Failure> {
-        let Some((history, moment)) = self.history.follows else { return Ok(Tree::new()) };
-        with_store(engine, move |store| store.tree(history, moment)).await
+    async fn inherited_damage(&self, engine: &Engine) -> Result<Tree, Failure> {
+        let follows = self.history.follows;
+        with_store(engine, move |store| inherited_damage(store, follows)).await
     }
 
     /// What people mean by its recorded tree.

@@ -15,6 +15,7 @@ use super::alarm::Alarm;
 use super::back::{Chosen, Refilled};
 use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
+use crate::checkout::origins::inherited_damage;
 use crate::checkout::{Checkout, Manner};
 use crate::layout::Members;
 use crate::listing::as_of::AsOf;
@@ -113,10 +114,10 @@ async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failu
     Ok(())
 }
 
-/// The tree of the lost folder that this one goes on from. Blocks.
+/// Blocks.
 fn inherited(folder: &Folder) -> Result<Tree, Failure> {
-    let Some((history, moment)) = folder.state()?.follows else { return Ok(Tree::new()) };
-    Ok(folder.store().tree(HistoryId(history), moment)?)
+    let follows = folder.state()?.follows.map(|(history, moment)| (HistoryId(history), moment));
+    Ok(inherited_damage(folder.store(), follows)?)
 }
 
 /// Has the files that were removed at these paths come back, unless something there is missing or freed. Returns whether anything

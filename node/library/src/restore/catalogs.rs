@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use safelight_common::{Failure, Notice, blocking, notice};
+use safelight_core::event::Event;
 use safelight_engine::fetch::{Obstacle, RETRIES};
 use safelight_proto::catalog::Catalog;
 use safelight_proto::id::RollId;
@@ -45,7 +46,7 @@ impl Work<'_> {
             let mut unread = Vec::new();
             for roll in missing {
                 match self.catalog_from_shards(&roll).await? {
-                    Ok(catalog) => found.push((roll.roll, catalog)),
+                    Ok((catalog, _)) => found.push((roll.roll, catalog)),
                     Err(obstacle) => unread.push((roll, obstacle)),
                 }
             }
@@ -92,9 +93,39 @@ impl Work<'_> {
         .await)
     }
 
-    /// A catalog read from the end of its roll.
-    async fn catalog_from_shards(&mut self, roll: &Roll) -> Result<Result<Catalog, Obstacle>, Failure> {
-        let shape = StreamShape { data_bytes: roll.data_bytes, catalog_bytes: roll.catalog_bytes };
+    /// Makes the missing blobs again, as far as their shards can be read now. A roll is safe by its shards, so its author may be
+    /// lost before any other node has its blob.
+    pub async fn rebuild_catalogs(&mut self) -> Result<(), Failure> {
+        let engine = Arc::clone(self.engine);
+        let missing = engine.core.ask(|node| {
+            let rolls = node.manifest().rolls().map(|(roll, _)| roll);
+            Vec::from_iter(
+                rolls
+                    .filter(|roll| node.lacks_catalog(&roll.catalog_hash) && node.is_readable_now(&roll.roll))
+                    .cloned(),
+            )
+        });
+        for roll in missing.await?.into_iter().take_while(|_| !engine.home.is_full()) {
+            let Ok((_, plain)) = self.catalog_from_shards(&roll).await? else { continue };
+            let Ok(opener) = self.opener(&roll) else { continue };
+            let (catalogs, hash) = (engine.catalogs.clone(), roll.catalog_hash);
+            let keep = move || {
+                opener
+                    .catalog_blob(shape_of(&roll), &plain, hash)
+                    .is_some_and(|blob| catalogs.keep(&hash, &blob).is_ok())
+            };
+            if blocking(keep).await {
+                engine.core.tell(Event::Catalog { hash, kept: true }).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// A catalog read from the end of its roll, and its plaintext.
+    async fn catalog_from_shards(
+        &mut self,
+        roll: &Roll,
+    ) -> Result<Result<(Catalog, Vec<u8>), Obstacle>, Failure> {
         for _ in 0..=RETRIES {
             self.check_cancelled()?;
             let plain = Arc::<Mutex<Vec<u8>>>::default();
@@ -110,8 +141,8 @@ impl Work<'_> {
                 return Ok(Err(obstacle));
             }
             let plain = std::mem::take(&mut *plain.lock());
-            if let Ok(catalog) = Catalog::from_plain(&plain, shape) {
-                return Ok(Ok(catalog));
+            if let Ok(catalog) = Catalog::from_plain(&plain, shape_of(roll)) {
+                return Ok(Ok((catalog, plain)));
             }
         }
         Ok(Err(Obstacle { why: "its drives cannot be read".into(), hope: true }))
@@ -128,7 +159,7 @@ impl Work<'_> {
     ) -> Result<Result<(), Notice>, Failure> {
         loop {
             match self.catalog_from_shards(roll).await? {
-                Ok(mut catalog) => {
+                Ok((mut catalog, _)) => {
                     hide(&mut catalog, hidden);
                     let other = || "it is not the one that is known here".into();
                     return Ok(if catalog == *known { Ok(()) } else { Err(other()) });
@@ -138,6 +169,10 @@ impl Work<'_> {
             }
         }
     }
+}
+
+fn shape_of(roll: &Roll) -> StreamShape {
+    StreamShape { data_bytes: roll.data_bytes, catalog_bytes: roll.catalog_bytes }
 }
 
 /// Takes the deleted files out of a catalog.

@@ -171,7 +171,7 @@ impl Work<'_> {
         .await)
     }
 
-    fn opener(&self, roll: &Roll) -> Result<Opener, String> {
+    pub(super) fn opener(&self, roll: &Roll) -> Result<Opener, String> {
         let sealed = || format!("its key ({}) does not open", roll.roll.short());
         let key = self.engine.reading_key.as_ref().ok_or_else(sealed)?;
         let opened = WrappedKey(roll.wrapped_key).open(key, self.engine.library_id, roll.roll);

@@ -1,6 +1,7 @@
 //! Background work with photos: watched and landing folders, packing, pending moves, search indexes.
 
 mod browse;
+mod catalogs;
 mod journal;
 pub mod landing;
 mod lists;
@@ -38,6 +39,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
     tasks.start(MemoryTrim);
     // The others read catalogs, which a vault cannot.
     if engine.has_reading_key() {
+        tasks.start(catalogs::CatalogRebuilder::new(engine));
         tasks.start(index::Indexer::new(engine));
         tasks.start(journal::JournalReader::new(engine));
         tasks.start(publish::Publisher(Arc::clone(library)));

@@ -61,6 +61,10 @@ impl Catalogs {
         self.missing.len()
     }
 
+    pub(crate) fn lacks(&self, hash: &Hash) -> bool {
+        self.missing.contains_key(hash)
+    }
+
     /// Notes whether the catalog of `roll` has to be fetched. An erased roll's catalog is dropped everywhere, so it is not waited
     /// for, even if this node has only just started that roll's quarantine.
     pub(crate) fn review(&mut self, state: &State, roll: RollId) {
