@@ -171,11 +171,11 @@ impl Placer<'_> {
         }
     }
 
-    /// Saves that end at the content which lies here write nothing. The next edit here still has to descend from them.
+    /// Takes over the lineage of a later save with the same content, so that the next edit here is no conflict with it.
     fn adopt_lineage(&mut self, offer: &Offer, copies: &[Copy]) {
         for (path, copy) in copies {
             let is_behind = includes(&offer.file, copy) && !includes(copy, &offer.file);
-            // A renamed picture is a look that its studio keeps.
+            // Not for pictures: a renamed one has a later lineage so that edits from here do not replace it.
             if is_behind
                 && copy.hash == offer.file.hash
                 && copy.presence == Presence::There

@@ -75,7 +75,13 @@ pub fn own_history(store: &Store, me: NodeId, path: &Path) -> Result<Option<Hist
 pub fn inherited_damage(store: &Store, mut follows: Option<(HistoryId, u64)>) -> Result<Tree, StoreError> {
     let (mut unvisited, mut damaged) = (store.histories(|_| true, 0)?, Tree::new());
     while let Some((id, moment)) = follows {
-        let mut earlier = store.tree(id, moment)?;
+        // This only feeds a notice, so an unreadable older history must not stop the restore.
+        let mut earlier = store
+            .tree(id, moment)
+            .inspect_err(
+                |error| tracing::warn!(%error, "an earlier history cannot be checked for damaged saves"),
+            )
+            .unwrap_or_default();
         earlier.retain(|path, item| item.file().is_some_and(looks_damaged) && !damaged.contains_key(path));
         damaged.extend(earlier);
         follows =

@@ -106,7 +106,7 @@ async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failu
     if !unsure.is_empty() {
         checkout.reporter.notice(notice!(
             "These changed around that time and stay as last saved, since Safelight cannot tell whether they are \
-             damaged: {}. Open them. If one is damaged, go back to an earlier time: `{}` lists the times.",
+             damaged: {}. Open them. If one is damaged, restore that file from an earlier time: `{}` lists the times.",
             sample(&Vec::from_iter(unsure.keys().map(|path| text(path)))),
             Step::History
         ));
