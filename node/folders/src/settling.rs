@@ -16,6 +16,8 @@ use crate::tree::{Path, package};
 const AT_A_TIME: usize = 2000;
 /// More files are read in so many rounds, since each round scans them all.
 const ROUNDS: usize = 16;
+/// Files that change within this time of each other may have one cause.
+const COMPANY_MS: u64 = 30_000;
 
 /// A file that was read to its end, and did not change meanwhile.
 #[derive(Debug, Clone)]
@@ -83,6 +85,12 @@ impl Settling {
             }
         }
         due
+    }
+
+    /// Whether a file that changed along with this one has yet to settle.
+    pub fn has_company(&self, path: &[u8]) -> bool {
+        let until_ms = self.0.get(path).map_or(0, |own| own.last_changed_ms + COMPANY_MS);
+        self.0.values().any(|other| !other.is_settled && other.last_changed_ms <= until_ms)
     }
 
     pub fn reading(&self, path: &[u8]) -> Option<&Reading> {

@@ -146,6 +146,11 @@ impl<'a> Next<'a> {
             self.result.held.insert(path.clone());
             return false;
         }
+        // One damaged file is stored and many are not, so it waits until those that changed with it are read.
+        if self.damage.doubted.get(&path[..]) == Some(&Suspicion::Damaged) && self.settling.has_company(path)
+        {
+            return false;
+        }
         let record = self
             .scan
             .record(path)
@@ -333,3 +338,6 @@ fn labelled(now: &Reading, before: Option<&FileItem>) -> FileItem {
         ..now.file.clone()
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -39,14 +39,15 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     }
     // Packages come last and together, as do empty folders and links.
     let mut turns: BTreeMap<(usize, &str), BTreeSet<Path>> = BTreeMap::new();
-    for (path, item) in absent
-        .iter()
-        .chain(noise.iter().filter(|path| !absent.contains_key(*path)).map(|path| (path, &Item::LeftOut)))
-    {
+    for (path, item) in &absent {
         let turn = item.file().filter(|_| package(path).is_none()).map(|file| {
             (first.iter().position(|shoot| shoot.has(file)).unwrap_or(first.len()), file.shoot.as_str())
         });
         turns.entry(turn.unwrap_or((usize::MAX, ""))).or_default().insert(path.clone());
+    }
+    // Noise under new names leaves first. Once its victims are back, the watcher would take it for new work.
+    for path in noise.into_iter().filter(|path| !absent.contains_key(path)) {
+        turns.entry((if package(&path).is_some() { usize::MAX } else { 0 }, "")).or_default().insert(path);
     }
     let mut refilled = Refilled::default();
     for paths in turns.into_values().take_while(|_| !checkout.reporter.is_cancelled()) {
