@@ -84,6 +84,12 @@ pub const ADDRESS_BYTES: usize = 256;
 pub const WAYS: usize = 16;
 /// Studios that a node record names as replaced.
 pub const PREDECESSORS: usize = 16;
+/// Ids of the shoot that a studio has put first.
+pub const FIRST_SHOOT_IDS: usize = 64;
+/// Nodes that a shard request names as possible feeders.
+pub const FEEDERS: usize = 16;
+/// The precision to which vaults learn the date of earlier work, milliseconds.
+pub const MONTH_MS: u64 = 30 * 86_400_000;
 /// Most events that a node says of one way that it told them.
 pub const TOLD: usize = 64;
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use prost::Message;
 
-use crate::id::{Hash, IdError, LibraryId, RecordId, RollId, VolumeId};
+use crate::id::{Hash, IdError, LibraryId, NodeId, RecordId, RollId, VolumeId};
 use crate::schema::{self, join_request::Proof as WireProof, request::Kind as Ask, response::Kind as Say};
 use crate::{limit, vocabulary::Site};
 
@@ -195,7 +195,14 @@ pub struct ShardRequest {
     pub groups: Vec<Range<u64>>,
     /// A person waits for it, or its roll is in danger: it is to be served outside of the holder's hours, too.
     pub urgent: bool,
+    /// While one of these is being sent the same roll, the asker would rather be refused with [`FEEDER_FIRST`].
+    pub feeders: Vec<NodeId>,
 }
+
+/// The refusal after which the asker waits for one of its [`ShardRequest::feeders`].
+pub const FEEDER_FIRST: &str = "another node gets it first";
+/// How the refusal of a holder begins that sends nothing for now.
+pub const OFF_HOURS: &str = "it waits for its hours";
 
 /// Answers a [`ShardRequest`]: the length of the shard, after which its bao bytes follow, or why not.
 pub type ShardReply = std::result::Result<u64, String>;
@@ -206,7 +213,9 @@ pub const SHARD_RANGES: usize = 4096;
 impl ShardRequest {
     pub fn encode(&self) -> Vec<u8> {
         let ranges = self.groups.iter().map(|r| schema::Range { start: r.start, end: r.end }).collect();
-        schema::ShardRequest { hash: self.hash.0.to_vec(), ranges, urgent: self.urgent }.encode_to_vec()
+        let feeders = self.feeders.iter().map(|node| node.0.to_vec()).collect();
+        schema::ShardRequest { hash: self.hash.0.to_vec(), ranges, urgent: self.urgent, feeders }
+            .encode_to_vec()
     }
 
     /// A shard request from the bytes a member sent.
@@ -220,6 +229,12 @@ impl ShardRequest {
             hash: Hash::from_slice(&m.hash)?,
             groups: m.ranges.iter().map(|range| range.start..range.end).collect(),
             urgent: m.urgent,
+            feeders: m
+                .feeders
+                .iter()
+                .filter_map(|id| NodeId::from_slice(id).ok())
+                .take(limit::FEEDERS)
+                .collect(),
         })
     }
 }
@@ -454,7 +469,12 @@ mod tests {
     #[test]
     fn a_shard_request_says_whether_it_can_wait() {
         for urgent in [false, true] {
-            let request = ShardRequest { hash: Hash([7; 32]), groups: vec![0..3, 9..10], urgent };
+            let request = ShardRequest {
+                hash: Hash([7; 32]),
+                groups: vec![0..3, 9..10],
+                urgent,
+                feeders: vec![NodeId([3; 32])],
+            };
             assert_eq!(ShardRequest::decode(&request.encode()), Ok(request));
         }
     }
@@ -466,7 +486,8 @@ mod tests {
         let too_long = Request::Push(vec![vec![0; limit::RECORD_BYTES + 1]]).encode();
         assert_eq!(Request::decode(&too_long), Err(MessageError::Bounds("record")));
         let backwards =
-            ShardRequest { hash: Hash([0; 32]), groups: vec![5..5, 7..8], urgent: false }.encode();
+            ShardRequest { hash: Hash([0; 32]), groups: vec![5..5, 7..8], urgent: false, feeders: vec![] }
+                .encode();
         assert_eq!(ShardRequest::decode(&backwards), Err(MessageError::Bounds("range")));
         let joining = |name: &str, site: &str, comparison| schema::JoinRequest {
             library: vec![1; 32],

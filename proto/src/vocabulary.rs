@@ -4,6 +4,26 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+/// The classes in which bytes take turns on a line. The most urgent comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Urgency {
+    /// A person waits for it, as in a restore.
+    Awaited,
+    /// The owner has put its shoot first.
+    First,
+    /// Cards and edits.
+    New,
+    /// It has lost a part.
+    Repair,
+    /// Earlier work.
+    Archive,
+}
+
+impl Urgency {
+    /// How many there are.
+    pub const COUNT: usize = Self::Archive as usize + 1;
+}
+
 /// What a node may do: `node/docs/trust.md` says more. The one that may more comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {

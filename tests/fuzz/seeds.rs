@@ -129,7 +129,7 @@ fn messages() -> Vec<Vec<u8>> {
         Request::Promise(ROLL).encode(),
         Response::Chunk { total: 9, bytes: vec![1, 2] }.encode(),
         Response::Promised(vec![(volume, HASH)]).encode(),
-        ShardRequest { hash: HASH, groups: vec![0..2, 5..9], urgent: true }.encode(),
+        ShardRequest { hash: HASH, groups: vec![0..2, 5..9], urgent: true, feeders: vec![] }.encode(),
         join.encode(),
         JoinReply::Welcome { records: vec![vec![1, 2]], reading_key: Some([8; 32]) }.encode(),
         JoinReply::Confirm { attended: true, site }.encode(),

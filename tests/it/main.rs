@@ -80,6 +80,8 @@ mod leaving;
 #[cfg(target_os = "linux")]
 mod levelling;
 #[cfg(target_os = "linux")]
+mod lines;
+#[cfg(target_os = "linux")]
 mod meeting;
 #[cfg(target_os = "linux")]
 mod model;

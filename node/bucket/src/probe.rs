@@ -30,7 +30,7 @@ pub async fn probe(client: &Client, library: LibraryId) -> Result<Probed> {
     let marker = Marker::find(client, &listed?, library).await?;
     let content = Hash(random().map_err(BucketError::interrupted)?);
     let (key, content) = (Name::Probe(content).to_string(), Bytes::copy_from_slice(&content.0));
-    let version = client.put(&key, content.clone(), 0).await?;
+    let version = client.put(&key, content.clone(), 0, None).await?;
     let read = read_back(client, &key, &version, &content).await;
     // Keys that may not delete are a protection, and no fault.
     let _ = client.delete(&key, &version).await;
@@ -63,7 +63,7 @@ async fn read_back(client: &Client, key: &str, version: &str, content: &[u8]) ->
 async fn try_lock(client: &Client, key: &str, content: Bytes) -> Result<bool> {
     let until = client.now() / 1000 * 1000 + LOCK_MS;
     let upload = client.begin_upload(key, until).await?;
-    let etag = client.put_part(key, &upload, 0, content).await?;
+    let etag = client.put_part(key, &upload, 0, content, None).await?;
     let version = client.finish_upload(key, &upload, &[etag]).await?;
     match client.delete(key, &version).await {
         Err(error) if error.is_transient() => return Err(error),

@@ -19,6 +19,8 @@ use crate::web_server::WebServer;
 
 /// The lower layers, and the state that concerns people.
 pub struct App {
+    /// How far a recovery is that goes on after a restart.
+    pub(crate) recovery: Mutex<Option<Notice>>,
     pub(crate) engine: Arc<Engine>,
     pub(crate) library: Arc<Library>,
     pub(crate) tending: Arc<Tending>,

@@ -5,23 +5,28 @@ use std::time::Duration;
 
 use safelight_common::notice::terminal;
 use safelight_common::units::understood::{self, Interpretation};
-use safelight_common::{Exit, Explain, Failure, Notice, Outcome, Reporter, Step, blocking};
+use safelight_common::{
+    Exit, Explain, Failure, Notice, Outcome, Pause, Reporter, Step, blocking, wall_millis,
+};
 use safelight_core::event::Event;
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::list::{
-    BRAKE, GRACE_NODE, GRACE_SITE, KEEP_LOCAL, Kind, NONE, ON, QUARANTINE, RELEASE, SETTINGS, Setting,
-    WORKING_FOLDER,
+    BRAKE, GRACE_NODE, GRACE_SITE, KEEP_LOCAL, Kind, NONE, ON, PAUSE, QUARANTINE, RELEASE, SEND_FIRST_IDS,
+    SETTINGS, Setting, WORKING_FOLDER,
 };
 use safelight_engine::settings::web::WebSettings;
 use safelight_engine::settings::{
     DAY_MS, MAX_SPAN, apply, check, inbox, parse_percent, parse_rate, parse_span, web, working_folder,
 };
 use safelight_engine::workers::drives;
+use safelight_engine::workers::housekeeping::publish_node_record;
 use safelight_library::checkout::error::WorkingError;
 use safelight_library::folders::succession;
+use safelight_library::shoots::{guess_shoot, list_shoots, title};
 use safelight_library::store::with_store;
+use safelight_proto::limit::FIRST_SHOOT_IDS;
 use safelight_proto::record::{Body, Grace};
 use safelight_store::KEYRING;
 use schemars::JsonSchema;
@@ -134,6 +139,7 @@ pub async fn get(app: &App, key: Option<&str>) -> Result<Outcome<ConfigDoc>, Fai
         let set = match setting.key {
             GRACE_NODE => Some(written(grace.node)),
             GRACE_SITE => Some(written(grace.site)),
+            PAUSE => app.engine.gate.pause().map(Pause::setting),
             key => app.engine.store.setting(key),
         };
         let set = set.filter(|value| value != setting.default);
@@ -167,6 +173,11 @@ fn understand(setting: &Setting, value: &str) -> Option<Interpretation> {
         Kind::Room => web::room(value).ok().filter(|bytes| *bytes > 0).map(Interpretation::size),
         Kind::Percent => {
             Some(Interpretation { meaning: format!("{} percent", parse_percent(value).ok()?), warning: None })
+        }
+        Kind::Pause => {
+            let pause =
+                Pause::parse(value, wall_millis()).ok().filter(|pause| pause.until_ms > wall_millis())?;
+            Some(Interpretation { meaning: format!("paused {}", pause.in_words()), warning: None })
         }
         Kind::Span => {
             // A time that is off by default is a long one when it is on.
@@ -212,8 +223,12 @@ async fn set(
     if key == WORKING_FOLDER {
         succession::choose(&app.library, value).await?.into_iter().for_each(|told| reporter.notice(told));
     } else if key != BRAKE || value != RELEASE {
-        let is_gateway = key == web::GATEWAY && value != NONE;
-        let text = if is_gateway { gateway_id(&app.engine, value).await? } else { value.to_owned() };
+        let text = match setting.kind {
+            Kind::Member if value != NONE => gateway_id(&app.engine, value).await?,
+            Kind::Pause => Pause::parse(value, wall_millis()).unwrap_or_default().setting(),
+            Kind::Shoot => put_first(&app.engine, value).await?,
+            _ => value.to_owned(),
+        };
         let store = Arc::clone(&app.engine.store);
         blocking(move || store.set(setting.key, &text)).await?;
         apply(&app.engine).await;
@@ -245,6 +260,20 @@ async fn set(
         }
     }
     get(app, Some(key)).await
+}
+
+/// Tells all nodes which shoot goes first, and returns its name.
+async fn put_first(engine: &Arc<Engine>, text: &str) -> Result<String, Failure> {
+    let (mut name, mut ids) = (NONE.to_owned(), Vec::new());
+    if text != NONE {
+        studio_only(engine, "choose the shoot that goes first")?;
+        let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
+        (name, ids) =
+            (title(&shoot), shoot.ids.iter().take(FIRST_SHOOT_IDS).map(ToString::to_string).collect());
+    }
+    with_store(engine, move |store| store.keep_document(SEND_FIRST_IDS, &ids)).await?;
+    publish_node_record(engine).await?;
+    Ok(name)
 }
 
 /// The id of the computer that was named as this studio's gateway.

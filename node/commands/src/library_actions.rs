@@ -7,7 +7,7 @@ use safelight_engine::resolve::sites;
 use safelight_engine::settings;
 use safelight_library::drill::document::DrillDoc;
 use safelight_library::drill::{Drill, DrillOptions, rehearse};
-use safelight_library::folders::everything::{RestoreEverything, restore_everything};
+use safelight_library::folders::everything::RestoreEverything;
 use safelight_library::folders::export::{RestoreFolders, restore_folders};
 use safelight_library::ingest::document::IngestDoc;
 use safelight_library::ingest::error::IngestError;
@@ -20,6 +20,7 @@ use safelight_library::restore::{Restore, restore};
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::buckets;
+use crate::recover::job::Request;
 use crate::trash::doubles;
 
 const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
@@ -87,7 +88,8 @@ impl Action for RestoreEverything {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
-        restore_everything(&app.engine, self, reporter).await
+        let document = Request::Everything(self).begin(&app.engine, reporter).await?;
+        Ok(Outcome::judged(document.files_failed.is_empty(), document))
     }
 }
 

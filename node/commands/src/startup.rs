@@ -6,6 +6,7 @@ use std::sync::Arc;
 use safelight_common::blocking;
 use safelight_engine::Engine;
 use safelight_engine::startup::{End, Loaded, Running, StartError};
+use safelight_engine::tasks::Job;
 use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::{Library, workers};
 use safelight_net::Endpoint;
@@ -16,7 +17,7 @@ use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
 use crate::web_server::WebServer;
-use crate::{alerting, backlog_report, departure, lockout, takeover, thin, trash};
+use crate::{alerting, backlog_report, departure, lockout, recover, takeover, thin, trash};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -56,6 +57,7 @@ impl RunningApp {
             board: Default::default(),
             arrivals,
             setup_problem: Default::default(),
+            recovery: Default::default(),
             web: web.clone(),
         });
         workers::spawn(&mut running.tasks, &app.library);
@@ -70,6 +72,9 @@ impl RunningApp {
             tasks.start(trash::doubles::Doubles::new(&app));
             tasks.start(takeover::copy::SetupBackup::new(&app));
             tasks.start(lockout::Withdrawals::new(&app));
+            if let Some(recovery) = recover::job::resume(&app) {
+                tasks.spawn(Job { name: "recovery", activity: "bringing your photos back" }, recovery);
+            }
         }
         Ok((Self { app, running }, web))
     }

@@ -94,7 +94,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(app.notifier.warnings().into_iter().chain(app.library.watches.warnings()));
     document.warnings.extend(landing);
     document.warnings.extend(unconfirmed(app, &document));
-    document.warnings.extend(recover::remainder::warning(&app.engine.store));
+    document.warnings.extend(recover::job::warnings(app));
     document.warnings.extend(TakeoverDoc::unwatched(&app.engine.store));
     document.warnings.extend(gone_for_good(&document));
     document.warnings.extend(thin::rescue::notice(&app.engine.store));

@@ -16,6 +16,11 @@ pub trait Note {
     fn piece(&self) -> usize {
         usize::MAX
     }
+
+    /// Whether reading is to fail from now on.
+    fn is_stopped(&self) -> bool {
+        false
+    }
 }
 
 impl<N: FnMut(u64) -> Option<Instant>> Note for N {
@@ -57,6 +62,9 @@ impl<S: AsyncRead + Unpin, N: Note + Unpin> AsyncRead for Flow<S, N> {
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         ready!(self.poll_pause(cx));
+        if self.note.is_stopped() {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
+        }
         let before = buf.filled().len();
         ready!(Pin::new(&mut self.inner).poll_read(cx, buf))?;
         self.passed(buf.filled().len() - before);

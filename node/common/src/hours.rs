@@ -2,10 +2,14 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::time::Duration;
 
 use chrono::{Local, Timelike};
 use parking_lot::Mutex;
 use tokio::sync::watch;
+
+use crate::clock::wall_millis;
+use crate::pause::Pause;
 
 /// Minutes of a day.
 const DAY: u16 = 24 * 60;
@@ -35,6 +39,17 @@ impl Hours {
     fn next_begin(&self, minute: u16) -> String {
         let wait = |from: &u16| (from + DAY - minute) % DAY;
         clock(self.0.iter().map(|(from, _)| *from).min_by_key(wait).unwrap_or_default())
+    }
+
+    /// How long it takes from `minute` of the day until so much of the time was within them.
+    fn time_for(&self, minute: u16, busy: Duration) -> Duration {
+        let daily = (self.share() * f64::from(DAY)).round() as u64 * 60;
+        let days = busy.as_secs().saturating_sub(1) / daily;
+        let rest = busy.as_secs() - days * daily;
+        let mut open = (0..DAY).filter(|ahead| self.contains((minute + ahead) % DAY));
+        let whole_minutes = rest.saturating_sub(1) / 60;
+        let last = u64::from(open.nth(whole_minutes as usize).unwrap_or(DAY));
+        Duration::from_secs(days.saturating_mul(86_400).saturating_add((last - whole_minutes) * 60 + rest))
     }
 
     /// The share of a day that they are, above 0.
@@ -87,18 +102,20 @@ fn minute_now() -> u16 {
 #[derive(Debug)]
 pub struct Gate {
     hours: Mutex<Option<Hours>>,
+    pause: Mutex<Pause>,
     open: watch::Sender<bool>,
 }
 
 impl Default for Gate {
     fn default() -> Self {
-        Self { hours: Mutex::default(), open: watch::channel(true).0 }
+        Self { hours: Mutex::default(), pause: Mutex::default(), open: watch::channel(true).0 }
     }
 }
 
 impl Gate {
-    /// Sets the hours; nothing for all day. Says whether it is open now.
-    pub fn set(&self, hours: Option<Hours>) -> bool {
+    /// Sets the hours, nothing for all day, and the pause. Says whether it is open now.
+    pub fn set(&self, hours: Option<Hours>, pause: Pause) -> bool {
+        *self.pause.lock() = pause;
         *self.hours.lock() = hours;
         self.look();
         self.is_open()
@@ -106,7 +123,7 @@ impl Gate {
 
     /// Looks at the clock; says whether it has opened or closed since the last look.
     pub fn look(&self) -> bool {
-        let open = self.hours().is_none_or(|hours| hours.contains(minute_now()));
+        let open = self.delay().is_none();
         self.open.send_if_modified(|was| std::mem::replace(was, open) != open)
     }
 
@@ -120,14 +137,27 @@ impl Gate {
         *self.open.borrow()
     }
 
-    /// The hours that have to come before shards may go; nothing while they may.
-    pub fn awaited(&self) -> Option<Hours> {
-        self.hours().filter(|_| !self.is_open())
+    /// The pause, while it lasts.
+    pub fn pause(&self) -> Option<Pause> {
+        Some(*self.pause.lock()).filter(|pause| pause.until_ms > wall_millis())
     }
 
-    /// When shards may go again, as `22:00`; nothing while they may.
+    /// When the hours begin, as `22:00`; nothing within them.
     pub fn opens_at(&self) -> Option<String> {
-        self.awaited().map(|hours| hours.next_begin(minute_now()))
+        let minute = minute_now();
+        self.hours().filter(|hours| !hours.contains(minute)).map(|hours| hours.next_begin(minute))
+    }
+
+    /// When shards may go again, as `after 22:00`; nothing while they may.
+    pub fn delay(&self) -> Option<String> {
+        self.pause().map(|_| "the pause".into()).or_else(|| self.opens_at()).map(|end| format!("after {end}"))
+    }
+
+    /// How long it takes from now until it has been open for `busy`; nothing while it is paused without an end.
+    pub fn time_for(&self, busy: Duration) -> Option<Duration> {
+        let paused = self.pause.lock().left(wall_millis())?;
+        let minute = ((u64::from(minute_now()) + paused.as_secs() / 60) % u64::from(DAY)) as u16;
+        paused.checked_add(self.hours().map_or(busy, |hours| hours.time_for(minute, busy)))
     }
 
     /// Returns when shards may not go any more.
@@ -162,6 +192,18 @@ mod tests {
     }
 
     #[test]
+    fn work_is_done_within_the_hours_alone() {
+        let takes = |from: u16, busy: u64| {
+            hours("22:00-07:00").time_for(from * 60, Duration::from_secs(busy * 3600)).as_secs() as f64
+                / 3600.0
+        };
+        assert_eq!(
+            [takes(23, 2), takes(12, 2), takes(6, 2), takes(22, 9), takes(22, 19)],
+            [2.0, 12.0, 17.0, 9.0, 49.0]
+        );
+    }
+
+    #[test]
     fn what_are_no_hours() {
         for text in [
             "",
@@ -185,16 +227,22 @@ mod tests {
     #[tokio::test]
     async fn a_gate_closes_and_opens() {
         let gate = Gate::default();
-        assert!(gate.is_open() && gate.awaited().is_none());
+        assert!(gate.is_open() && gate.delay().is_none());
         let now = Local::now();
         let minute = now.hour() * 60 + now.minute();
         let clock = |minute: u32| format!("{:02}:{:02}", minute / 60 % 24, minute % 60);
         let other = hours(&format!("{}-{}", clock(minute + 700), clock(minute + 760)));
-        assert!(!gate.set(Some(other.clone())));
-        assert_eq!(gate.awaited(), Some(other));
+        assert!(!gate.set(Some(other), Pause::default()));
+        assert_eq!(gate.opens_at(), Some(clock(minute + 700)));
         gate.closed().await;
         assert!(!gate.look(), "nothing has changed");
-        assert!(gate.set(Some(hours(&format!("{}-{}", clock(minute + 1430), clock(minute + 30))))));
-        assert!(gate.set(None) && gate.awaited().is_none());
+        assert!(
+            gate.set(
+                Some(hours(&format!("{}-{}", clock(minute + 1430), clock(minute + 30)))),
+                Pause::default()
+            )
+        );
+        assert!(!gate.set(None, Pause::UNTIL_RESUMED) && gate.time_for(Duration::ZERO).is_none());
+        assert!(gate.set(None, Pause { until_ms: 1 }) && gate.delay().is_none());
     }
 }

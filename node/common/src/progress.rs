@@ -19,7 +19,10 @@ impl Estimate {
             self.0 = Some((progress.phase.clone(), Instant::now(), progress.bytes_done));
         }
         let (_, begun, bytes_before) = self.0.as_ref()?;
-        eta(progress, progress.bytes_done.saturating_sub(*bytes_before), begun.elapsed())
+        progress
+            .seconds_left
+            .map(Duration::from_secs)
+            .or_else(|| eta(progress, progress.bytes_done.saturating_sub(*bytes_before), begun.elapsed()))
     }
 }
 
@@ -63,6 +66,7 @@ mod tests {
             bytes_total: Some(2_000_000_000),
             files_done: 20,
             files_total: Some(1_204),
+            seconds_left: None,
             note: Some("1 file retried".into()),
         };
         let eta = eta(&progress, 250_000_000, Duration::from_secs(10));

@@ -27,6 +27,9 @@ pub struct Progress {
     /// Files of this phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files_total: Option<u64>,
+    /// The time left, where more is known of it than the pace so far tells.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seconds_left: Option<u64>,
     /// Anything else a person should see now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
@@ -50,6 +53,10 @@ pub struct Reporter {
     pending: Arc<Mutex<Pending>>,
     cancel: CancellationToken,
     patience: Duration,
+    /// A restore waits for as long as it takes for holders that have answered since this time, milliseconds since 1970.
+    pub outlasts_outages_since: Option<u64>,
+    /// Cancelled when the node stops, and not when the caller leaves.
+    pub node_stop: CancellationToken,
     /// An ingest leaves the files of its cards here, for a caller that judges them again later.
     pub card: Arc<OnceLock<Places>>,
 }
@@ -79,7 +86,22 @@ impl Reporter {
         let pending = Arc::<Mutex<Pending>>::default();
         let cancel = parent.child_token();
         let reports = Reports { pending: Arc::clone(&pending), cancel: cancel.clone() };
-        (Self { pending, cancel, patience, card: Arc::default() }, reports)
+        (
+            Self {
+                pending,
+                cancel,
+                patience,
+                outlasts_outages_since: None,
+                node_stop: parent.clone(),
+                card: Arc::default(),
+            },
+            reports,
+        )
+    }
+
+    /// The same caller, for work that takes days.
+    pub fn outlasting_outages(&self, since_ms: u64) -> Self {
+        Self { outlasts_outages_since: Some(since_ms), ..self.clone() }
     }
 
     /// Says how far the command is. Cheap: only the newest is kept until it is taken.

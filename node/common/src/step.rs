@@ -85,6 +85,7 @@ steps! {
     JoinSeeding => "join --seeding",
     Volumes => "volumes",
     AddVolume => "volume add",
+    AddCarrier { drive } => format!("volume add {drive}"),
     NameVolume => "volume add PATH,drive=NAME",
     EjectVolume => "volume eject",
     RetireVolume => "volume retire",

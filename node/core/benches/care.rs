@@ -144,6 +144,7 @@ impl Library {
                 bytes: SHARD * 4,
                 replaces: None,
                 joins: Vec::new(),
+                archive_month: 0,
             }),
             Body::Coding(Coding {
                 roll,

@@ -18,7 +18,7 @@ use safelight_proto::vocabulary::{Role, Rule};
 
 pub use self::invite::{Authority, Ending, InviteState, Newcomer, StudioConsent};
 pub use self::memory::{Brake, Confirmed, Heard, MassDeletion, Measure, Memory};
-pub use self::shard::{Made, Remake, Shard, Want};
+pub use self::shard::{Distance, Made, Pull, Remake, Shard, Want};
 use crate::settings::Settings;
 
 /// Identifies an inbound message that awaits an answer: a peer's request, a gossip message, a join.
@@ -106,6 +106,8 @@ pub enum Event {
     /// An [`Effect::Remake`] came to its end: what is to be said of the new shards and where they lie, durably; or why
     /// there are none.
     Remade { roll: RollId, outcome: Result<Made, String> },
+    /// The same for shards that were made in place of being pulled.
+    Derived { roll: RollId, outcome: Result<Made, String> },
     /// An [`Effect::Audit`] came to its end: whether the proof held, or why there was none.
     Audited {
         roll: RollId,
@@ -138,6 +140,16 @@ pub enum Event {
     ShardBad { volume: VolumeId, hash: Hash },
 }
 
+impl Remake {
+    /// The event that tells how it went.
+    pub fn ended(&self, outcome: Result<Made, String>) -> Event {
+        match self.within {
+            Some(_) => Event::Derived { roll: self.roll, outcome },
+            None => Event::Remade { roll: self.roll, outcome },
+        }
+    }
+}
+
 /// Why a shard did not come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PullError {
@@ -147,6 +159,12 @@ pub enum PullError {
     Volume,
     /// This volume has no room for it.
     Full,
+    /// The source waits for its hours, or is paused.
+    Closed,
+    /// The source is sending the roll to one of the [`Pull::feeders`].
+    FeederFirst,
+    /// This node has ended the pull.
+    Stopped,
 }
 
 /// A change to the store, which must be durable before any effect of the same step.
@@ -228,16 +246,10 @@ pub enum Effect {
     Gate(BTreeMap<NodeId, Vec<String>>),
     /// A member is to be found at these addresses from now on.
     KeepInTouch(NodeId, Vec<String>),
-    /// Bring a shard here. `from` may be this node itself: another of its volumes has it.
-    Pull {
-        want: Want,
-        hash: Hash,
-        /// Its length.
-        bytes: u64,
-        from: NodeId,
-        /// The roll is in danger: it does not wait for anybody's hours.
-        urgent: bool,
-    },
+    /// Bring a shard here.
+    Pull(Pull),
+    /// End a pull early, with [`PullError::Stopped`]. What has come stays.
+    StopPull(Want),
     /// Make shards out of others.
     Remake(Remake),
     /// Ask a holder for a proof.

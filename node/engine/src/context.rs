@@ -26,6 +26,7 @@ use crate::names::Names;
 use crate::probes::{CardSurvey, Depth, Doubt, Probes};
 use crate::scrubs::Scrubs;
 use crate::tasks::Health;
+use crate::transfers::Transfers;
 
 /// A running node below the level of photos: its core, store, network and volumes.
 pub struct Engine {
@@ -55,6 +56,7 @@ pub struct Engine {
     pub names: Names,
     /// Bytes sent to each peer.
     pub meter: Meter,
+    pub transfers: Transfers,
     /// Rate limits for shards, which all nodes of this process share.
     pub pace: Arc<Pace>,
     /// The hours in which shards may move.

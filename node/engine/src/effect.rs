@@ -151,9 +151,11 @@ impl Perform for EffectRunner {
                 // Nobody listening is no fault: reconciliation brings it to them.
                 self.runtime.spawn(async move { drop(engine.net.publish(Bytes::from(bytes)).await) });
             }
-            Effect::Pull { want, hash, bytes, from, urgent } => {
-                self.runtime.spawn(transfer::pull(engine, want, (hash, bytes), from, urgent));
+            Effect::Pull(pull) => {
+                let stop = engine.transfers.begin_pull(pull.want);
+                self.runtime.spawn(transfer::pull(engine, pull, stop));
             }
+            Effect::StopPull(want) => engine.transfers.stop_pull(&want),
             Effect::Remake(what) => drop(self.runtime.spawn(remake::remake(engine, what))),
             Effect::Audit { of, roll, volume, claim, hash, bytes, groups } => {
                 let done = move |outcome| Event::Audited { roll, volume, claim, hash, outcome };

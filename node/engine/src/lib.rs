@@ -26,6 +26,7 @@ pub mod startup;
 pub mod tasks;
 pub mod tending;
 mod transfer;
+mod transfers;
 pub mod workers;
 pub mod writer;
 

@@ -127,6 +127,7 @@ impl Running {
             alert_channels,
             tended: loaded.tended.take(),
             bucket_nodes: Default::default(),
+            transfers: Default::default(),
         });
         let tokens = Arc::new(Tokens::default());
         let volumes = loaded.volumes.clone();

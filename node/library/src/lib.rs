@@ -45,6 +45,7 @@ mod sqlite;
 pub mod store;
 pub mod tally;
 pub mod thinning;
+pub mod timetable;
 pub mod walk;
 pub mod watches;
 pub mod workers;

@@ -17,15 +17,25 @@ pub fn pending_bytes(
 ) -> BTreeMap<NodeId, u64> {
     let rolls: BTreeSet<RollId> = rolls.into_iter().collect();
     let mut left = node.pending(rolls.iter().copied());
-    for (peer, bytes) in &mut left {
-        let shards = sent.get(peer).into_iter().flat_map(|sent| &sent.shards);
-        let half_done = shards.filter_map(|(hash, sent)| {
-            let shard = held(node, hash).filter(|shard| rolls.contains(&shard.roll))?;
-            waits(node, peer, &shard).then_some(shard.bytes.min(*sent))
-        });
-        *bytes = bytes.saturating_sub(half_done.sum());
+    for ((peer, _), part) in
+        sent_in_part(node, sent).into_iter().filter(|((_, roll), _)| rolls.contains(roll))
+    {
+        left.entry(peer).and_modify(|bytes| *bytes = bytes.saturating_sub(part));
     }
     left
+}
+
+/// The bytes that went to each node of shards which it still waits for, by roll.
+pub(crate) fn sent_in_part(node: &Node, sent: &BTreeMap<NodeId, Sent>) -> BTreeMap<(NodeId, RollId), u64> {
+    let mut parts = BTreeMap::new();
+    for (peer, (hash, bytes)) in
+        sent.iter().flat_map(|(peer, sent)| sent.shards.iter().map(move |shard| (peer, shard)))
+    {
+        if let Some(shard) = held(node, hash).filter(|shard| waits(node, peer, shard)) {
+            *parts.entry((*peer, shard.roll)).or_default() += shard.bytes.min(*bytes);
+        }
+    }
+    parts
 }
 
 /// A shard that lies on this node's volumes.

@@ -47,6 +47,9 @@ pub struct ShootDoc {
     pub sites: Vec<SurvivalDoc>,
     /// Bytes that still have to move until the layout stands.
     pub pending_bytes: u64,
+    /// Time until this computer has sent it, by the order on its line; left out while that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub eta_seconds: Option<u64>,
     /// Why it is not safe, with a counterexample; null when it is.
     pub reason: Option<String>,
     /// The cheapest remedy; null when none is needed.
@@ -285,6 +288,7 @@ impl ShootView {
                     survives: *survives && found.readable_now,
                 })
                 .collect(),
+            eta_seconds: None,
             pending_bytes: node.pending(rolls.iter().map(|roll| roll.roll)).values().sum(),
             reason: Some(judgement.reason.clone()).filter(|reason| !reason.is_empty()),
             remedy: judgement.remedy.as_ref().map(advise),

@@ -54,12 +54,18 @@ pub struct GlobalArgs {
     /// Print one JSON document for scripts
     #[arg(long, global = true)]
     pub json: bool,
-    /// How long to wait for computers that do not answer
-    #[arg(long, global = true, value_name = "TIME", default_value = "60s", value_parser = values::duration)]
-    pub timeout: Duration,
+    /// How long to wait for computers that do not answer [default: 60s; a recovery outlasts outages]
+    #[arg(long, global = true, value_name = "TIME", value_parser = values::duration)]
+    pub timeout: Option<Duration>,
     /// Say more about what happens; twice for everything
     #[arg(short, long, global = true, action = ArgAction::Count)]
     pub verbose: u8,
+}
+
+impl GlobalArgs {
+    pub fn patience(&self) -> Duration {
+        self.timeout.unwrap_or(safelight_common::DEFAULT_TIMEOUT)
+    }
 }
 
 /// The commands.

@@ -67,13 +67,13 @@ pub enum BucketVerb {
 pub struct AccessArgs {
     /// The bucket's key id and secret on two lines, or an AWS credentials file; without it you are asked
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath, requires = "address")]
-    keys_file: Option<PathBuf>,
+    keys_file: Vec<PathBuf>,
     /// The bucket's region, where neither its address nor its server tells it
     #[arg(long, requires = "address")]
-    region: Option<String>,
+    region: Vec<String>,
     /// The certificate that signed that of an S3 server of your own, as a PEM file
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "address")]
-    certificate: Option<PathBuf>,
+    certificate: Vec<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -109,19 +109,40 @@ impl From<TermsArgs> for NewTerms {
 }
 
 impl AccessArgs {
-    /// Clap does not parse the address, because its error would repeat any keys in it.
-    pub fn read(self, address: &str, global: &GlobalArgs) -> Result<Access, Failure> {
+    pub fn read(&self, address: &str, global: &GlobalArgs) -> Result<Access, Failure> {
+        self.read_nth(address, (0, 1), global)
+    }
+
+    /// For one of so many buckets. Clap does not parse the address, because its error would repeat any keys in it.
+    pub fn read_nth(
+        &self,
+        address: &str,
+        (number, of): (usize, usize),
+        global: &GlobalArgs,
+    ) -> Result<Access, Failure> {
+        fn nth<T: Clone>(all: &[T], number: usize) -> Option<T> {
+            all.get(number).or(all.first()).cloned()
+        }
+        if [self.keys_file.len(), self.region.len(), self.certificate.len()]
+            .iter()
+            .any(|given| *given > 1 && *given != of)
+        {
+            return Err(Failure::usage(
+                "give --keys-file, --region and --certificate once, or once for each bucket",
+            ));
+        }
         let address = address.parse()?;
-        let source = self.keys_file.or_else(|| global.asks().then(|| "-".into()));
+        let source = nth(&self.keys_file, number).or_else(|| global.asks().then(|| "-".into()));
         let source = source.ok_or_else(|| {
             Failure::usage("this needs the bucket's keys").next("name a file with --keys-file")
         })?;
-        let certificate =
-            self.certificate.map(|file| secret::text(&file, "the certificate", |_| {})).transpose()?;
+        let certificate = nth(&self.certificate, number)
+            .map(|file| secret::text(&file, "the certificate", |_| {}))
+            .transpose()?;
         Ok(Access {
             address,
             keys: keys(&source)?,
-            region: self.region,
+            region: nth(&self.region, number),
             certificate: certificate.map(|pem| pem.to_string()),
         })
     }

@@ -26,7 +26,7 @@ impl GlobalArgs {
 
     /// The node that runs on that folder.
     pub fn client(&self) -> Result<Client, Failure> {
-        Client::find(&self.home()?, self.timeout)
+        Client::find(&self.home()?, self.patience())
     }
 
     /// Has that node do something, and shows meanwhile how far it is. `page` writes the answer for people.

@@ -61,7 +61,7 @@ pub(super) fn enter(args: JoinArgs, global: &GlobalArgs) -> Result<MemberDoc, Fa
     };
     let plan = NodePlan { seeding: args.seeding, ..args.node.plan(global)? };
     // A person has to type something on the other computer where this one does not get through to it.
-    let patience = if global.asks() { global.timeout.max(WAIT_FOR_PEOPLE) } else { global.timeout };
+    let patience = if global.asks() { global.patience().max(WAIT_FOR_PEOPLE) } else { global.patience() };
     let home = global.home()?;
     with_runtime(|runtime| {
         let joining =

@@ -44,7 +44,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let home = home.as_deref();
     let phrase = phrase::read(&args.phrase_file)?;
     let library = safelight_commands::phrase::library_of(&phrase)?;
-    let known = home.and_then(|home| known(home, global.timeout));
+    let known = home.and_then(|home| known(home, global.patience()));
     if let (Some(known), Some(home)) = (&known, home)
         && known.library != library
     {
@@ -58,7 +58,7 @@ pub fn kit(args: KitArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     }
     // A page without addresses does not count as made.
     let listed = home.filter(|_| known.as_ref().is_some_and(|known| !known.nodes.is_empty()));
-    let note_made = || listed.into_iter().for_each(|home| note_made(home, global.timeout));
+    let note_made = || listed.into_iter().for_each(|home| note_made(home, global.patience()));
     let text = written(&phrase, &known.unwrap_or_else(|| Known::of(library.clone())));
     let Some(out) = args.out else {
         note_made();

@@ -7,7 +7,7 @@ use safelight_commands::kit::WHAT_MUST_SURVIVE;
 use safelight_commands::phrase::parse_phrase;
 use safelight_commands::recover::{FromBucket, RecoverDoc, Recovery, recover as bring_back};
 use safelight_common::units::moment;
-use safelight_common::{Failure, Outcome};
+use safelight_common::{Failure, Outcome, wall_millis};
 use safelight_core::shown::last_word;
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::naming::template::Template;
@@ -33,7 +33,8 @@ If only their drives are left, bring all drives together: safelight salvage DRIV
 #[derive(Debug, Args)]
 #[command(
     after_help = format!("{WHAT_MUST_SURVIVE}\n\n\
-                        The page that `safelight kit` made has the words and addresses. Photos come back with --to, a folder for each shoot.\n\n\
+                        The page that `safelight kit` made has the words and addresses. Photos come back with --to, a folder for each shoot.\n\
+                        If it is interrupted, give the same command again, or start Safelight: it goes on by itself.\n\n\
                         Example: safelight recover --phrase-file phrase.txt --peer nas.example.org \\\n           \
                         --name studio-2 --site studio --volume /photos/safelight --to /photos/back")
 )]
@@ -44,9 +45,10 @@ pub struct RecoverArgs {
     /// The name or address of a surviving computer; may be given several times. Without it, computers near by are asked
     #[arg(long = "peer", value_name = "HOST[:PORT]", value_parser = values::peer)]
     peers: Vec<String>,
-    /// A bucket of the library, for when no computer is left. This computer takes it over
+    /// A bucket of the library, for when no computer is left; may be given several times, each with its --keys-file. This
+    /// computer takes it over, unless the one that has it answers
     #[arg(long = "bucket", value_name = "https://HOST/BUCKET")]
-    address: Option<String>,
+    address: Vec<String>,
     #[command(flatten)]
     access: AccessArgs,
     /// Ignore what was written into the bucket after this time, such as a theft: "2026-11-21 14:30" or "2d ago"
@@ -81,11 +83,11 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         }
     };
     let phrase = parse_phrase(&phrase)?;
-    let bucket = address
-        .map(|address| access.read(&address, global))
-        .transpose()?
-        .map(|access| FromBucket { access, as_of });
-    if bucket.is_none() && peers.is_empty() && global.asks() {
+    let mut buckets = Vec::new();
+    for (number, one) in address.iter().enumerate() {
+        buckets.push(FromBucket { access: access.read_nth(one, (number, address.len()), global)?, as_of });
+    }
+    if buckets.is_empty() && peers.is_empty() && global.asks() {
         let address = |typed: &str| if typed.is_empty() { Ok(None) } else { values::peer(typed).map(Some) };
         let question = "What is the name or address of a computer that survived? It is on your recovery kit. \
                         If one is in this home or office, press Enter:";
@@ -93,8 +95,13 @@ pub fn recover(args: RecoverArgs, global: &GlobalArgs) -> Result<Shown, Failure>
     }
     let plan = node.plan(global)?;
     let recovery =
-        Recovery { home: global.home()?, plan, peers, bucket, to: to.clone(), name_template, stolen };
-    let outcome = attend(global.timeout, |reporter| {
+        Recovery { home: global.home()?, plan, peers, buckets, to: to.clone(), name_template, stolen };
+    let outcome = attend(global.patience(), |reporter| {
+        let reporter = &if global.timeout.is_none() {
+            reporter.outlasting_outages(wall_millis())
+        } else {
+            reporter.clone()
+        };
         block_on(async {
             let recovered = bring_back(recovery, &phrase, reporter).await?;
             Ok(Outcome::judged(recovered.complete, recovered.document))

@@ -32,7 +32,7 @@ pub fn run(args: &RunArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     let dashboard = args.dashboard()?;
     let home = match container::is_container() {
         false => Home::open(&global.home()?)?,
-        true => match block_on(crate::run::container::home(&global.home()?, global.timeout))? {
+        true => match block_on(crate::run::container::home(&global.home()?, global.patience()))? {
             Some(home) => home,
             None => return Ok(Shown::same(String::new())),
         },

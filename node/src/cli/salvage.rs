@@ -52,7 +52,7 @@ pub fn salvage(args: SalvageArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         false => Wanted::Shoots(name_template.clone(), as_of),
     };
     let phrase = parse_phrase(&phrase::read(&phrase_file)?)?;
-    let outcome = attend(global.timeout, |reporter| {
+    let outcome = attend(global.patience(), |reporter| {
         name_template.iter().for_each(|template| reporter.notice(template.explained()));
         read_drives(&dirs, &phrase, &to, &wanted, reporter)
     })?;

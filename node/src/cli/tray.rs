@@ -8,8 +8,10 @@ use std::time::Duration;
 use std::{env, fs, io, process, thread};
 
 use clap::Args;
+use safelight_commands::config::ConfigSet;
 use safelight_commands::status::Status;
 use safelight_common::{Exit, Failure, NodeError, Verdict, blocking};
+use safelight_engine::settings::list::PAUSE;
 use safelight_platform::process::{StopSignals, ask_to_stop, detach};
 use safelight_platform::service::STARTS_AT_LOGIN;
 use safelight_platform::tray::{Choice, Mark};
@@ -36,6 +38,7 @@ type Look = (Mark, &'static str);
 const STARTING: Look = (Mark::Unknown, "Starting");
 const NOT_SET_UP: Look = (Mark::Unknown, "Not set up yet");
 const NO_PHOTOS: Look = (Mark::Unknown, "No photos in the library yet");
+const PAUSED: Look = (Mark::Warning, "Paused: new photos stay on this computer");
 const NOT_RUNNING: Look = (Mark::Bad, "Not running: nothing is being backed up");
 
 /// `tray`
@@ -73,6 +76,7 @@ fn show_icon(global: &GlobalArgs, look: impl Fn() -> Option<Look>) {
     let shown = tray::show(|choice| {
         match choice {
             Some(Choice::Open) => open_page_soon(global, String::new()),
+            Some(Choice::Pause(time)) => pause(global.clone(), time),
             Some(Choice::Quit) => drop(ask_to_stop(process::id())),
             None => {}
         }
@@ -81,6 +85,15 @@ fn show_icon(global: &GlobalArgs, look: impl Fn() -> Option<Look>) {
     if let Err(error) = shown {
         tracing::warn!(%error, "Safelight runs without an icon");
     }
+}
+
+fn pause(global: GlobalArgs, time: &'static str) {
+    thread::spawn(move || {
+        let set = ConfigSet { key: PAUSE.into(), value: time.into() };
+        if let Err(failure) = global.client().and_then(|client| client.perform(set.into(), drop)) {
+            tell_desktop_now(&failure.told());
+        }
+    });
 }
 
 fn open_page_soon(global: &GlobalArgs, already: String) {
@@ -102,9 +115,13 @@ fn open_page(global: &GlobalArgs, already: &str) {
         return;
     };
     let log = tray.map_or_else(String::new, |tray| format!(". The reason is in {}", tray.log().display()));
+    tell_desktop_now(&format!("{}{log}", failure.message));
+}
+
+fn tell_desktop_now(text: &str) {
     // Without a runtime there is no way left to tell anybody.
     let _ = block_on(async {
-        tell_desktop(&format!("{}{log}", failure.message)).await;
+        tell_desktop(text).await;
         Ok(())
     });
 }
@@ -223,6 +240,7 @@ fn ask_node(global: &GlobalArgs) -> Option<Look> {
 fn look_of(status: &Value) -> Option<Look> {
     let verdict = Verdict::deserialize(&status["verdict"]).ok()?;
     let mark = match verdict {
+        Verdict::Safe | Verdict::CatchingUp if !status["paused"].is_null() => return Some(PAUSED),
         // Right after the set-up, a green tick would pass for a backup of all photos on this computer.
         Verdict::Safe if status["shoots"][0].is_null() => return Some(NO_PHOTOS),
         Verdict::Safe => Mark::Good,
@@ -246,5 +264,6 @@ mod tests {
         assert_eq!(mark("safe", json!([{"name": "Smith"}])), Some(Mark::Good));
         assert_eq!(mark("safe", json!([])), Some(Mark::Unknown));
         assert_eq!(mark("at-risk", json!([])), Some(Mark::Warning), "files that could not be taken in");
+        assert_eq!(look_of(&json!({"verdict": "safe", "shoots": [{}], "paused": {}})), Some(PAUSED));
     }
 }

@@ -18,6 +18,8 @@ const LABELS: &[(&str, &str, &str)] = &[
         "Leave room for calls",
         "Photos on their way slow down while something else uses the connection.",
     ),
+    ("pause", "Pause copying", "Restores and photos in danger do not wait."),
+    ("send.first", "Send this shoot first", "The name of a shoot that goes before all others, or none."),
     ("edits.gather", "Collect small edits for", "They then go to other places together."),
     (
         "working.folder",

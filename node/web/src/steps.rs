@@ -28,7 +28,9 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Volumes | RetireVolume | EjectVolume | LostVolume { .. } | ReplaceVolume { .. } | Verify => {
             ("See your drives", "/places")
         }
-        AddVolume | AddFolder { .. } | PlanAdd | PlanDrive { .. } => ("Add a drive", "/places#drive"),
+        AddVolume | AddCarrier { .. } | AddFolder { .. } | PlanAdd | PlanDrive { .. } => {
+            ("Add a drive", "/places#drive")
+        }
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
         Doctor => ("Check the connections", "/places#connections"),

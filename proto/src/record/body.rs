@@ -100,6 +100,8 @@ pub struct NodeInfo {
     pub backlog: BacklogCounts,
     /// The studios whose place it has taken, each with since when, milliseconds since 1970.
     pub predecessors: Vec<(NodeId, u64)>,
+    /// The ids of the shoot that this studio wants sent before all others.
+    pub first: Vec<ShootId>,
 }
 
 /// A way in which a node sends messages to people.
@@ -215,6 +217,8 @@ pub struct Roll {
     pub replaces: Option<Replaced>,
     /// The small rolls whose files it carries on, sorted.
     pub joins: Vec<RollId>,
+    /// For earlier work the date of its files, in [`crate::limit::MONTH_MS`] since 1970. Zero for cards and edits.
+    pub archive_month: u32,
 }
 
 /// The roll that another was packed anew from. What is not left out is carried on, in its order.

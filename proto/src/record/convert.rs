@@ -206,6 +206,7 @@ fn roll_to_schema(b: &Roll) -> schema::Roll {
             left_out: bits_of(&replaced.left_out),
         }),
         joins: ids_to_bytes(&b.joins),
+        archive_month: b.archive_month,
     }
 }
 
@@ -238,6 +239,7 @@ fn roll_from_schema(b: schema::Roll) -> Result<Roll> {
         bytes: b.bytes,
         replaces: b.replaces.map(replaced_from_schema).transpose()?,
         joins: ids_from_bytes(&b.joins, limit::JOINED_ROLLS),
+        archive_month: b.archive_month,
     })
 }
 

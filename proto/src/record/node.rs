@@ -2,7 +2,7 @@
 
 use super::convert::within;
 use super::{Hlc, NodeInfo, Process, RecordError, Told, Way};
-use crate::id::NodeId;
+use crate::id::{NodeId, ShootId};
 use crate::{limit, schema};
 
 type Result<T> = std::result::Result<T, RecordError>;
@@ -44,6 +44,7 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         backlog_files: b.backlog.files,
         backlog_under_way: b.backlog.under_way,
         predecessors: b.predecessors.iter().map(predecessor).collect(),
+        first: b.first.iter().map(|id| id.0.to_vec()).collect(),
     }
 }
 
@@ -82,5 +83,11 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
         may_have_backlog: b.may_have_backlog,
         backlog: BacklogCounts { files: b.backlog_files, under_way: b.backlog_under_way },
         predecessors: b.predecessors.iter().filter_map(predecessor).take(limit::PREDECESSORS).collect(),
+        first: b
+            .first
+            .iter()
+            .filter_map(|id| ShootId::from_slice(id).ok())
+            .take(limit::FIRST_SHOOT_IDS)
+            .collect(),
     })
 }

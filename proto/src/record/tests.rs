@@ -58,6 +58,7 @@ fn bodies() -> Vec<Body> {
             bytes: 61_200_000_000,
             replaces: None,
             joins: Vec::new(),
+            archive_month: 0,
         }),
         Body::Coding(Coding {
             roll,
@@ -125,6 +126,7 @@ fn bodies() -> Vec<Body> {
             bytes: 31_200_000_000,
             replaces: Some(Replaced { roll, left_out: [0, 9, 2411].into() }),
             joins: Vec::new(),
+            archive_month: 0,
         }),
         Body::Packed(Packed { roll: RollId([16; 32]), stands: true }),
         Body::Grace(Grace { node: 3_600_000, site: 86_400_000 }),

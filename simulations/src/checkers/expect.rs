@@ -22,6 +22,10 @@ pub struct Check {
     pub format: Option<bool>,
     /// At most so many bytes were sent since the check before.
     pub sent: Option<u64>,
+    /// At most so many went up the first machine's line since the start.
+    pub uploaded: Option<u64>,
+    /// As `safe`, for the rolls that were not imported.
+    pub cards: Option<bool>,
 }
 
 /// What must be so at the end.
@@ -54,6 +58,24 @@ impl Simulation {
             let may_format = |found: &Finding| found.may_format;
             let met = wanted.iter().filter(|roll| self.is_said(**roll, all, may_format)).count();
             self.judge_share("need their cards no more by what studios say", all, met, wanted.len());
+        }
+        if let Some(all) = check.cards {
+            let is_card = |roll: &&RollId| {
+                self.node(0)
+                    .and_then(|node| node.manifest().body(roll))
+                    .is_none_or(|body| body.archive_month == 0)
+            };
+            let met = Vec::from_iter(wanted.iter().filter(is_card).map(|roll| self.is_met(*roll)));
+            self.judge_share(
+                "of cards really meet the rule",
+                all,
+                met.iter().filter(|met| **met).count(),
+                met.len(),
+            );
+        }
+        let uploaded = self.machines[0].sent;
+        if let Some(most) = check.uploaded.filter(|most| uploaded > *most) {
+            self.report("expect", format!("{uploaded} bytes were uploaded, at most {most} were expected"));
         }
         let sent = std::mem::replace(&mut self.sent, 0);
         if let Some(most) = check.sent.filter(|most| sent > *most) {

@@ -18,6 +18,8 @@ const ACTS: &[(&str, &str)] = &[
     ("join", "machine |"),
     ("moved", "machine |"),
     ("ingest", "| machine rolls files file_bytes shoot"),
+    ("import", "| machine rolls files file_bytes shoot"),
+    ("asleep", "machine for |"),
     ("rule", "rule |"),
     ("delete", "|"),
     ("undelete", "|"),
@@ -66,7 +68,8 @@ pub(super) fn act(context: &Context, span: Range<usize>, act: ActPart) -> Result
     let what = match word {
         "join" => What::Join(one),
         "moved" => moved(context, &span, one)?,
-        "ingest" => ingest(context, &act, machine)?,
+        "asleep" => What::Deed(Deed::Asleep { machine: one, span: lasts }),
+        "ingest" | "import" => ingest(context, &act, machine)?,
         "rule" => What::Deed(Deed::Rule(act.rule.as_ref().expect("its keys were checked").get_ref().0)),
         "delete" => What::Delete,
         "undelete" => What::Undelete,
@@ -156,7 +159,8 @@ fn ingest(context: &Context, act: &ActPart, machine: Option<usize>) -> Result<Wh
         let span = act.rolls.as_ref().map(Spanned::span).unwrap_or_default();
         return Err(context.file.bad(span, format!("{rolls} is out of range; say 1 to {ROLLS_MOST}")));
     }
-    let load = context.load(act.files.as_ref(), act.file_bytes.as_ref())?;
+    let mut load = context.load(act.files.as_ref(), act.file_bytes.as_ref())?;
+    load.is_archive = act.what.get_ref() == "import";
     let named = |name: &Spanned<String>| blake3::hash(name.get_ref().as_bytes());
     let shoot =
         act.shoot.as_ref().and_then(|name| named(name).as_bytes().first_chunk().copied().map(ShootId));

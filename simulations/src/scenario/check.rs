@@ -73,11 +73,13 @@ impl Scenario {
         let faults = faults.transpose()?;
         let mut planned = Vec::new();
         for act in act {
-            planned.push(acts::act(&context, act.span(), act.into_inner())?);
+            planned.extend(
+                context.repeated(act.get_ref().every, acts::act(&context, act.span(), act.into_inner())?),
+            );
         }
         let last = planned.iter().map(|(at, _)| *at).max().unwrap_or(0);
         for check in check {
-            planned.push(context.moment(check.into_inner())?);
+            planned.extend(context.repeated(check.get_ref().every, context.moment(check.into_inner())?));
         }
         let (expect, within) = context.expect(expect, last)?;
         planned.extend(within);
@@ -292,6 +294,7 @@ impl Context<'_> {
         file_bytes: Option<&Spanned<Extent<Bytes>>>,
     ) -> Result<Load, BadFile> {
         let load = Load {
+            is_archive: false,
             files: extent(files, self.load.files),
             file_bytes: extent(file_bytes, self.load.file_bytes),
         };
@@ -315,6 +318,12 @@ impl Context<'_> {
         Ok(Workload { ingests, rolls, load, machine, deletes, undeletes })
     }
 
+    fn repeated(&self, every: Option<Span>, (first, what): (u64, What)) -> impl Iterator<Item = (u64, What)> {
+        let next =
+            move |at: &u64| at.checked_add(every?.0).filter(|next| next > at && Some(*next) < self.span);
+        std::iter::successors(Some(first), next).take(TIMES_MOST as usize).map(move |at| (at, what.clone()))
+    }
+
     fn moment(&self, check: schema::CheckPart) -> Result<(u64, What), BadFile> {
         let at = moment(self.file, &check.at, self.span)?;
         let share = |share: schema::Share| share == schema::Share::All;
@@ -322,6 +331,8 @@ impl Context<'_> {
             safe: check.safe.map(share),
             said: check.said.map(share),
             format: check.format.map(share),
+            uploaded: check.uploaded.map(|bytes| bytes.0),
+            cards: check.cards.map(share),
             sent: check.sent.map(|bytes| bytes.0),
         };
         Ok((at, What::Deed(Deed::Check(check))))

@@ -158,6 +158,8 @@ pub struct Often {
 #[serde(deny_unknown_fields)]
 pub struct ActPart {
     pub at: Spanned<Span>,
+    /// It is repeated at this interval until the end.
+    pub every: Option<Span>,
     pub what: Spanned<String>,
     pub machine: Option<Spanned<String>>,
     pub site: Option<Spanned<SiteName>>,
@@ -186,6 +188,8 @@ pub struct ActPart {
 #[serde(deny_unknown_fields)]
 pub struct CheckPart {
     pub at: Spanned<Span>,
+    /// It is repeated at this interval until the end.
+    pub every: Option<Span>,
     /// Which rolls really meet the rule.
     pub safe: Option<Share>,
     /// Which rolls the studios call safe.
@@ -194,6 +198,10 @@ pub struct CheckPart {
     pub format: Option<Share>,
     /// At most so much was sent over lines since the check before.
     pub sent: Option<Bytes>,
+    /// At most so much went up the first machine's line since the start.
+    pub uploaded: Option<Bytes>,
+    /// Which of the rolls that were not imported really meet the rule.
+    pub cards: Option<Share>,
 }
 
 /// How many rolls.

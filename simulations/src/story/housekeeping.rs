@@ -27,7 +27,7 @@ impl Simulation {
         let plans: Vec<_> = by_shoot(node.joinable()).into_iter().map(plan).collect();
         for (shoot, size, joins) in plans.into_iter().filter(|(.., joins)| !joins.is_empty()) {
             self.log(|| format!("machine {machine} joins {} rolls", joins.len()));
-            self.write_roll(machine, Some(shoot), size, joins, dice);
+            self.write_roll(machine, Some(shoot), size, joins, 0, dice);
         }
         Some(())
     }

@@ -91,11 +91,13 @@ pub struct Load {
     pub files: (u64, u64),
     /// Bytes of a file.
     pub file_bytes: (u64, u64),
+    /// It is earlier work, and no card.
+    pub is_archive: bool,
 }
 
 impl Default for Load {
     fn default() -> Self {
-        Self { files: (1, 400), file_bytes: (1 << 20, 20 << 20) }
+        Self { files: (1, 400), file_bytes: (1 << 20, 20 << 20), is_archive: false }
     }
 }
 

@@ -47,6 +47,11 @@ pub enum Deed {
         machine: usize,
         span: u64,
     },
+    /// A laptop sleeps for a time.
+    Asleep {
+        machine: usize,
+        span: u64,
+    },
     /// A machine runs without network for a time.
     Offline {
         machine: usize,
@@ -203,6 +208,7 @@ impl Simulation {
                 }
                 self.retire_dead_drives(dice);
             }
+            Deed::Asleep { machine, span } => self.sleep(*machine, *span),
             Deed::Off { machine, span } => {
                 self.machines[*machine].running()?;
                 self.log(|| format!("machine {machine} is switched off"));

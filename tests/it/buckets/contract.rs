@@ -85,7 +85,11 @@ impl Volume for FsVolume {
 
 impl Volume for Arc<Bucket> {
     async fn take(&self, source: &Source) -> bool {
-        let Ok(upload) = self.upload(source.hash, source.len).await else { return false };
+        let Ok(upload) =
+            self.upload(source.hash, source.len, safelight_proto::vocabulary::Urgency::New).await
+        else {
+            return false;
+        };
         upload.receive(|groups| async { Ok(source.stream(groups).await) }).await.is_ok()
     }
 

@@ -155,7 +155,7 @@ impl Server {
     pub fn vandalise(&self) {
         for object in self.list("") {
             self.runtime
-                .block_on(self.client.put(&object.key, vec![7; object.bytes as usize].into(), 0))
+                .block_on(self.client.put(&object.key, vec![7; object.bytes as usize].into(), 0, None))
                 .unwrap();
             self.runtime
                 .block_on(self.client.call(&Request::new("hide", Method::DELETE, &object.key)))

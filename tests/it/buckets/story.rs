@@ -162,7 +162,8 @@ fn keys_that_only_read_recover_past_many_other_files_and_without_the_trees() {
     let card = wedding(&cluster);
     cluster.burn("studio");
     for first in (0..1000).step_by(20) {
-        let put = async |number| server.client.put(&format!("a/{number}"), "x".into(), 0).await.unwrap();
+        let put =
+            async |number| server.client.put(&format!("a/{number}"), "x".into(), 0, None).await.unwrap();
         server.runtime.block_on(futures::future::join_all((first..first + 20).map(put)));
     }
     assert_eq!(server.erase("trees/"), 1);

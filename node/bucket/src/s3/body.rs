@@ -13,6 +13,7 @@ use reqwest::Response;
 use safelight_common::Notice;
 use safelight_common::notice::Kind;
 use safelight_net::pace::Pace;
+use safelight_net::pace::uplink::Turn;
 use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 
 use crate::error::{BucketError, Result};
@@ -31,8 +32,8 @@ impl Progress {
         Self(Arc::new(Mutex::new(Instant::now() + STALL_TIMEOUT)))
     }
 
-    pub(super) fn body(&self, rest: Bytes, pace: Arc<Pace>) -> reqwest::Body {
-        reqwest::Body::wrap(Paced { rest, pace, pause: None, progress: self.clone() })
+    pub(super) fn body(&self, rest: Bytes, pace: Arc<Pace>, turn: Option<Arc<Turn>>) -> reqwest::Body {
+        reqwest::Body::wrap(Paced { rest, pace, turn, length: 0, pause: None, progress: self.clone() })
     }
 
     /// Waits for `work` until it stalls.
@@ -65,6 +66,9 @@ pub(super) fn unreachable(error: reqwest::Error) -> BucketError {
 struct Paced {
     rest: Bytes,
     pace: Arc<Pace>,
+    turn: Option<Arc<Turn>>,
+    /// Of the piece that waits for the pause.
+    length: usize,
     pause: Option<Pin<Box<Sleep>>>,
     progress: Progress,
 }
@@ -80,9 +84,11 @@ impl Body for Paced {
         if self.rest.is_empty() {
             return Poll::Ready(None);
         }
-        let length = self.rest.len().min(PIECE_BYTES);
         if self.pause.is_none() {
-            let until = self.pace.up.pass(length as u64);
+            self.length =
+                self.rest.len().min(PIECE_BYTES).min(self.turn.as_deref().map_or(usize::MAX, Turn::piece));
+            let bytes = self.length as u64;
+            let until = self.pace.up.pass(bytes).max(self.turn.as_ref().and_then(|turn| turn.pass(bytes)));
             *self.progress.0.lock() = until.unwrap_or_else(Instant::now) + UPLOAD_STALL_TIMEOUT;
             self.pause = until.map(|until| Box::pin(sleep_until(until)));
         }
@@ -90,6 +96,7 @@ impl Body for Paced {
             ready!(pause.as_mut().poll(cx));
         }
         self.pause = None;
+        let length = self.length;
         Poll::Ready(Some(Ok(Frame::data(self.rest.split_to(length)))))
     }
 }

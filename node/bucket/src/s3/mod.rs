@@ -23,6 +23,7 @@ use reqwest::header::HeaderMap;
 use safelight_common::{blocking, units, wall_millis};
 use safelight_net::pace::Pace;
 use safelight_proto::record::BucketUsage;
+use safelight_proto::vocabulary::Urgency;
 
 use self::body::{Progress, next_chunk, unreachable};
 pub use self::listing::Listed;
@@ -51,6 +52,8 @@ pub struct Request {
     query: BTreeMap<&'static str, String>,
     headers: BTreeMap<&'static str, String>,
     body: Bytes,
+    /// Set for the bytes of a shard, which take their turn on the line.
+    urgency: Option<Urgency>,
 }
 
 impl Request {
@@ -63,6 +66,7 @@ impl Request {
             query: BTreeMap::new(),
             headers: BTreeMap::new(),
             body: Bytes::new(),
+            urgency: None,
         }
     }
 
@@ -233,10 +237,14 @@ impl Client {
             (server.sign(request), server.clock_offset_ms, server.region.clone())
         };
         let progress = Progress::new();
+        // It lasts until the answer: the last bytes wait in the socket.
+        let turn = request.urgency.map(|urgency| Arc::new(self.pace.uplink.begin(urgency)));
         if matches!(request.method, Method::PUT | Method::POST) {
-            sent = sent
-                .header("content-length", request.body.len())
-                .body(progress.body(request.body.clone(), Arc::clone(&self.pace)));
+            sent = sent.header("content-length", request.body.len()).body(progress.body(
+                request.body.clone(),
+                Arc::clone(&self.pace),
+                turn.clone(),
+            ));
         }
         let is_read = request.method == Method::GET
             && !request.key.is_empty()

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use safelight_common::units::rfc3339;
+use safelight_proto::vocabulary::Urgency;
 
 use super::{Client, Method, NO_VERSION, Reply, Request, header, xml};
 use crate::error::{BucketError, Result};
@@ -26,9 +27,15 @@ impl Request {
 
 impl Client {
     /// Writes an object, and returns its version.
-    pub async fn put(&self, key: &str, body: Bytes, locked_until: u64) -> Result<String> {
-        let reply =
-            self.call(&Request::new(WRITE, Method::PUT, key).locked(locked_until).body(body).await).await?;
+    pub async fn put(
+        &self,
+        key: &str,
+        body: Bytes,
+        locked_until: u64,
+        urgency: Option<Urgency>,
+    ) -> Result<String> {
+        let request = Request { urgency, ..Request::new(WRITE, Method::PUT, key).locked(locked_until) };
+        let reply = self.call(&request.body(body).await).await?;
         header(&reply.headers, "etag").ok_or(BucketError::NotS3)?;
         Ok(self.version_in(&reply))
     }
@@ -99,10 +106,17 @@ impl Client {
     }
 
     /// Writes the part with this index from 0, and returns its ETag.
-    pub(crate) async fn put_part(&self, key: &str, upload: &str, index: u64, body: Bytes) -> Result<String> {
+    pub(crate) async fn put_part(
+        &self,
+        key: &str,
+        upload: &str,
+        index: u64,
+        body: Bytes,
+        urgency: Option<Urgency>,
+    ) -> Result<String> {
         let request =
             Request::new(WRITE, Method::PUT, key).query("uploadId", upload).query("partNumber", index + 1);
-        let reply = self.call(&request.body(body).await).await?;
+        let reply = self.call(&Request { urgency, ..request }.body(body).await).await?;
         header(&reply.headers, "etag").map(str::to_owned).ok_or(BucketError::NotS3)
     }
 

@@ -21,6 +21,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use safelight_common::blocking;
 use safelight_proto::id::Hash;
+use safelight_proto::vocabulary::Urgency;
 use safelight_store::Store;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
 
@@ -47,7 +48,8 @@ pub struct Bucket {
     marker: Mutex<Marker>,
     inventory: Mutex<Inventory>,
     state: Mutex<State>,
-    parts: Semaphore,
+    /// By urgency, so that a card does not wait for the parts that yield to it.
+    parts: [Semaphore; Urgency::COUNT],
     /// Held while the bucket is listed or deleted from: a listing must not bring back what was deleted meanwhile.
     listing: tokio::sync::Mutex<()>,
     /// Held while rows are written, so that the last to be written is the newest.
@@ -82,7 +84,7 @@ impl Bucket {
             notes,
             marker: Mutex::new(marker),
             state: Mutex::default(),
-            parts: Semaphore::new(PARTS_AT_ONCE),
+            parts: std::array::from_fn(|_| Semaphore::new(PARTS_AT_ONCE)),
             listing: Default::default(),
             saving: Default::default(),
         })
@@ -149,9 +151,19 @@ impl Bucket {
 
     /// Writes an object with one request, and keeps it.
     async fn put(&self, name: Name, body: Bytes, records: Vec<u64>) -> Result<()> {
+        self.put_in_turn(name, body, records, None).await
+    }
+
+    async fn put_in_turn(
+        &self,
+        name: Name,
+        body: Bytes,
+        records: Vec<u64>,
+        urgency: Option<Urgency>,
+    ) -> Result<()> {
         let version = self.write(async {
             let (until, bytes) = (self.lock_end()?, body.len() as u64);
-            Ok(Version::kept(self.client.put(&name.to_string(), body, until).await?, bytes, until))
+            Ok(Version::kept(self.client.put(&name.to_string(), body, until, urgency).await?, bytes, until))
         });
         self.keep(name, Version { records, ..version.await? }).await
     }

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use safelight_common::blocking;
 use safelight_drive::{Groups, pieces, stream_len, verify_stream};
 use safelight_proto::id::Hash;
+use safelight_proto::vocabulary::Urgency;
 use tokio::io::AsyncRead;
 use tokio::sync::OwnedMutexGuard;
 
@@ -31,6 +32,7 @@ pub struct Upload {
     bucket: Arc<Bucket>,
     hash: Hash,
     len: u64,
+    urgency: Urgency,
     /// Not set for a shard of one part, which takes one request.
     begun: Option<Begun>,
     /// ETag and block hashes of each finished part.
@@ -40,7 +42,7 @@ pub struct Upload {
 
 impl Bucket {
     /// Reserves room for a shard, and begins or resumes its upload.
-    pub async fn upload(self: &Arc<Self>, hash: Hash, len: u64) -> Result<Upload> {
+    pub async fn upload(self: &Arc<Self>, hash: Hash, len: u64, urgency: Urgency) -> Result<Upload> {
         self.write_problem().map_or(Ok(()), Err)?;
         let _lease = self
             .lease_of(Name::Shard(hash))
@@ -57,8 +59,15 @@ impl Bucket {
             }
             state.reserved_bytes += len;
         }
-        let mut upload =
-            Upload { bucket: Arc::clone(self), hash, len, begun: None, parts: Mutex::default(), _lease };
+        let mut upload = Upload {
+            bucket: Arc::clone(self),
+            hash,
+            len,
+            urgency,
+            begun: None,
+            parts: Mutex::default(),
+            _lease,
+        };
         if len > PART_BYTES {
             upload.begun = Some(upload.resume_or_begin().await?);
         }
@@ -125,7 +134,7 @@ impl Upload {
         let carry = |part| {
             let (upload, open, outcome) = (&self, &open, &outcome);
             async move {
-                let _memory = upload.bucket.parts.acquire().await;
+                let _memory = upload.bucket.parts[upload.urgency as usize].acquire().await;
                 if outcome.lock().is_ok()
                     && let Err(error) =
                         upload.carry(part, open(Groups::touching(upload.bytes_of(part)))).await
@@ -168,11 +177,15 @@ impl Upload {
                 0 => {}
                 _ => self.put_tree(hashes).await?,
             }
-            return bucket.put(Name::Shard(self.hash), bytes, Vec::new()).await;
+            return bucket.put_in_turn(Name::Shard(self.hash), bytes, Vec::new(), Some(self.urgency)).await;
         };
         bucket.note(self.hash).append(&(part, &hashes)).await?;
         let etag = self
-            .unless_over(bucket.write(bucket.client.put_part(&self.key(), &begun.id, part, bytes)).await)
+            .unless_over(
+                bucket
+                    .write(bucket.client.put_part(&self.key(), &begun.id, part, bytes, Some(self.urgency)))
+                    .await,
+            )
             .await?;
         self.parts.lock().insert(part, (etag, hashes));
         Ok(())

@@ -158,7 +158,7 @@ impl ArchiveImport {
             shoot: folder.shoot.clone(),
             wait: self.wait,
             by_listing: true,
-            options: Options { no_working_copy: true, ..self.options.clone() },
+            options: Options { no_working_copy: true, is_archive: true, ..self.options.clone() },
         };
         let Outcome { exit, document } =
             ingest_except(library, request, folder.except.clone(), reporter).await?;

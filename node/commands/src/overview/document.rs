@@ -52,6 +52,9 @@ pub struct StatusDoc {
     /// The hours in which shards may go to and from this node; null when they may at any time.
     #[serde(default)]
     pub hours: Option<HoursDoc>,
+    /// Copying between computers is paused here; left out while it is not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused: Option<PauseDoc>,
     /// The last drill without each site, where there was one.
     #[serde(default)]
     pub drills: Vec<CertificateDoc>,
@@ -156,7 +159,7 @@ pub struct TransferDoc {
     pub bytes_done: u64,
     /// Bytes to move in all.
     pub bytes_total: u64,
-    /// Time to go at the present pace; null while unknown.
+    /// Time to go, by the order on the line, its hours and its speed; null while unknown.
     pub eta_seconds: Option<u64>,
 }
 
@@ -170,4 +173,13 @@ pub struct HoursDoc {
     /// When they begin next, while it is not: `22:00`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub begins: Option<String>,
+}
+
+/// A pause of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PauseDoc {
+    /// Its end: RFC 3339, UTC; null if it lasts until somebody resumes.
+    pub until: Option<String>,
+    /// The same in words: `until you resume`.
+    pub text: String,
 }

@@ -4,17 +4,18 @@ use std::sync::Arc;
 
 use safelight_common::Reporter;
 use safelight_common::notice::public;
-use safelight_common::{Failure, Step, Verdict, notice, units, wall_millis};
+use safelight_common::{Failure, Pause, Step, Verdict, notice, units, wall_millis};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::shoots::{ShootDoc, all_shoots};
 use safelight_library::shoots::{guess_shoot, report_guess};
+use safelight_library::timetable::Timetable;
 
-use super::document::{HoursDoc, StatusDoc};
+use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
-use super::transfers::transfers;
+use super::transfers::{carriers, offers, transfers};
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
@@ -60,16 +61,32 @@ pub fn status(
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
     let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
-    let rolls = chosen.iter().flat_map(|row| row.moving_rolls(node));
+    // `nodes` and `volumes` ask for no shoot, and show nothing of this.
+    let work = if chosen.is_empty() { Default::default() } else { node.work() };
+    let (timetable, mut rolls) = (Timetable::new(engine, node, &work), Vec::new());
+    for (row, document) in chosen.iter().zip(&mut documents) {
+        let own = row.moving_rolls(node);
+        let needed =
+            own.iter().filter_map(|roll| node.manifest().body(roll)).flat_map(|roll| &roll.references);
+        if let Some(time) = timetable.of_rolls(needed.chain(&own).copied()) {
+            Arc::make_mut(document).eta_seconds = Some(time.as_secs());
+        }
+        rolls.extend(own);
+    }
+    let transfers = transfers(node, &local.sent, &timetable, rolls);
+    let by_car = [offers(node, &transfers, &timetable), carriers(node)].concat();
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
         verdict,
-        transfers: transfers(node, &local.sent, rolls),
-        // `nodes` and `volumes` ask for no shoot, and show nothing of this.
-        work: if chosen.is_empty() { Vec::new() } else { links::work(node, &local.speeds) },
+        transfers,
+        paused: engine.gate.pause().map(|pause| PauseDoc {
+            until: (pause != Pause::UNTIL_RESUMED).then(|| pause.setting()),
+            text: pause.in_words(),
+        }),
+        work: if chosen.is_empty() { Vec::new() } else { links::work(node, &local.speeds, &work) },
         drills: certificates::drills(node, &board.standing(), wall_millis()),
         shoots: documents,
         hours: local.speeds.hours.as_ref().map(|hours| HoursDoc {
@@ -82,6 +99,7 @@ pub fn status(
             .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))
             .chain(behind)
+            .chain(by_car)
             .collect(),
         nodes,
         volumes,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use safelight_common::{Hours, units};
 use safelight_core::node::{Load, Node, Packing, Route, Sparse, Why};
 use safelight_core::place::VolumeView;
+use safelight_engine::Engine;
 use safelight_net::meter::Speed;
 use safelight_proto::id::NodeId;
 use schemars::JsonSchema;
@@ -20,11 +21,19 @@ pub struct Speeds {
     pub of: BTreeMap<NodeId, Speed>,
     /// The hours that are set.
     pub hours: Option<Hours>,
+    /// Of the line that all uploads to other places share.
+    pub uplink: Option<f64>,
+}
+
+impl Speeds {
+    pub fn measured(engine: &Engine) -> Self {
+        Self { of: engine.meter.speeds(), hours: engine.gate.hours(), uplink: engine.pace.uplink.speed() }
+    }
 }
 
 /// Pending transfers, as `status` shows them.
-pub fn work(node: &Node, speeds: &Speeds) -> Vec<LinkDoc> {
-    let mut work = links(node, &[], speeds, &node.work());
+pub fn work(node: &Node, speeds: &Speeds, loads: &BTreeMap<Route, Load>) -> Vec<LinkDoc> {
+    let mut work = links(node, &[], speeds, loads);
     let due = |sparse: &Sparse| !matches!(sparse.packing, Packing::Quarantine(_));
     work.extend(node.sparse().iter().filter(|sparse| due(sparse)).map(|sparse| packed(node, sparse)));
     work
@@ -109,6 +118,7 @@ fn why(why: Why) -> &'static str {
 fn speed(node: &Node, speeds: &Speeds, route: &Route) -> Option<f64> {
     let me = node.id();
     match (route.from == me, route.to == me) {
+        (true, false) if node.is_off_site(&route.to) => speeds.uplink,
         (true, false) => speeds.of.get(&route.to)?.up,
         (false, true) => speeds.of.get(&route.from)?.down,
         _ => None,

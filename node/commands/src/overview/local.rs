@@ -34,7 +34,7 @@ pub fn local_state(engine: &Engine) -> Local {
         connections: engine.net.connected(),
         volumes: engine.volumes.all(),
         sent: engine.meter.read(),
-        speeds: Speeds { of: engine.meter.speeds(), hours: engine.gate.hours() },
+        speeds: Speeds::measured(engine),
         opens_at: engine.gate.opens_at(),
         volume_age: settings::volume_age(&engine.store),
     }

@@ -48,7 +48,7 @@ impl Action for Plan {
             *name = engine.volumes.resolve(name.clone()).await;
         }
         let (worker, here) = (Arc::clone(engine), engine.volumes.all());
-        let speeds = Speeds { of: engine.meter.speeds(), hours: engine.gate.hours() };
+        let speeds = Speeds::measured(engine);
         let wanted: Vec<Newcomer> = match &event {
             Supposed::Add { volumes, .. } => {
                 let volumes = volumes.clone();

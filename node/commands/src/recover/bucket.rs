@@ -1,13 +1,14 @@
 //! A bucket as the way back in: its records stand in for a surviving computer, and the new studio takes it over.
 
 use std::path::Path;
+use std::time::Instant;
 
 use safelight_bucket::access::Access;
 use safelight_bucket::marker::Marker;
 use safelight_bucket::s3::Client;
 use safelight_bucket::{BucketError, records};
 use safelight_common::notice::public;
-use safelight_common::units::{bytes, counted};
+use safelight_common::units::{bytes, counted, plain};
 use safelight_common::{Failure, Progress, Reporter, Step, notice};
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
@@ -18,7 +19,9 @@ use safelight_proto::record::Record;
 use safelight_store::catalogs::Catalogs;
 use safelight_store::home::Home;
 
+use super::LOOK;
 use crate::bucket::add::{enrol, new_marker, recorded_marker};
+use crate::bucket::open;
 
 /// The bucket to recover from.
 pub struct FromBucket {
@@ -75,7 +78,8 @@ impl FromBucket {
             marker = Marker::find(&client, &listed, library).await?;
         }
         let found = records::read(&client, &listed, library, &phrase.reading_key(), reporter).await?;
-        let catalogs = Catalogs::open(&Home::create(home)?.catalogs()).map_err(BucketError::interrupted)?;
+        let catalogs = Catalogs::open(&Home::open(home).or_else(|_| Home::create(home))?.catalogs())
+            .map_err(BucketError::interrupted)?;
         let named = found.manifest.rolls().map(|(roll, _)| roll.catalog_hash).collect();
         records::read_catalogs(&client, &listed, &named, &catalogs, reporter).await?;
         if found.unknown_shards > 0 {
@@ -100,8 +104,44 @@ impl Opened {
         self.client.access().address.is_loopback()
     }
 
+    /// Returns the node through which the bucket is known from now on. It stays with a computer that answers until `deadline`,
+    /// unless there is none because a thief may have that computer.
+    pub(super) async fn connect(
+        &self,
+        engine: &Engine,
+        tending: &Tending,
+        deadline: Option<Instant>,
+        reporter: &Reporter,
+    ) -> Result<NodeId, Failure> {
+        let access = self.client.access();
+        let own = engine.buckets().into_iter().find(|(node, tended)| {
+            Some(node.me) == self.last_node && tended.bucket.client.access() == access
+        });
+        if let Some((node, tended)) = own {
+            return open(engine, &node, &tended, reporter).await.map(|()| node.me);
+        }
+        while self.ignored.is_none() && deadline.is_some_and(|deadline| Instant::now() < deadline) {
+            let address = access.address.to_string();
+            let tender = engine.core.ask(move |node| {
+                let tender = node.bucket(&recorded_marker(node, &address)?.volume)?.tender;
+                node.connected().contains(&tender).then(|| (tender, node.name_of(&tender)))
+            });
+            if let Some((tender, name)) = tender.await? {
+                reporter.notice(notice!(
+                    "{} answers, so the bucket stays with it. If this computer is to look after the bucket instead, \
+                     once Safelight runs here: {}",
+                    public(&plain(&name)),
+                    Step::TakeBucket { address: access.address.to_string() }
+                ));
+                return Ok(tender);
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+        self.take_over(engine, tending, reporter).await
+    }
+
     /// Starts a node for the bucket on the new studio, and returns its id.
-    pub(super) async fn take_over(
+    async fn take_over(
         &self,
         engine: &Engine,
         tending: &Tending,

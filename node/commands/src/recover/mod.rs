@@ -4,8 +4,10 @@ mod bucket;
 mod drives;
 mod error;
 pub mod former;
+mod home;
+pub(crate) mod job;
 pub mod notes;
-pub(crate) mod remainder;
+mod remainder;
 mod survivor;
 mod theft;
 
@@ -16,32 +18,31 @@ use crate::alerts::notifier::Notifier;
 use crate::takeover::{Heir, Takeover, TakeoverDoc};
 use safelight_library::journal::read_new;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use safelight_common::notice::public;
 use safelight_common::units::rfc3339;
-use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, notice, random};
+use safelight_common::{Failure, NodeError, Progress, Reporter, Step, blocking, notice};
+use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_core::seal::RecoveryPhrase;
 use safelight_engine::Engine;
-use safelight_engine::provision::folders::{Reusable, check, check_target};
+use safelight_engine::provision::folders::check_target;
 use safelight_engine::provision::init::studio_records;
-use safelight_engine::provision::make::{Keys, NodePlan, make};
+use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::node_id;
 use safelight_engine::startup::{Loaded, Running, StartError};
 use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::naming::template::Template;
+use safelight_library::restore::Restore;
 use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::target::Target;
 use safelight_library::restore::work::Work;
-use safelight_library::restore::{self, Restore};
 use safelight_library::salvage::strays;
-use safelight_library::store::with_store;
 use safelight_library::{Library, workers};
 use safelight_proto::id::NodeId;
-use safelight_store::Store;
 use safelight_store::home::Home;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,6 +50,8 @@ use serde::{Deserialize, Serialize};
 pub use self::bucket::FromBucket;
 use self::bucket::Opened;
 use self::error::RecoverError;
+use self::home::NewHome;
+use self::job::Request;
 use self::survivor::{knock, survivors};
 pub use self::theft::much_deleted;
 use self::theft::{after_a_thief, before_the_theft, bring_back};
@@ -95,7 +98,7 @@ pub struct Recovery {
     /// Addresses of one surviving node or several: multiaddrs, or `HOST[:PORT]`. Without any, nodes near by are asked.
     pub peers: Vec<String>,
     /// With a bucket, no node has to survive.
-    pub bucket: Option<FromBucket>,
+    pub buckets: Vec<FromBucket>,
     /// Where the files go, if they are to come back now.
     pub to: Option<PathBuf>,
     /// How they are named there, if not as on their cards.
@@ -119,39 +122,33 @@ pub async fn recover(
     phrase: &RecoveryPhrase,
     reporter: &Reporter,
 ) -> Result<Recovered, Failure> {
-    let Recovery { home, plan, peers, bucket, to, name_template, stolen } = recovery;
-    // An attempt that broke off made the home first, then its volumes.
-    check(&home, &plan, &Reusable::Joined(phrase.library()))?;
-    to.as_deref().map_or(Ok(()), check_target)?;
-    let reads_all_records = bucket.as_ref().is_some_and(|bucket| bucket.as_of.is_none());
-    let secret = random()?;
-    let me = node_id(&secret);
-    let mut records = studio_records(phrase, me, &plan.site);
-    let peers = if bucket.is_some() && peers.is_empty() {
+    let Recovery { home, plan, peers, buckets, to, name_template, stolen } = recovery;
+    let new = NewHome::find(&home, plan, phrase, reporter).await?;
+    let request = to.map(|to| request(to, name_template, stolen)).transpose()?;
+    let reads_all_records = buckets.iter().any(|bucket| bucket.as_of.is_none());
+    let me = node_id(&new.secret);
+    let mut records = studio_records(phrase, me, &new.plan.site);
+    let peers = if !buckets.is_empty() && peers.is_empty() {
         Vec::new()
     } else {
-        survivors(secret, &peers, phrase, reporter).await?
+        survivors(new.secret, &peers, phrase, reporter).await?
     };
-    let (way, found) = match bucket {
-        Some(bucket) => bucket
-            .open(phrase, &home, reporter)
-            .await
-            .map(|(opened, found)| (WayIn::Bucket(Box::new(opened)), found))?,
-        None => knock(secret, &peers, phrase, &plan, &records, reporter)
-            .await
-            .map(|(peer, proofs)| (WayIn::Survivor(peer), proofs))?,
-    };
-    records.extend(found);
-    let reading_key = *phrase.reading_key().to_secret();
-    let keys = Keys { secret, library: phrase.library(), reading_key: Some(reading_key) };
-    let made = make(&home, &plan, keys, &records, peers.iter().map(ToString::to_string).collect()).await?;
-    drop(records);
-    let _lock = made.lock()?;
-    let database = made.database();
-    blocking(move || remainder::note(&Store::open(&database)?, false)).await?;
+    let mut way = WayIn::default();
+    if buckets.is_empty() {
+        let (peer, proofs) = knock(new.secret, &peers, phrase, &new.plan, &records, reporter).await?;
+        way.survivor = Some(peer);
+        records.extend(proofs);
+    }
+    for bucket in buckets {
+        let (opened, found) = bucket.open(phrase, &home, reporter).await?;
+        way.buckets.push(opened);
+        records.extend(found);
+    }
+    let (made, _lock) =
+        new.open(&home, phrase, &mut records, peers.iter().map(ToString::to_string).collect()).await?;
     // A rehearsal on one computer, such as the demo, has nothing to ask of the router or the neighbours.
     let is_rehearsal =
-        peers.iter().all(|peer| peer.is_loopback()) && way.bucket().is_none_or(Opened::is_loopback);
+        peers.iter().all(|peer| peer.is_loopback()) && way.buckets.iter().all(Opened::is_loopback);
     let listen = vec![(if is_rehearsal { [127, 0, 0, 1] } else { [0, 0, 0, 0] }, 0).into()];
     let started = start(&made, listen).await;
     let (mut running, opened) =
@@ -159,9 +156,13 @@ pub async fn recover(
     let tending = Tending::start(&running.engine, &made).await;
     running.tasks.start(BucketNodes(Arc::clone(&tending)));
     let outcome = async {
+        running
+            .engine
+            .core
+            .settle(Event::Told(records.into_iter().map(|record| record.bytes.to_vec()).collect()))
+            .await?;
         let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
-        let restored =
-            restore_and_tell(&running.engine, &way, met, to.as_deref(), name_template, reporter).await?;
+        let restored = restore_and_tell(&running.engine, &way, met, request, reporter).await?;
         strays::tell(&opened, reporter).await;
         note_silent_studios(&running.engine, &restored.2).await;
         Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
@@ -177,15 +178,18 @@ pub async fn recover(
     Ok(Recovered { document: RecoverDoc { restored, library, node, silent, as_of, takeover }, complete })
 }
 
-enum WayIn {
-    Survivor(NodeId),
-    Bucket(Box<Opened>),
+fn request(to: PathBuf, name_template: Option<Template>, stolen: bool) -> Result<Request, Failure> {
+    check_target(&to)?;
+    let unusable = |reason| RecoverError::Target { path: to.display().to_string(), reason };
+    let to = std::path::absolute(&to).map_err(|error| Failure::caused(error, unusable))?;
+    Ok(Request::Shoots { restore: Box::new(Restore { name_template, ..Restore::all(to.into()) }), stolen })
 }
 
-impl WayIn {
-    fn bucket(&self) -> Option<&Opened> {
-        if let Self::Bucket(opened) = self { Some(opened) } else { None }
-    }
+/// A survivor, or else buckets.
+#[derive(Default)]
+struct WayIn {
+    survivor: Option<NodeId>,
+    buckets: Vec<Opened>,
 }
 
 /// Starts the new node without alerts and pages, of which it has none yet.
@@ -203,6 +207,10 @@ async fn take_over(
     stolen: bool,
     reporter: &Reporter,
 ) -> Option<TakeoverDoc> {
+    // A second takeover would undo what was changed here since.
+    if let Some(earlier) = TakeoverDoc::last(&library.engine.store) {
+        return Some(earlier);
+    }
     let dir = home.dir().to_owned();
     let marker = Marker::new(&library.engine.library_id, None);
     let people = People::new(Arc::clone(&library.engine.store));
@@ -213,9 +221,7 @@ async fn take_over(
     if let Some(failure) = taken.as_ref().err().filter(|failure| failure.code != "no-set-up") {
         reporter.notice(notice!("{}. Once Safelight runs here: {}", failure.message, Step::Takeover));
     }
-    if let Err(failure) = with_store(&library.engine, |store| remainder::note(store, true)).await {
-        tracing::warn!(%failure, "`status` may say that the recovery was interrupted");
-    }
+    remainder::finish(&library.engine).await;
     taken.ok()
 }
 
@@ -230,21 +236,25 @@ async fn gather(
     stolen: bool,
     reporter: &Reporter,
 ) -> Result<Instant, Failure> {
-    let peer = match way {
-        WayIn::Survivor(peer) => *peer,
-        WayIn::Bucket(opened) => opened.take_over(engine, tending, reporter).await?,
-    };
-    hear(engine, peer, reporter).await?;
-    if bring_back(engine, phrase, stolen, reporter).await? {
-        // They are known again, and have things to tell.
-        hear(engine, peer, reporter).await?;
+    let (mut peers, mut met) = (Vec::from_iter(way.survivor), Instant::now());
+    for opened in &way.buckets {
+        peers.push(opened.connect(engine, tending, (!stolen).then_some(met + GATHER), reporter).await?);
     }
-    let met = Instant::now();
-    if way.bucket().is_some() {
+    hear(engine, &peers, reporter).await?;
+    let were_shut_out = bring_back(engine, phrase, stolen, reporter).await?;
+    if were_shut_out {
+        // They are known again, and have things to tell.
+        hear(engine, &peers, reporter).await?;
+    }
+    if were_shut_out || way.survivor.is_some() {
+        met = Instant::now();
+    }
+    if way.survivor.is_none() {
         // Computers that survive may know more than the bucket, and cost nothing to read from.
         silent(engine, met + GATHER).await?;
+        let begun = Instant::now();
         while !engine.core.ask(|node| node.has_synced_with_all()).await?
-            && met.elapsed() < reporter.patience()
+            && begun.elapsed() < reporter.patience()
         {
             tokio::time::sleep(LOOK).await;
         }
@@ -257,8 +267,7 @@ async fn restore_and_tell(
     engine: &Arc<Engine>,
     way: &WayIn,
     met: Instant,
-    to: Option<&Path>,
-    name_template: Option<Template>,
+    request: Option<Request>,
     reporter: &Reporter,
 ) -> Result<Gathered, Failure> {
     if engine.core.ask(|node| node.missing_catalogs()).await? > 0 {
@@ -268,14 +277,14 @@ async fn restore_and_tell(
     }
     // It has the names of shoots.
     read_new(engine).await?;
-    let as_of = match way.bucket() {
-        Some(opened) => Some(rfc3339(opened.written)),
+    let as_of = match way.buckets.iter().map(|opened| opened.written).max() {
+        Some(written) => Some(rfc3339(written)),
         None => as_of(engine).await?,
     };
-    let (restored, complete) = match to {
-        Some(to) => {
+    let (restored, complete) = match request {
+        Some(request) => {
             drives::read(engine, reporter).await?;
-            let restored = restore_all(engine, to, name_template, reporter).await?;
+            let restored = request.begin(engine, reporter).await?;
             let deleted = much_deleted(engine).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if !complete {
@@ -302,7 +311,7 @@ async fn restore_and_tell(
             .coded(notes::SILENT),
         );
     }
-    Ok((restored, complete && way.bucket().is_none_or(|opened| opened.is_complete), silent, as_of))
+    Ok((restored, complete && way.buckets.iter().all(|opened| opened.is_complete), silent, as_of))
 }
 
 /// When the others last said how much they know: the picture is no older than that.
@@ -314,26 +323,19 @@ async fn as_of(engine: &Arc<Engine>) -> Result<Option<String>, Failure> {
     Ok(said.await?.map(rfc3339))
 }
 
-async fn restore_all(
-    engine: &Arc<Engine>,
-    to: &Path,
-    name_template: Option<Template>,
-    reporter: &Reporter,
-) -> Result<RestoreDoc, Failure> {
-    let unusable = |reason| RecoverError::Target { path: to.display().to_string(), reason };
-    let to = std::path::absolute(to).map_err(|error| Failure::caused(error, unusable))?;
-    let request = Restore { name_template, ..Restore::all(to.into()) };
-    restore::restore_files(engine, request, reporter).await
-}
-
 /// Waits until the survivor's manifest is here, and the catalogs it names as far as they come. What does not come is
 /// no reason to give up: a list of files stands in the shards, too.
-async fn hear(engine: &Arc<Engine>, peer: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+async fn hear(engine: &Arc<Engine>, peers: &[NodeId], reporter: &Reporter) -> Result<(), Failure> {
     let mut deadline = Instant::now() + reporter.patience();
     let (mut before, mut quiet) = ((0, usize::MAX), Instant::now());
     loop {
+        let peers = peers.to_vec();
         let look = move |node: &Node| {
-            (node.has_synced_with(&peer), node.manifest().count(), node.missing_catalogs())
+            (
+                peers.iter().all(|peer| node.has_synced_with(peer)),
+                node.manifest().count(),
+                node.missing_catalogs(),
+            )
         };
         let (heard, records, missing) = engine.core.ask(look).await?;
         if heard && (missing == 0 || quiet.elapsed() >= CATALOGS) {

@@ -1,6 +1,8 @@
 //! What an interrupted recovery has left undone.
 
 use safelight_common::{Notice, Step, notice, wall_millis};
+use safelight_engine::Engine;
+use safelight_library::store::with_store;
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +20,17 @@ struct LastRecovery {
 /// Blocks.
 pub(super) fn note(store: &Store, is_finished: bool) -> Result<(), StoreError> {
     store.keep_document(KEY, &LastRecovery { at_ms: wall_millis(), is_finished })
+}
+
+pub(super) async fn finish(engine: &Engine) {
+    if let Err(failure) = with_store(engine, |store| note(store, true)).await {
+        tracing::warn!(%failure, "`status` may say that the recovery was interrupted");
+    }
+}
+
+/// Whether a recovery has made this home.
+pub(super) fn is_recovered(store: &Store) -> bool {
+    store.document::<Option<LastRecovery>>(KEY).is_some()
 }
 
 /// For `status`, in the month after a recovery.

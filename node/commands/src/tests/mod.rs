@@ -48,6 +48,7 @@ fn shoot() -> ShootDoc {
         },
         sites: vec![SurvivalDoc { site: "studio".into(), survives: false }],
         pending_bytes: 4,
+        eta_seconds: None,
         reason: Some("r".into()),
         remedy: None,
         readable_now: true,
@@ -157,6 +158,7 @@ fn status() {
         shoots: vec![shoot().into()],
         nodes: vec![node()],
         volumes: vec![volume()],
+        paused: None,
         transfers: vec![TransferDoc {
             peer: "tom".into(),
             bytes_done: 1,

@@ -1,7 +1,8 @@
 //! Shards as core and shell speak of them.
 
-use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
-use safelight_proto::record::Body;
+use safelight_proto::id::{CodingId, Hash, NodeId, RollId, VolumeId};
+use safelight_proto::record::{Body, Coding};
+use safelight_proto::vocabulary::Urgency;
 
 /// One shard on one volume of this node, as the ledger has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +28,44 @@ pub struct Want {
     pub volume: VolumeId,
 }
 
+/// A shard to be brought here.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pull {
+    pub want: Want,
+    pub hash: Hash,
+    /// Its length.
+    pub bytes: u64,
+    /// May be this node itself: another of its volumes has it.
+    pub from: NodeId,
+    /// The roll is in danger: it does not wait for anybody's hours.
+    pub urgent: bool,
+    pub urgency: Urgency,
+    /// The holder is to refuse while it sends the same roll to one of these.
+    pub feeders: Vec<NodeId>,
+}
+
+/// What it costs a node to read from a volume, the cheapest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Distance {
+    /// On the same computer.
+    Here,
+    /// At the same site.
+    Site,
+    /// At another site, which has no studio.
+    Vault,
+    /// At another site, whose line is needed for cards.
+    Studio,
+    /// Downloads are paid for.
+    Bucket,
+}
+
+impl Distance {
+    /// Whether the bytes cross the internet.
+    pub fn is_far(self) -> bool {
+        self > Self::Site
+    }
+}
+
 /// Shards to be made out of others of the same roll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remake {
@@ -45,6 +84,8 @@ pub struct Remake {
     pub layout: Vec<VolumeId>,
     /// The roll is in danger: it does not wait for anybody's hours.
     pub urgent: bool,
+    /// Set where they are made in place of being pulled: nothing is read from farther away.
+    pub within: Option<Distance>,
 }
 
 /// The result of a [`Remake`].
@@ -57,6 +98,13 @@ pub struct Made {
 }
 
 impl Remake {
+    /// More shards of a coding that there is, or the same again.
+    pub(crate) fn of(coding: &Coding, mut make: Vec<(u8, VolumeId)>, layout: Vec<VolumeId>) -> Self {
+        let Coding { roll, coding, k, unit, shards: known, .. } = coding.clone();
+        make.sort_unstable();
+        Self { roll, coding, k, unit, known, make, layout, urgent: false, within: None }
+    }
+
     /// Whether it is of use without room for any shard: their hashes are new, and with these any node can make them.
     pub fn lists_new_shards(&self) -> bool {
         self.layout.len() > self.known.len()

@@ -200,6 +200,7 @@ fn roll(n: u8) -> Body {
         bytes: 1,
         replaces: None,
         joins: Vec::new(),
+        archive_month: 0,
     })
 }
 

@@ -238,6 +238,10 @@ impl Manifest {
         self.layout_entry(roll).map(|entry| entry.author)
     }
 
+    pub fn layout_timestamp(&self, roll: &RollId) -> Option<Hlc> {
+        self.layout_entry(roll).map(|entry| entry.hlc)
+    }
+
     pub(super) fn layout_entry(&self, roll: &RollId) -> Option<&Entry> {
         self.of_roll(roll, |key| matches!(key, Key::Layout(..))).max_by_key(|entry| entry.rank())
     }
@@ -255,7 +259,15 @@ impl Manifest {
 
     /// Whether anybody has anything of `roll`.
     pub fn is_held(&self, roll: &RollId) -> bool {
-        self.of_roll(roll, |key| matches!(key, Key::Holding(..))).any(|entry| { matches!(&entry.body, Body::Holding(it) if self.host_of(&it.volume) == Some(entry.author) && !it.held.is_empty()) })
+        self.claims_to(roll).any(|claim| !claim.held.is_empty())
+    }
+
+    /// What the host of each volume says that it holds of `roll`, be it nothing any more.
+    pub fn claims_to(&self, roll: &RollId) -> impl Iterator<Item = &Holding> {
+        self.of_roll(roll, |key| matches!(key, Key::Holding(..))).filter_map(|entry| match &entry.body {
+            Body::Holding(claim) if self.host_of(&claim.volume) == Some(entry.author) => Some(claim),
+            _ => None,
+        })
     }
 
     /// The record by which the host of `volume` says what it holds of `roll`.

@@ -21,12 +21,15 @@ mod state;
 mod view;
 
 pub use self::state::{Identity, State};
-pub use self::view::forecast::{Forecast, Load, Lowest, Route, WhatIf, Why};
+pub use self::view::extras::Cargo;
+pub use self::view::forecast::{Forecast, Load, Lowest, Queued, Route, WhatIf, Why};
 pub use self::view::health::TurnedAway;
 pub use self::view::inbox::Backlog;
 pub use self::view::members::Condition;
+pub use self::view::order::Rank;
 pub use self::view::packing::{Packing, Sparse};
 pub use self::view::reach::RECENT_ANSWER_MS;
+pub use self::view::supply::Viewpoint;
 pub use self::view::verdict::{Finding, VisibleDrives};
 pub use self::view::volumes::TRUST_PERIOD_MS;
 
@@ -200,6 +203,7 @@ impl Router {
                 self.transfer.pulled(&mut state.context(), want, outcome);
             }
             Event::Remade { roll, outcome } => self.repairs.remade(&mut state.context(), roll, outcome),
+            Event::Derived { roll, outcome } => self.transfer.derived(&mut state.context(), roll, outcome),
             Event::Audited { roll, volume, claim, hash, outcome } => {
                 self.audits.audited(&mut state.context(), (roll, volume), claim, hash, outcome);
             }
@@ -277,6 +281,7 @@ impl Router {
                 state.forget_copies();
             }
             let fine = !state.is_dead(&roll) && state.check_fine(&roll);
+            self.repairs.reroute(&mut state.context(), roll, fine);
             self.repairs.review_shoot(&mut state.context(), &roll, fine);
             self.repairs.review(&mut state.context(), roll, fine);
             let settled = (fine || state.is_dead(&roll))

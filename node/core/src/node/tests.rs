@@ -31,6 +31,7 @@ mod idle;
 mod inbox;
 mod join;
 mod levelling;
+mod line;
 mod literal;
 mod pack;
 mod passage;
@@ -105,7 +106,7 @@ impl Observer for Watch {
         match effect {
             Effect::Publish(_) => watch.published += 1,
             Effect::Audit { roll, volume, .. } => watch.asked.push((id, *roll, *volume, world.now)),
-            Effect::Pull { from, .. } => watch.sources.push(*from),
+            Effect::Pull(pull) => watch.sources.push(pull.from),
             Effect::Remake(_) => watch.made.push(id),
             Effect::Welcome(_, reply) => seen.replies.push(reply.clone()),
             Effect::Tell(text) => seen.told.push(text.clone()),
@@ -345,6 +346,7 @@ fn ingested_body(roll: RollId, seed: u8) -> Body {
         bytes: 1 << 20,
         replaces: None,
         joins: Vec::new(),
+        archive_month: 0,
     })
 }
 

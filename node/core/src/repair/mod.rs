@@ -19,4 +19,4 @@ mod tests;
 pub use heal::{Loss, unhealable};
 pub use literal::{copies_in, copies_on, has_copies};
 pub use plan::{NOWHERE, Repair, RollCondition, Stock, plan, plan_whole, wish_meets};
-pub use relief::{Level, SettledRoll, is_as_safe, relief};
+pub use relief::{Level, SettledRoll, is_as_safe, layout_meets, relief};

@@ -133,6 +133,11 @@ pub fn is_as_safe(topology: &Topology, rule: &Rule, new: (u8, &[VolumeId]), old:
     new.met() && new.is_no_worse(&old)
 }
 
+/// Whether shards on these volumes, of which `k` rebuild a roll, meet `rule`.
+pub fn layout_meets(topology: &Topology, rule: &Rule, k: u8, volumes: &[VolumeId]) -> bool {
+    standing_of(topology, rule, (k, volumes)).met()
+}
+
 fn standing(topology: &Topology, roll: &SettledRoll<'_>, volumes: &[VolumeId]) -> RollStanding {
     standing_of(topology, &roll.rule, (roll.k, volumes))
 }

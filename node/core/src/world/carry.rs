@@ -4,7 +4,7 @@ use safelight_proto::id::{Hash, RecordId, RollId, VolumeId};
 
 use super::drive::File;
 use super::{Flaw, HOUR, Happening, Observer, SECOND, World};
-use crate::event::{Event, PullError, Want};
+use crate::event::{Event, Pull, PullError, Want};
 
 /// What was written and not synced is written back by the kernel after this long.
 const WRITE_BACK: u64 = 30 * SECOND;
@@ -22,17 +22,22 @@ pub struct Job {
     pub task: Task,
 }
 
+/// A shard on its way.
+#[derive(Debug)]
+pub struct Stream {
+    pub pull: Pull,
+    /// From which machine.
+    pub from: usize,
+    /// Bytes that have come once the slice under way has.
+    pub sent: u64,
+    /// Why it ends early.
+    pub ended: Option<PullError>,
+}
+
 #[derive(Debug)]
 pub enum Task {
     /// A shard is brought.
-    Pull {
-        want: Want,
-        hash: Hash,
-        /// Its length.
-        bytes: u64,
-        /// From which machine.
-        from: usize,
-    },
+    Pull(Box<Stream>),
     /// Shards are made.
     Remake(Box<crate::event::Remake>),
     /// A proof is asked for.
@@ -60,18 +65,9 @@ impl Job {
 }
 
 impl<O: Observer> World<O> {
-    /// A job begins. It ends when its bytes have gone over the line of who sends them.
+    /// A job begins that takes one round trip.
     pub(super) fn begin(&mut self, job: Job) {
-        let mut at = self.now + 1 + self.dice.below(2 * self.network.delay);
-        if let Task::Pull { want, bytes, from, .. } = &job.task {
-            if let Some(drive) = self.drives.get_mut(&want.volume) {
-                drive.reserved += bytes;
-            }
-            at = match *from == job.machine {
-                true => at + bytes / 100_000,
-                false => self.send(*from, *bytes),
-            };
-        }
+        let at = self.now + 1 + self.dice.below(2 * self.network.delay);
         self.enter(job, at);
     }
 
@@ -88,6 +84,7 @@ impl<O: Observer> World<O> {
         let delay = 1 + self.dice.below(self.network.delay);
         self.sent += bytes;
         let sender = &mut self.machines[machine];
+        sender.sent += bytes;
         let millis = bytes.saturating_mul(1000) / sender.uplink.max(1);
         sender.uplink_free = sender.uplink_free.max(self.now) + millis;
         sender.uplink_free + delay
@@ -111,16 +108,20 @@ impl<O: Observer> World<O> {
     pub(super) fn done(&mut self, job: u64) {
         let Some(Job { machine, task, broken, .. }) = self.jobs.remove(&job) else { return };
         let event = match task {
-            Task::Pull { want, hash, bytes, from } => {
+            Task::Pull(stream) => {
+                let Stream { pull: Pull { want, hash, bytes, .. }, from, sent, ended } = *stream;
+                let ended = ended.or(broken.then_some(PullError::Source));
+                if ended.is_none() && sent < bytes && self.talks(machine, from) {
+                    self.machines[machine].partial.insert(hash, sent);
+                    return self.send_slice(machine, stream);
+                }
                 if let Some(drive) = self.drives.get_mut(&want.volume) {
                     drive.reserved = drive.reserved.saturating_sub(bytes);
                 }
-                let outcome = match broken {
-                    true => Err(PullError::Source),
-                    false => self.bring(machine, want, hash, bytes, from),
-                };
+                let outcome = ended.map_or_else(|| self.bring(machine, want, hash, bytes, from), Err);
                 // What fails is tried again by the clock, and is no reason for everybody to look up.
                 if outcome.is_ok() {
+                    self.machines[machine].partial.remove(&hash);
                     self.tend_bucket(machine, Some(hash));
                     self.stir();
                 }
@@ -129,12 +130,15 @@ impl<O: Observer> World<O> {
             Task::Remake(what) => {
                 let outcome = if broken { Err("a line broke".into()) } else { self.remake(machine, &what) };
                 match &outcome {
-                    Ok(_) => self.stir(),
+                    Ok(made) => {
+                        made.shards.iter().for_each(|(_, shard)| self.tend_bucket(machine, Some(shard.hash)));
+                        self.stir();
+                    }
                     Err(why) => self.trace.tell_of(self.now, &what.roll, || {
                         format!("machine {machine} cannot make {} shards: {why}", what.make.len())
                     }),
                 }
-                Event::Remade { roll: what.roll, outcome }
+                what.ended(outcome)
             }
             Task::Audit { of, roll, volume, claim, hash } => {
                 let outcome =

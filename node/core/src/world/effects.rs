@@ -38,10 +38,8 @@ impl<O: Observer> World<O> {
                 }
             }
             Effect::Publish(bytes) => self.spread(machine, &Message::new(&bytes), None),
-            Effect::Pull { want, hash, bytes, from, .. } => {
-                let from = self.machine_of(&from).unwrap_or(machine);
-                self.begin(Job::new(machine, vec![from], Task::Pull { want, hash, bytes, from }));
-            }
+            Effect::Pull(pull) => self.begin_pull(machine, pull),
+            Effect::StopPull(want) => self.stop_pull(machine, want),
             Effect::Remake(what) => self.begin_remake(machine, what),
             Effect::Audit { of, roll, volume, claim, hash, .. } => {
                 self.book.asked.insert((roll, volume), self.now);

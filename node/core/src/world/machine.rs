@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use ed25519_dalek::SigningKey;
-use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::id::{Hash, NodeId, VolumeId};
 use safelight_proto::vocabulary::{Role, Site};
 
 use super::home::Home;
@@ -44,6 +44,10 @@ pub struct Machine {
     pub uplink: u64,
     /// When what it sends now will be sent.
     pub uplink_free: u64,
+    /// Bytes that it has sent.
+    pub sent: u64,
+    /// Bytes that have come of unfinished shards.
+    pub partial: BTreeMap<Hash, u64>,
     /// It stands still until then.
     pub paused_until: u64,
     /// It claims to have what it threw away.
@@ -129,6 +133,8 @@ impl Machine {
             public: true,
             uplink: u64::MAX,
             uplink_free: 0,
+            sent: 0,
+            partial: BTreeMap::new(),
             paused_until: 0,
             lies: false,
             stolen: false,

@@ -22,6 +22,7 @@ mod observer;
 mod power;
 mod queue;
 mod remake;
+mod uplink;
 
 use std::collections::BTreeMap;
 

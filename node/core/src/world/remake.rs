@@ -10,7 +10,7 @@ use super::carry::{Job, Task};
 use super::drive::File;
 use super::{Observer, World};
 use crate::code::unit_for;
-use crate::event::{Made, Remake, Shard};
+use crate::event::{Distance, Made, Remake, Shard};
 use crate::place::stage;
 
 impl<O: Observer> World<O> {
@@ -29,12 +29,19 @@ impl<O: Observer> World<O> {
         self.enter(Job::new(machine, peers, Task::Remake(Box::new(what))), at);
     }
 
-    /// A coding of which enough shards are within reach, and where they are; those here first.
+    /// A coding of which enough shards are within reach, and where they are; the nearest first.
     fn sources(&self, machine: usize, what: &Remake) -> Option<(Coding, Vec<(usize, u64)>)> {
         let node = self.node(machine)?;
         let mut near = self.network.of(machine);
         near.retain(|peer| self.talks(machine, *peer) && !self.machines[*peer].lies);
         near.insert(0, machine);
+        let view = node.viewpoint(node.id());
+        let distance = |peer: &usize| match self.machines[*peer].tender {
+            Some(_) => Distance::Bucket,
+            None => view.distance(&self.machines[*peer].id),
+        };
+        near.retain(|peer| what.within.is_none_or(|within| distance(peer) <= within));
+        near.sort_by_key(distance);
         let has = |peer: usize, hash: &Hash| {
             let open = self.machines[peer].running().map(|running| &running.open);
             open.is_some_and(|open| {
@@ -47,8 +54,9 @@ impl<O: Observer> World<O> {
         let codings = node.manifest().codings(&what.roll);
         codings.into_values().find_map(|coding| {
             let at = |hash: &Hash| near.iter().copied().find(|peer| has(*peer, hash));
-            let found: Vec<(usize, u64)> =
+            let mut found: Vec<(usize, u64)> =
                 coding.shards.iter().filter_map(at).map(|peer| (peer, coding.shard_bytes)).collect();
+            found.sort_by_key(|(peer, _)| distance(peer));
             let enough = found.len() >= usize::from(coding.k);
             enough.then(|| (coding.clone(), found.into_iter().take(coding.k.into()).collect()))
         })

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use safelight_common::Flow;
+use safelight_proto::message::ShardRequest;
 use tokio::runtime::Handle;
 
 use super::feed::{Fault, Feed, Spans};
@@ -28,15 +29,17 @@ pub async fn open(
     manners: ReadPriority,
 ) -> Result<Feed, Fault> {
     if !source.here || source.is_bucket {
-        let (shard, groups) = ((source.hash, bytes), spans.groups());
-        let stream = open_shard(engine, source.node, shard, &groups, manners.urgent).await;
+        let groups = spans.groups().ranges().to_vec();
+        let request = ShardRequest { hash: source.hash, groups, urgent: manners.urgent, feeders: Vec::new() };
+        let stream = open_shard(engine, source.node, request, bytes).await;
         // Whatever it was, the node may do better the next time it is asked.
         let stream = stream.map_err(|error| match error {
             CarryError::Refused(why) => Fault::Refused(why),
             other => Fault::Passing(other.to_string()),
         })?;
         let (engine, paced) = (Arc::clone(engine), manners.paced);
-        let held_back = move |bytes| if paced { engine.pace.down.pass(bytes) } else { None };
+        let is_limited = paced && source.node != engine.computer().me;
+        let held_back = move |bytes| if is_limited { engine.pace.down.pass(bytes) } else { None };
         let stream = Flow::new(stream, held_back);
         return Ok(Feed::remote(source.index, source.hash, stream, spans, paced, Handle::current()));
     }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_common::notice::{public, terminal};
 use safelight_common::{Notice, notice};
-use safelight_core::node::Node;
+use safelight_core::event::Distance;
+use safelight_core::node::{Node, Viewpoint};
 use safelight_proto::id::{CodingId, Hash, NodeId, RecordId, RollId, VolumeId};
 use safelight_proto::record::Roll;
 use safelight_proto::shard::{Geometry, StreamShape};
@@ -25,8 +26,7 @@ pub struct Source {
     pub site: Site,
     /// On an open volume of this node.
     pub here: bool,
-    /// At this node's site.
-    pub near: bool,
+    pub distance: Distance,
     /// Reading it may cost money.
     pub is_bucket: bool,
     /// It can be read now.
@@ -35,6 +35,8 @@ pub struct Source {
     pub believed: bool,
     /// Its holder was declared lost.
     pub lost: bool,
+    /// When its volume was last within reach, milliseconds since 1970. Zero if it counts no more.
+    pub reached_ms: u64,
     /// The record by which its holder says that it has it.
     pub claim: Option<RecordId>,
 }
@@ -82,7 +84,7 @@ pub fn roll_sources(node: &Node, roll: &RollId) -> Option<RollSources> {
     let manifest = node.manifest();
     let (record, _) = manifest.roll(roll)?;
     let shape = StreamShape { data_bytes: record.data_bytes, catalog_bytes: record.catalog_bytes };
-    let held = manifest.holdings(roll);
+    let (held, view) = (manifest.holdings(roll), node.viewpoint(node.id()));
     let mut codings = Vec::new();
     for coding in manifest.codings(roll).into_values() {
         // A coding whose numbers cannot be is no help, whoever signed it.
@@ -99,14 +101,21 @@ pub fn roll_sources(node: &Node, roll: &RollId) -> Option<RollSources> {
             places.extend(ours.map(|shard| (*volume, shard.index)));
         }
         let shards = places.into_iter().filter_map(|(volume, index)| {
-            source(node, roll, volume, index, *coding.shards.get(usize::from(index))?)
+            source(node, &view, roll, volume, index, *coding.shards.get(usize::from(index))?)
         });
         codings.push(CodingSources { coding: coding.coding, geometry, shards: shards.collect() });
     }
     Some(RollSources { roll: record.clone(), codings })
 }
 
-fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -> Option<Source> {
+fn source(
+    node: &Node,
+    view: &Viewpoint<'_>,
+    roll: &RollId,
+    volume: VolumeId,
+    index: u8,
+    hash: Hash,
+) -> Option<Source> {
     let manifest = node.manifest();
     // What lies here is here, whoever says that the volume is its own, and should this node have been removed.
     let own = node.ledger().contains_key(&volume).then(|| node.id());
@@ -115,7 +124,6 @@ fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -
     let travels = manifest.volume(&volume).and_then(|(_, info)| manifest.site_of(info, &host));
     let site = travels.unwrap_or_else(|| member.site.clone());
     let here = host == node.id();
-    let own_site = manifest.members().ever(&node.id()).map(|member| &member.site);
     let is_bucket = node.bucket(&volume).is_some();
     Some(Source {
         is_bucket,
@@ -124,7 +132,16 @@ fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -
         volume,
         node: host,
         name: manifest.node(&host).map_or_else(|| host.short(), |info| info.name.clone()),
-        near: own_site == Some(&site),
+        distance: match view.locate(&volume) {
+            _ if here && !is_bucket => Distance::Here,
+            place => place.map_or(Distance::Studio, |(distance, _)| distance),
+        },
+        reached_ms: match manifest.volume(&volume).filter(|_| node.volume_counts(&volume)) {
+            None => 0,
+            Some((_, info)) if info.absent != 0 => info.absent,
+            _ if node.is_near(&host) => u64::MAX,
+            _ => node.last_answer(&host).unwrap_or(0),
+        },
         site,
         here,
         within_reach: match here {
@@ -141,12 +158,10 @@ fn source(node: &Node, roll: &RollId, volume: VolumeId, index: u8, hash: Hash) -
 impl Source {
     /// What reading from here costs, as far as it can be told beforehand: less is better.
     fn cost(&self, k: u8) -> u32 {
-        let distance = match (self.here, self.near) {
+        let distance = match self.distance {
             // More than all shards of a coding from elsewhere.
-            _ if self.is_bucket => 3_000,
-            (true, _) => 0,
-            (false, true) => 100,
-            (false, false) => 200,
+            Distance::Bucket => 3_000,
+            other => 100 * other as u32,
         };
         let arithmetic = if self.index < k { 0 } else { 10 };
         let doubt = if self.here || self.believed { 0 } else { 50 };
@@ -247,7 +262,8 @@ mod tests {
             name: site.into(),
             site: Site::new(site).unwrap(),
             here: near,
-            near,
+            distance: if near { Distance::Here } else { Distance::Vault },
+            reached_ms: u64::MAX,
             within_reach: true,
             believed: true,
             lost: false,

@@ -18,6 +18,10 @@ use crate::transfer;
 const RETRY: Duration = Duration::from_secs(2);
 
 pub const RETRIES: u32 = 3;
+/// The same for a stream that breaks off in a restore that outlasts outages, with pauses that double up to the longest. A holder
+/// that is out of reach is not asked, so only one that fails while it answers uses them up.
+const PATIENT_RETRIES: u32 = 40;
+const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
 /// Why a roll is not read now.
 #[derive(Debug)]
@@ -25,12 +29,22 @@ pub struct Obstacle {
     pub why: Notice,
     /// Waiting may help.
     pub hope: bool,
+    /// It is enough that those who have answered during the job do so again, and the caller waits for that.
+    pub is_outage: bool,
+}
+
+impl Obstacle {
+    pub fn new(why: impl Into<Notice>, hope: bool) -> Self {
+        Self { why: why.into(), hope, is_outage: false }
+    }
 }
 
 /// A source that failed.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Trouble {
     times: u32,
+    /// Its stream broke off, which says nothing of the shard.
+    is_passing: bool,
     /// When it may be tried again; never, when nothing.
     until: Option<Instant>,
 }
@@ -39,12 +53,13 @@ struct Trouble {
 pub struct SourceFailures {
     engine: Arc<Engine>,
     without: Vec<Site>,
+    patient_since: Option<u64>,
     known: BTreeMap<(VolumeId, Hash), Trouble>,
 }
 
 impl SourceFailures {
-    pub fn new(engine: Arc<Engine>, without: Vec<Site>) -> Self {
-        Self { engine, without, known: BTreeMap::new() }
+    pub fn new(engine: Arc<Engine>, without: Vec<Site>, patient_since: Option<u64>) -> Self {
+        Self { engine, without, patient_since, known: BTreeMap::new() }
     }
 
     /// Whether a source may be read, as far as this restore knows.
@@ -69,21 +84,32 @@ impl SourceFailures {
     pub fn obstacle(&self, known: &RollSources) -> Obstacle {
         let mut known = known.clone();
         for source in known.codings.iter_mut().flat_map(|coding| &mut coding.shards) {
-            source.within_reach &= self.answers(source);
+            let broke_off =
+                self.known.get(&(source.volume, source.hash)).is_some_and(|trouble| trouble.is_passing)
+                    && !self.may(source);
+            source.within_reach &= self.answers(source) && !broke_off;
         }
         let why = known.shortfall(|source| source.within_reach && self.may(source), &self.without);
-        Obstacle { why, hope: known.choose(|source| self.may_later(source)).is_some() }
+        let is_outage = known
+            .choose(|source| {
+                self.may_later(source) && self.patient_since.is_some_and(|since| source.reached_ms >= since)
+            })
+            .is_some();
+        Obstacle { why, hope: known.choose(|source| self.may_later(source)).is_some(), is_outage }
     }
 
     /// Notes that a source failed. A damaged shard of ours is looked at as a whole and moved aside; says whether it was.
     pub async fn blame(&mut self, source: &Source, fault: &Fault) -> bool {
         tracing::warn!(shard = %source.hash.short(), node = %source.node.short(), "a shard cannot be read: {fault}");
         let bad = *fault == Fault::Damaged && source.here && self.set_aside(source).await;
-        let trouble =
-            self.known.entry((source.volume, source.hash)).or_insert(Trouble { times: 0, until: None });
+        let trouble = self.known.entry((source.volume, source.hash)).or_default();
         trouble.times += 1;
         let again = matches!(fault, Fault::Passing(_) | Fault::Refused(_) | Fault::Damaged);
-        trouble.until = (again && trouble.times <= RETRIES).then(|| Instant::now() + RETRY);
+        trouble.is_passing = matches!(fault, Fault::Passing(_));
+        let retries =
+            if trouble.is_passing && self.patient_since.is_some() { PATIENT_RETRIES } else { RETRIES };
+        let pause = LONGEST_RETRY.min(RETRY * (1 << trouble.times.saturating_sub(RETRIES).min(4)));
+        trouble.until = (again && trouble.times <= retries).then(|| Instant::now() + pause);
         bad
     }
 

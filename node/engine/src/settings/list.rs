@@ -45,6 +45,10 @@ pub enum Kind {
     Room,
     /// A [`web::Proxy`], or [`NONE`].
     Proxy,
+    /// A [`safelight_common::Pause`].
+    Pause,
+    /// The name of a shoot, or [`NONE`].
+    Shoot,
 }
 
 /// The value for "no limit".
@@ -76,6 +80,10 @@ pub(super) const PHRASE_PERIOD: &str = "phrase.period";
 /// Twice a year.
 pub(super) const PHRASE_PERIOD_DEFAULT: &str = "182d";
 
+pub const PAUSE: &str = "pause";
+/// The setting of the shoot that goes first, and the document with its ids.
+pub const SEND_FIRST: &str = "send.first";
+pub const SEND_FIRST_IDS: &str = "first-shoot";
 /// The setting of how long edits are gathered.
 pub const GATHER: &str = "edits.gather";
 pub(super) const GATHER_DEFAULT: &str = "10m";
@@ -211,6 +219,13 @@ pub const SETTINGS: &[Setting] = &[
         about: "how long a place or drive may be silent before people are told",
     },
     Setting {
+        key: PAUSE,
+        kind: Kind::Pause,
+        default: OFF,
+        about: "stops copying between computers for a time, such as 1h or 1d; on: until you say off. Restores and photos in \
+                danger do not wait",
+    },
+    Setting {
         key: PHRASE_PERIOD,
         kind: Kind::Span,
         default: PHRASE_PERIOD_DEFAULT,
@@ -221,6 +236,12 @@ pub const SETTINGS: &[Setting] = &[
         kind: Kind::Span,
         default: "30d",
         about: "how often all that is on this computer's drives is read and checked",
+    },
+    Setting {
+        key: SEND_FIRST,
+        kind: Kind::Shoot,
+        default: NONE,
+        about: "the shoot that goes to your other places before all others",
     },
     Setting {
         key: QUARANTINE,

@@ -8,11 +8,12 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use safelight_common::{Failure, Hours, NotHours};
+use safelight_common::{Failure, Hours, NotHours, Pause, wall_millis};
 use safelight_core::event::Event;
 use safelight_core::settings::Settings as Care;
 use safelight_drive::arg::parse_size;
 use safelight_net::Endpoint;
+use safelight_proto::id::ShootId;
 use safelight_proto::record::Body;
 use safelight_store::Store;
 
@@ -74,10 +75,13 @@ async fn apply_to(engine: &Engine) {
     let set = |key| store.setting(key);
     let rate_of = |key| set(key).and_then(|value| parse_rate(&value).ok()).flatten();
     engine.pace.down.set(rate_of("limit.down"));
-    engine.pace.up.set(rate_of("limit.up"));
+    if engine.pace.up.set(rate_of("limit.up")) {
+        engine.pace.uplink.measure_anew();
+    }
     engine.pace.lines.set_yields(set(YIELD).as_deref() != Some(OFF));
     let hours_set = set(HOURS).and_then(|value| hours(&value).ok()).flatten();
-    let within_hours = engine.gate.set(hours_set);
+    let pause = set(list::PAUSE).and_then(|value| Pause::parse(&value, 0).ok()).unwrap_or_default();
+    let within_hours = engine.gate.set(hours_set, pause);
     let span_of = |key, default| {
         set(key).and_then(|value| parse_span(&value).ok()).map_or(default, |span| span.as_millis() as u64)
     };
@@ -100,6 +104,11 @@ async fn apply_to(engine: &Engine) {
     engine.scrubs.set_period(Duration::from_millis(care.scrub_period));
     // Nothing of it is to be written down, so it waits for no disk.
     engine.core.tell(Event::Configure(care)).await;
+}
+
+/// The ids of the shoot that the owner has put first.
+pub(crate) fn first_shoot(store: &Store) -> Vec<ShootId> {
+    store.document::<Vec<String>>(list::SEND_FIRST_IDS).iter().filter_map(|id| id.parse().ok()).collect()
 }
 
 pub fn working_folder(store: &Store) -> Option<PathBuf> {
@@ -145,7 +154,8 @@ pub fn check(kind: Kind, value: &str) -> Result<(), String> {
             Err(format!("'{value}' is no address to listen on; write one such as 0.0.0.0:3212, or none"))
         }
         Kind::Acme => web::directory(value).map(drop),
-        Kind::Member => Ok(()),
+        Kind::Member | Kind::Shoot => Ok(()),
+        Kind::Pause => Pause::parse(value, wall_millis()).map(drop),
         Kind::Room => web::room(value).map(drop),
         Kind::Proxy if value == NONE => Ok(()),
         Kind::Proxy => value.parse::<web::Proxy>().map(drop),

@@ -20,7 +20,8 @@ pub(crate) async fn begin(
         return tended.bucket.save().await.map(|()| None);
     }
     archive::write_roll(engine, tended, roll).await?;
-    tended.bucket.upload(hash, bytes).await.map(Some)
+    let urgency = engine.core.ask(move |node| node.rank(&roll).urgency).await?;
+    tended.bucket.upload(hash, bytes, urgency).await.map(Some)
 }
 
 /// Answers an audit. An outage gets no answer at all, because a refusal would count as the loss of the shard.

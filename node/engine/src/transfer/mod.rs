@@ -4,21 +4,23 @@
 //! with their length before them (u32, little-endian), and then the bao bytes of the groups follow.
 
 pub(crate) mod bucket;
+mod serve;
 
 use std::io;
 use std::sync::Arc;
 
 use safelight_bucket::BucketError;
 use safelight_common::{Flow, Note};
-use safelight_core::event::{Event, PullError, Want};
+use safelight_core::event::{Event, Pull, PullError};
 use safelight_drive::{DriveAnswer, DriveError, FsVolume, Groups, Received};
-use safelight_net::pace::lines::Transfer;
 use safelight_proto::id::{Hash, NodeId};
-use safelight_proto::message::{self, ShardRequest};
+use safelight_proto::message::{self, FEEDER_FIRST, OFF_HOURS, ShardRequest};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
 use tokio_util::either::Either;
+use tokio_util::sync::CancellationToken;
 
+pub use self::serve::serve;
 use crate::context::Engine;
 use crate::driver::Unsettled;
 use crate::holder::Holder;
@@ -39,6 +41,8 @@ pub enum CarryError {
     /// The peer does not give it.
     #[error("the other node says: {0}")]
     Refused(String),
+    #[error("it waits for this node's hours")]
+    OffHours,
     /// Reading or writing the stream failed.
     #[error("the stream broke off: {0}")]
     Stream(#[from] io::Error),
@@ -63,22 +67,26 @@ impl CarryError {
             Self::Bucket(error) if error.is_transient() => PullError::Volume,
             // Other volumes are to take what a bucket refuses, for whatever reason.
             Self::Bucket(_) => PullError::Full,
+            Self::Refused(reason) if reason == FEEDER_FIRST => PullError::FeederFirst,
+            Self::Refused(reason) if reason.starts_with(OFF_HOURS) => PullError::Closed,
+            Self::OffHours => PullError::Stopped,
             _ => PullError::Source,
         }
     }
 }
 
 /// Brings one wanted shard to its volume here, and tells the core how it went.
-pub async fn pull(engine: Arc<Engine>, want: Want, (hash, bytes): (Hash, u64), from: NodeId, urgent: bool) {
+pub async fn pull(engine: Arc<Engine>, pull: Pull, stop: Arc<CancellationToken>) {
     let _busy = engine.scrubs.busy();
-    let pulled = try_pull(&engine, want, (hash, bytes), from, urgent);
+    let Pull { want, hash, from, urgent, .. } = pull;
+    let pulled = try_pull(&engine, &pull, &stop);
     let pulled = match urgent || from == engine.me {
         true => pulled.await,
         false => within_hours(&engine, pulled).await,
     };
     let outcome = pulled.map_err(|error| {
         tracing::debug!(%hash, %from, "a shard did not come: {error}");
-        error.blame()
+        if stop.is_cancelled() { PullError::Stopped } else { error.blame() }
     });
     engine.core.tell(Event::Pulled { want, outcome }).await;
 }
@@ -87,25 +95,18 @@ pub async fn pull(engine: Arc<Engine>, want: Want, (hash, bytes): (Hash, u64), f
 async fn within_hours(engine: &Engine, work: impl Future<Output = Result<()>>) -> Result<()> {
     tokio::select! {
         done = work => done,
-        () = engine.gate.closed() => Err(CarryError::Peer("it waits for this node's hours".into())),
+        () = engine.gate.closed() => Err(CarryError::OffHours),
     }
 }
 
-async fn try_pull(
-    engine: &Engine,
-    want: Want,
-    (hash, bytes): (Hash, u64),
-    from: NodeId,
-    urgent: bool,
-) -> Result<()> {
+async fn try_pull(engine: &Engine, pull: &Pull, stop: &CancellationToken) -> Result<()> {
+    let Pull { want, hash, bytes, from, urgent, .. } = *pull;
     let volume =
         match Holder::of(engine, &want.volume).ok_or(DriveError::Refused("the drive is not there"))? {
             Holder::Folder(volume) => volume,
             Holder::Bucket(tended) => {
                 let open = |groups| async move {
-                    pull_stream(engine, from, (hash, bytes), &groups, urgent)
-                        .await
-                        .map_err(BucketError::interrupted)
+                    pull_stream(engine, pull, &groups, stop).await.map_err(BucketError::interrupted)
                 };
                 engine.home.take_shard(urgent)?;
                 return match bucket::begin(engine, &tended, want.roll, (hash, bytes)).await? {
@@ -130,7 +131,7 @@ async fn try_pull(
         let received = if from == engine.me {
             copy(engine, &volume, hash, bytes, &missing).await?
         } else {
-            let mut stream = pull_stream(engine, from, (hash, bytes), &missing, urgent).await?;
+            let mut stream = pull_stream(engine, pull, &missing, stop).await?;
             volume.receive(hash, bytes, &missing, &mut stream).await?
         };
         if let Received::Complete(_) = received {
@@ -140,19 +141,34 @@ async fn try_pull(
     Err(CarryError::Peer("the shard does not become complete".into()))
 }
 
-/// Opens a stream that is metered, and obeys `limit.down` unless it comes from a drive of this computer.
 async fn pull_stream<'a>(
     engine: &'a Engine,
-    from: NodeId,
-    shard: (Hash, u64),
+    pull: &Pull,
     groups: &Groups,
-    urgent: bool,
+    stop: &'a CancellationToken,
 ) -> Result<impl AsyncRead + Send + Unpin + use<'a>> {
-    let stream = open_shard(engine, from, shard, groups, urgent).await?;
-    Ok(Flow::new(stream, move |bytes| {
-        engine.meter.taken(from, bytes);
-        if from == engine.computer().me { None } else { engine.pace.down.pass(bytes) }
-    }))
+    let Pull { hash, bytes, from, urgent, feeders, .. } = pull.clone();
+    let request = ShardRequest { hash, groups: groups.ranges().to_vec(), urgent, feeders };
+    Ok(Flow::new(open_shard(engine, from, request, bytes).await?, Download { engine, from, stop }))
+}
+
+/// Meters a pull, which obeys `limit.down` unless it comes from a drive of this computer.
+struct Download<'a> {
+    engine: &'a Engine,
+    from: NodeId,
+    /// It ends the stream and not the task: a shard that is being placed must get into the ledger.
+    stop: &'a CancellationToken,
+}
+
+impl Note for Download<'_> {
+    fn passed(&mut self, bytes: u64) -> Option<Instant> {
+        self.engine.meter.taken(self.from, bytes);
+        if self.from == self.engine.computer().me { None } else { self.engine.pace.down.pass(bytes) }
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.stop.is_cancelled()
+    }
 }
 
 /// From one volume of this node to another.
@@ -172,13 +188,11 @@ async fn copy(engine: &Engine, to: &FsVolume, hash: Hash, bytes: u64, groups: &G
 }
 
 /// Asks `node` for groups of a shard of so many bytes; what can be read from the result is their bao stream, unverified.
-/// What is `urgent` does not wait for the node's hours.
 pub async fn open_shard(
     engine: &Engine,
     node: NodeId,
-    (hash, bytes): (Hash, u64),
-    groups: &Groups,
-    urgent: bool,
+    request: ShardRequest,
+    bytes: u64,
 ) -> Result<impl AsyncRead + Send + Unpin + use<>> {
     let mut stream = match engine.in_process(&node) {
         Some(holder) => {
@@ -192,7 +206,6 @@ pub async fn open_shard(
             Either::Right(stream.with_progress_timeout())
         }
     };
-    let request = ShardRequest { hash, groups: groups.ranges().to_vec(), urgent };
     write_frame(&mut stream, &request.encode()).await?;
     stream.flush().await?;
     let reply = read_frame(&mut stream).await?;
@@ -202,99 +215,6 @@ pub async fn open_shard(
             Err(CarryError::Peer(format!("the shard has {length} bytes there and {bytes} by its coding")))
         }
         Err(reason) => Err(CarryError::Refused(reason)),
-    }
-}
-
-/// Serves one shard stream that a member opened.
-pub async fn serve(
-    engine: Arc<Engine>,
-    from: NodeId,
-    mut stream: impl AsyncRead + AsyncWrite + Send + Unpin,
-) {
-    let _busy = engine.scrubs.busy();
-    if let Err(error) = try_serve(&engine, from, &mut stream).await {
-        tracing::debug!(%from, "a shard stream ended early: {error}");
-    }
-}
-
-async fn try_serve(
-    engine: &Arc<Engine>,
-    from: NodeId,
-    stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
-) -> Result<()> {
-    let request = read_frame(stream).await?;
-    let request = ShardRequest::decode(&request).map_err(|error| {
-        engine.net.disconnect(from, error.to_string());
-        CarryError::Peer(error.to_string())
-    })?;
-    if let Some(hours) = engine.gate.awaited().filter(|_| !request.urgent) {
-        let reply = Err(format!("it waits for its hours ({hours})"));
-        write_frame(stream, &message::encode_shard_reply(&reply)).await?;
-        return Ok(stream.flush().await?);
-    }
-    match request.urgent {
-        true => send(engine, from, stream, request).await,
-        false => within_hours(engine, send(engine, from, stream, request)).await,
-    }
-}
-
-/// Answers a request with the groups that are here.
-async fn send(
-    engine: &Arc<Engine>,
-    from: NodeId,
-    stream: &mut (impl AsyncRead + AsyncWrite + Send + Unpin),
-    request: ShardRequest,
-) -> Result<()> {
-    let hash = request.hash;
-    let Some((holder, bytes)) = Holder::find(engine, hash).await else {
-        write_frame(stream, &message::encode_shard_reply(&Err("it is not here".into()))).await?;
-        return Ok(stream.flush().await?);
-    };
-    write_frame(stream, &message::encode_shard_reply(&Ok(bytes))).await?;
-    let groups = if request.groups.is_empty() {
-        Groups::all(bytes)
-    } else {
-        Groups::from_ranges(request.groups).within(bytes)
-    };
-    let line = engine.pace.lines.begin(&engine.net, from);
-    let leaves = engine.in_process(&from).is_none();
-    let mut paced = Flow::new(&mut *stream, Upload { engine, to: from, hash, leaves, line });
-    match holder {
-        Holder::Bucket(tended) => {
-            bucket::heed(engine, &tended, hash, tended.bucket.send(hash, &groups, &mut paced).await).await?
-        }
-        Holder::Folder(volume) => {
-            let sent = volume.send(hash, &groups, &mut paced).await;
-            if let Err(DriveError::Damaged(damage)) = &sent {
-                tracing::warn!("{damage}; it is moved aside");
-                set_aside(engine, &volume, hash).await;
-            }
-            sent?;
-        }
-    }
-    stream.flush().await?;
-    Ok(stream.shutdown().await?)
-}
-
-/// Watches the bytes of a shard that go to another node.
-struct Upload<'a> {
-    engine: &'a Engine,
-    to: NodeId,
-    hash: Hash,
-    /// They leave this computer here. Those for a bucket that it tends are held back when they are uploaded.
-    leaves: bool,
-    line: Option<Transfer>,
-}
-
-impl Note for Upload<'_> {
-    fn passed(&mut self, bytes: u64) -> Option<Instant> {
-        self.engine.meter.sent(self.to, self.hash, bytes);
-        let limit = if self.leaves { self.engine.pace.up.pass(bytes) } else { None };
-        limit.max(self.line.as_ref().and_then(|line| line.pass(bytes)))
-    }
-
-    fn piece(&self) -> usize {
-        self.line.as_ref().map_or(usize::MAX, Transfer::piece)
     }
 }
 

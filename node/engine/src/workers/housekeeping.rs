@@ -53,6 +53,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         may_have_backlog,
         backlog,
         predecessors,
+        first: settings::first_shoot(&engine.store),
         process: None,
     };
     let body = Body::from(info.clone());

@@ -7,5 +7,5 @@ pub(crate) mod errands;
 pub(crate) mod home;
 pub mod housekeeping;
 pub mod intake;
-pub(crate) mod remake;
+pub mod remake;
 pub mod scrub;

@@ -7,88 +7,81 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use safelight_common::blocking;
 use safelight_core::code::{FinishedShard, unit_for};
-use safelight_core::event::{Event, Made, Remake};
+use safelight_core::event::{Distance, Made, Remake};
 use safelight_core::ingest::CodingPlan;
 use safelight_core::place::stage;
 use safelight_core::restore::Rebuilder;
 use safelight_core::seal::WrappedKey;
 use safelight_drive::FsVolume;
-use safelight_proto::id::{Hash, LibraryId, VolumeId};
+use safelight_proto::id::{CodingId, Hash, LibraryId, VolumeId};
 use safelight_proto::record::{Body, Coding, Layout, Roll};
 use safelight_proto::shard::Geometry;
 
 use super::bucket::Parts;
 use crate::context::Engine;
-use crate::fetch::{Fault, Feed, ReadPriority, Source, Spans, open, roll_sources};
+use crate::fetch::{Fault, Feed, ReadPriority, RollSources, Source, Spans, open, roll_sources};
 use crate::transfer::{CarryError, set_aside};
 use crate::writer::{Draft, Drafts, make_durable, remove_shards};
 
 /// Sources that fail are left out of the next attempt; so many attempts are made.
 const ATTEMPTS: usize = 4;
 
+/// A feeder that has given less than so many bytes a second, after this time, is given up for the shard's own holder.
+const SLOWEST_FEEDER: (u64, Duration) = (64_000, Duration::from_secs(300));
+
+/// Hears how many bytes of the roll are done, and says whether to go on.
+pub type Watch = Arc<dyn Fn(u64) -> bool + Send + Sync>;
+
 /// Makes what is asked for and tells the core.
 pub async fn remake(engine: Arc<Engine>, remake: Remake) {
     let roll = remake.roll;
+    let _alone = engine.transfers.remaking(roll).await;
     let outcome = try_remake(&engine, &remake).await;
     match &outcome {
+        Ok(_) if remake.within.is_some() => {}
         Ok(made) => tracing::info!(%roll, shards = made.shards.len(), "shards were made again"),
         Err(why) => tracing::info!(%roll, "shards could not be made yet: {why}"),
     }
-    engine.core.tell(Event::Remade { roll, outcome }).await;
+    engine.core.tell(remake.ended(outcome)).await;
 }
 
 async fn try_remake(engine: &Arc<Engine>, remake: &Remake) -> Result<Made, String> {
-    let roll = remake.roll;
+    let (Remake { roll, urgent, within, .. }, begun, watched) =
+        (remake.clone(), Instant::now(), Arc::clone(engine));
+    if within.is_some() {
+        engine.home.take_shard(urgent).map_err(|error| error.to_string())?;
+    }
+    let watch: Watch = Arc::new(move |bytes| {
+        let (least, trial) = SLOWEST_FEEDER;
+        let is_slow = within.is_some_and(Distance::is_far)
+            && begun.elapsed() > trial
+            && bytes < least * begun.elapsed().as_secs();
+        // Unlike a pull, a repair would have to begin anew, and might never fit into the hours.
+        let is_held = if within.is_some() { !watched.gate.is_open() } else { watched.gate.pause().is_some() };
+        !is_slow && (urgent || !is_held)
+    });
+    let mut remaking = Remaking::new(engine, remake.clone(), ReadPriority { urgent, paced: true }, watch);
     let mut bad: BTreeSet<(VolumeId, Hash)> = BTreeSet::new();
     for _ in 0..ATTEMPTS {
         let known =
             engine.core.ask(move |node| roll_sources(node, &roll)).await.map_err(|e| e.to_string())?;
         let known = known.ok_or("the roll is not known here yet")?;
         let may = |source: &Source| {
-            source.within_reach && !source.lost && !bad.contains(&(source.volume, source.hash))
+            source.within_reach
+                && !source.lost
+                && !bad.contains(&(source.volume, source.hash))
+                && within.is_none_or(|within| source.distance <= within)
         };
-        let Some((from, chosen)) = known.choose(may) else { return Err(known.shortfall(may, &[]).into()) };
-        let (geometry, chosen) = (from.geometry, chosen.into_iter().cloned().collect::<Vec<Source>>());
-        let rooms = engine.rooms().await.map_err(|error| error.to_string())?;
-        let library = engine.library_id;
-        let (what, of) = (remake.clone(), known.roll.clone());
-        let mut job = blocking(move || Job::new(library, rooms, &what, &of, geometry)).await?;
-        if let Some(tended) = &engine.tended {
-            job.parts = Some(
-                Parts::begin(engine, tended, remake, job.shard_bytes)
-                    .await
-                    .map_err(|error| error.to_string())?,
-            );
-        } else if job.drafts.is_empty() && !remake.lists_new_shards() {
-            return Err("no volume of this node has room for the shards to be made".into());
+        if let Some(made) = remaking.attempt(&known, may).await? {
+            return Ok(made);
         }
-        let spans = Spans::new(geometry, std::iter::once(0..geometry.stripes()));
-        let (length, manners) = (geometry.shard_len(), ReadPriority { urgent: remake.urgent, paced: true });
-        let opened = chosen.iter().map(|source| open(engine, source, spans.clone(), length, manners));
-        let opened = join_all(opened).await;
-        let mut feeds = Vec::with_capacity(opened.len());
-        let mut faults = Vec::new();
-        for (source, feed) in chosen.iter().zip(opened) {
-            match feed {
-                Ok(feed) => feeds.push(feed),
-                Err(fault) => faults.push((source.clone(), fault)),
-            }
-        }
-        if faults.is_empty() {
-            let worked = tokio::task::spawn_blocking(move || job.run(feeds)).await;
-            match worked.map_err(|error| error.to_string())? {
-                Ok(finished) => return settle(remake, &known.roll, finished).await,
-                Err(Trouble::Source(number, fault)) => {
-                    faults.extend(chosen.get(number).map(|source| (source.clone(), fault)));
-                }
-                Err(Trouble::Other(why)) => return Err(why),
-            }
-        }
-        for (source, fault) in faults {
+        for (source, _, fault) in std::mem::take(&mut remaking.reads) {
+            let Some(fault) = fault else { continue };
             tracing::warn!(of = %source.name, shard = %source.hash, "a shard cannot be read for repair: {fault}");
             if fault == Fault::Damaged
                 && source.here
@@ -100,6 +93,97 @@ async fn try_remake(engine: &Arc<Engine>, remake: &Remake) -> Result<Made, Strin
         }
     }
     Err("too many of its shards could not be read".into())
+}
+
+/// The making of some shards. After a source has failed, the next attempt goes on at the same stripe.
+pub struct Remaking<'a> {
+    engine: &'a Arc<Engine>,
+    remake: Remake,
+    priority: ReadPriority,
+    watch: Watch,
+    /// With the coding that it reads.
+    job: Option<(CodingId, Job)>,
+    /// The sources of the last attempt, the bytes that each gave, and how it failed.
+    pub reads: Vec<(Source, u64, Option<Fault>)>,
+}
+
+impl<'a> Remaking<'a> {
+    pub fn new(engine: &'a Arc<Engine>, remake: Remake, priority: ReadPriority, watch: Watch) -> Self {
+        Self { engine, remake, priority, watch, job: None, reads: Vec::new() }
+    }
+
+    pub fn has_begun(&self) -> bool {
+        self.job.is_some()
+    }
+
+    /// Reads the cheapest sources that it `may`. Returns nothing if one of them has failed.
+    pub async fn attempt(
+        &mut self,
+        known: &RollSources,
+        may: impl Fn(&Source) -> bool,
+    ) -> Result<Option<Made>, String> {
+        let Some((from, chosen)) = known.choose(&may) else { return Err(known.shortfall(may, &[]).into()) };
+        let (geometry, begun) = (from.geometry, self.job.take().filter(|(coding, _)| *coding == from.coding));
+        let mut job = match begun {
+            Some((_, job)) => job,
+            None => self.begin(known.roll.clone(), geometry).await?,
+        };
+        let spans = Spans::new(geometry, job.rebuilder.wants().map(|next| next..geometry.stripes()));
+        let (engine, priority, sources) =
+            (self.engine, self.priority, Vec::from_iter(chosen.into_iter().cloned()));
+        let opened = join_all(
+            sources.iter().map(|source| open(engine, source, spans.clone(), geometry.shard_len(), priority)),
+        )
+        .await;
+        self.reads = sources
+            .into_iter()
+            .zip(&opened)
+            .map(|(source, feed)| (source, 0, feed.as_ref().err().cloned()))
+            .collect();
+        if let Ok(mut feeds) = opened.into_iter().collect::<Result<Vec<Feed>, Fault>>() {
+            let (watch, stripe_bytes) =
+                (Arc::clone(&self.watch), u64::from(geometry.k) * u64::from(geometry.unit));
+            let worked;
+            (worked, job, feeds) =
+                blocking(move || (job.run(&mut feeds, &|stripe| watch(stripe * stripe_bytes)), job, feeds))
+                    .await;
+            self.reads.iter_mut().zip(feeds).for_each(|((_, bytes, _), feed)| *bytes = feed.taken);
+            match worked {
+                Ok(()) => {
+                    return settle(&self.remake, &known.roll, blocking(|| job.finish()).await?)
+                        .await
+                        .map(Some);
+                }
+                Err(Trouble::Source(_, Fault::Stopped)) => return Err("it was stopped".into()),
+                Err(Trouble::Source(number, fault)) => self.reads[number].2 = Some(fault),
+                Err(Trouble::Other(why)) => return Err(why),
+            }
+        }
+        self.job = Some((from.coding, job));
+        Ok(None)
+    }
+
+    async fn begin(&mut self, roll: Roll, from: Geometry) -> Result<Job, String> {
+        let (engine, remake) = (self.engine, &self.remake);
+        let rooms = engine.rooms().await.map_err(|error| error.to_string())?;
+        let (library, what) = (engine.library_id, remake.clone());
+        let mut job = blocking(move || Job::new(library, rooms, &what, &roll, from)).await?;
+        if let Some(tended) = &engine.tended {
+            job.output.parts = Some(
+                Parts::begin(engine, tended, remake, job.shard_bytes)
+                    .await
+                    .map_err(|error| error.to_string())?,
+            );
+        } else if job.output.drafts.is_empty() && !remake.lists_new_shards() {
+            return Err("no volume of this node has room for the shards to be made".into());
+        }
+        blocking(move || {
+            let written =
+                job.rebuilder.headers().try_for_each(|(index, header)| job.output.write(index, &header));
+            written.map(|()| job).map_err(|error| error.to_string())
+        })
+        .await
+    }
 }
 
 /// Why a remaking broke off.
@@ -118,16 +202,29 @@ struct Job {
     plan: CodingPlan,
     rebuilder: Rebuilder,
     shard_bytes: u64,
+    output: Output,
+}
+
+struct Output {
     drafts: Drafts,
     /// In place of drafts, on the node of a bucket.
     parts: Option<Parts>,
 }
 
+impl Output {
+    fn write(&mut self, index: u8, bytes: &[u8]) -> Result<(), CarryError> {
+        match (self.drafts.get_mut(&index), &mut self.parts) {
+            (Some(draft), _) => draft.write(bytes).map_err(|fault| CarryError::Volume(fault.error)),
+            (_, Some(parts)) => Ok(parts.write(index, bytes)?),
+            _ => Ok(()),
+        }
+    }
+}
+
 /// New shards in drafts that are not durable yet.
 struct Finished {
     plan: CodingPlan,
-    drafts: Drafts,
-    parts: Option<Parts>,
+    output: Output,
     shards: Vec<FinishedShard>,
 }
 
@@ -158,37 +255,33 @@ impl Job {
             let draft = volume.draft(bytes).map_err(|error| error.to_string())?;
             drafts.insert(index, Draft { volume, draft });
         }
-        Ok(Self { plan, rebuilder, shard_bytes: bytes, drafts, parts: None })
+        Ok(Self { plan, rebuilder, shard_bytes: bytes, output: Output { drafts, parts: None } })
     }
 
-    /// Reads, decodes, codes and writes every stripe.
-    fn run(self, mut feeds: Vec<Feed>) -> Result<Finished, Trouble> {
-        let Self { plan, mut rebuilder, mut drafts, mut parts, .. } = self;
-        let mut write = |index: u8, bytes: &[u8]| match (drafts.get_mut(&index), &mut parts) {
-            (Some(draft), _) => draft.write(bytes).map_err(|fault| CarryError::Volume(fault.error)),
-            (_, Some(parts)) => Ok(parts.write(index, bytes)?),
-            _ => Ok(()),
-        };
-        for (index, header) in rebuilder.headers() {
-            write(index, &header).map_err(other)?;
-        }
-        while let Some(stripe) = rebuilder.wants() {
+    /// Reads, decodes, codes and writes the stripes that are left, for as long as it `goes_on`.
+    fn run(&mut self, feeds: &mut [Feed], goes_on: &dyn Fn(u64) -> bool) -> Result<(), Trouble> {
+        while let Some(stripe) = self.rebuilder.wants() {
+            if !goes_on(stripe) {
+                return Err(Trouble::Source(0, Fault::Stopped));
+            }
             for (number, feed) in feeds.iter_mut().enumerate() {
-                feed.advance(stripe, &|| false).map_err(|fault| Trouble::Source(number, fault))?;
+                feed.advance(stripe, &|| !goes_on(stripe)).map_err(|fault| Trouble::Source(number, fault))?;
             }
             let units: Vec<(u8, &[u8])> = feeds.iter().map(|feed| (feed.index, feed.unit(stripe))).collect();
-            rebuilder.stripe(&units, &mut write).map_err(other)?;
+            let mut write = |index: u8, bytes: &[u8]| self.output.write(index, bytes);
+            self.rebuilder.stripe(&units, &mut write).map_err(|error| Trouble::Other(error.to_string()))?;
         }
-        let shards = rebuilder.finish::<std::convert::Infallible>().map_err(other)?;
-        for shard in &shards {
-            write(shard.id.index, &shard.trailer).map_err(other)?;
-        }
-        Ok(Finished { plan, drafts, parts, shards })
+        Ok(())
     }
-}
 
-fn other(why: impl ToString) -> Trouble {
-    Trouble::Other(why.to_string())
+    fn finish(self) -> Result<Finished, String> {
+        let Self { plan, rebuilder, mut output, .. } = self;
+        let shards = rebuilder.finish::<std::convert::Infallible>().map_err(|error| error.to_string())?;
+        for shard in &shards {
+            output.write(shard.id.index, &shard.trailer).map_err(|error| error.to_string())?;
+        }
+        Ok(Finished { plan, output, shards })
+    }
 }
 
 /// Where each shard is written. Those that find no room are made in a later round, or by another node.
@@ -205,7 +298,7 @@ fn targets(rooms: &Rooms, remake: &Remake, bytes: u64) -> BTreeMap<u8, Arc<FsVol
 /// Makes the new shards durable, and says what they are. One that differs from what the coding's record promises is
 /// kept from ever counting.
 async fn settle(remake: &Remake, roll: &Roll, finished: Finished) -> Result<Made, String> {
-    let Finished { plan, drafts, parts, shards } = finished;
+    let Finished { plan, output: Output { drafts, parts }, shards } = finished;
     if let Some(parts) = parts {
         return parts.finish().await.map_err(|error| error.to_string());
     }

@@ -106,6 +106,7 @@ enum Standing {
 /// A folder that files are restored into. Many files can be under way at once.
 #[derive(Debug)]
 pub struct RestoreTarget {
+    pub dir: PathBuf,
     folders: Folders,
     windows: bool,
     contents: Arc<Contents>,
@@ -118,7 +119,7 @@ impl RestoreTarget {
         let fail = |error: io::Error| RestoreError::io(dir, error);
         let folders = Folders::new(dir).map_err(fail)?;
         let windows = has_windows_names(dir).map_err(fail)?;
-        Ok(Self { folders, windows, contents: Arc::default(), twins: Twins::default() })
+        Ok(Self { dir: dir.to_owned(), folders, windows, contents: Arc::default(), twins: Twins::default() })
     }
 
     /// Where files that belong together find their places, each with its path. A photo that stands there already keeps the

@@ -1,5 +1,6 @@
 //! The two answers to the question about missing files: put them back, or do without. After a recovery all files are missing.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
@@ -37,18 +38,7 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     if !absent.is_empty() {
         tell_of_damaged(&absent, &folder.with(inherited).await?, &checkout.reporter);
     }
-    // Packages come last and together, as do empty folders and links.
-    let mut turns: BTreeMap<(usize, &str), BTreeSet<Path>> = BTreeMap::new();
-    for (path, item) in &absent {
-        let turn = item.file().filter(|_| package(path).is_none()).map(|file| {
-            (first.iter().position(|shoot| shoot.has(file)).unwrap_or(first.len()), file.shoot.as_str())
-        });
-        turns.entry(turn.unwrap_or((usize::MAX, ""))).or_default().insert(path.clone());
-    }
-    // Noise under new names leaves first. Once its victims are back, the watcher would take it for new work.
-    for path in noise.into_iter().filter(|path| !absent.contains_key(path)) {
-        turns.entry((if package(&path).is_some() { usize::MAX } else { 0 }, "")).or_default().insert(path);
-    }
+    let turns = turns(&absent, noise, first);
     let mut refilled = Refilled::default();
     for paths in turns.into_values().take_while(|_| !checkout.reporter.is_cancelled()) {
         let (within, held) = (paths.iter().map(|path| parent(path).to_vec()).collect(), &held & &paths);
@@ -84,6 +74,40 @@ pub async fn refill(checkout: &Checkout, chosen: Chosen, first: &[Members]) -> R
     let litter = absent.iter().filter(|(_, item)| **item == Item::Awaited(Item::LeftOut.into()));
     refilled.note_left_out(checkout, litter.map(|(path, _)| text(path)).collect()).await;
     Ok(refilled)
+}
+
+/// What comes back together, in its order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Turn<'a> {
+    /// It leaves first. Once its victims are back, the watcher would take it for new work.
+    Noise,
+    First(usize, &'a str),
+    Packages,
+    /// By the date of its newest file.
+    Shoot(Reverse<i64>, &'a str),
+    FoldersAndLinks,
+}
+
+fn turns<'a>(absent: &'a Tree, noise: Vec<Path>, first: &[Members]) -> BTreeMap<Turn<'a>, BTreeSet<Path>> {
+    let mut newest: BTreeMap<&str, i64> = BTreeMap::new();
+    for file in absent.values().filter_map(Item::file) {
+        let date = newest.entry(&file.shoot).or_default();
+        *date = file.modified_ns.max(*date);
+    }
+    let mut turns: BTreeMap<Turn<'a>, BTreeSet<Path>> = BTreeMap::new();
+    for path in absent.keys().cloned().chain(noise) {
+        let turn = match absent.get(&path).map(Item::file) {
+            _ if package(&path).is_some() => Turn::Packages,
+            None => Turn::Noise,
+            Some(None) => Turn::FoldersAndLinks,
+            Some(Some(file)) => match first.iter().position(|shoot| shoot.has(file)) {
+                Some(place) => Turn::First(place, &file.shoot),
+                None => Turn::Shoot(Reverse(newest[file.shoot.as_str()]), &file.shoot),
+            },
+        };
+        turns.entry(turn).or_default().insert(path);
+    }
+    turns
 }
 
 /// Also names what has changed around that time in formats whose damage cannot be told from an edit.

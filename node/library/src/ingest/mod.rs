@@ -24,6 +24,7 @@
 //!
 //! A file that the library has is referred to only while its bytes can be read; else it is stored once more.
 
+mod age;
 mod ahead;
 mod batch;
 mod beside;
@@ -175,6 +176,8 @@ pub struct Shoot {
     pub sealed_name: Vec<u8>,
     pub rule: Rule,
     pub reader: ReadingPublic,
+    /// For the record of the roll that is being written.
+    pub archive_month: u32,
 }
 
 /// Takes files in. Ends when they are stored, or when the shoot is safe, as was asked.
@@ -349,7 +352,7 @@ pub async fn find_or_name(
     let sealed_name = seal_text(&reader, engine.library_id, SHOOT_NAME, &name, random)
         .map_err(|error| Failure::from(NodeError::broke_off("sealing the shoot's name", error)))?;
     let (id, rule) = whole.unwrap_or_else(|| (ShootId(random_array(random)), rule));
-    Ok(Shoot { id, name, sealed_name, rule, reader })
+    Ok(Shoot { id, name, sealed_name, rule, reader, archive_month: 0 })
 }
 
 /// The ids under which the shoot is known now: several, where nodes met its name apart.

@@ -32,6 +32,9 @@ pub struct Options {
     /// The files come from the working folder, under the names that they have in the shoot.
     #[serde(skip)]
     pub are_edits: bool,
+    /// The files are earlier work, whatever their dates.
+    #[serde(skip)]
+    pub is_archive: bool,
     /// What each of those had in it before, by its name.
     #[serde(skip)]
     pub parents: BTreeMap<Vec<u8>, Hash>,

@@ -27,6 +27,7 @@ pub struct PlacementContext {
     pub coming: u64,
     /// The rolls of the shoot so far, where literal copies are asked for: they belong together.
     shoot: Vec<Whole>,
+    is_absence_short: bool,
 }
 
 /// How large a roll is to become at most.
@@ -81,9 +82,10 @@ impl PlacementContext {
             let topology = node.staying();
             let silent = topology.volumes().iter().filter(|view| !node.is_near(&view.node));
             let silent: BTreeMap<VolumeId, u64> = silent.map(|view| (view.id, u64::MAX)).collect();
-            (topology, node.reserved_bytes().clone(), silent, node.inbox_room())
+            let is_short = topology.volumes().iter().all(|view| !node.is_long_away(&view.node));
+            (topology, node.reserved_bytes().clone(), silent, node.inbox_room(), is_short)
         };
-        let (known, promised, silent, inbox_room) = engine.core.ask(known).await?;
+        let (known, promised, silent, inbox_room, is_absence_short) = engine.core.ask(known).await?;
         let me = engine.me;
         let mut own = engine.rooms().await?;
         own.retain(|volume, _| !avoid.contains(volume));
@@ -104,7 +106,23 @@ impl PlacementContext {
         let closed = answering.volumes().iter().filter_map(beyond).collect();
         let mut topologies = vec![answering.clone().less_room(&closed), answering, all];
         topologies.dedup_by(|next, before| next.volumes() == before.volumes());
-        Ok(Self { topologies, own, rule, site: engine.site.clone(), coming: 0, shoot: Vec::new() })
+        Ok(Self {
+            topologies,
+            own,
+            rule,
+            site: engine.site.clone(),
+            coming: 0,
+            shoot: Vec::new(),
+            is_absence_short,
+        })
+    }
+
+    /// The same with the nodes that were there a while ago, for a roll that `may_wait`: the archive takes longer than a restart.
+    pub fn with_absent(mut self, may_wait: bool) -> Self {
+        if may_wait && self.is_absence_short {
+            self.topologies.drain(..self.topologies.len() - 1);
+        }
+        self
     }
 
     /// The same, first of all without the room that a studio keeps free, if a roll of this size meets the rule so.

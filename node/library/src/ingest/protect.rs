@@ -21,9 +21,13 @@ use crate::ingest;
 use crate::pending::Motion;
 use crate::pending::pending_bytes;
 use crate::remedy::advise;
+use crate::timetable::Timetable;
 
 /// The verdict is asked for this often.
 const ROUND: Duration = Duration::from_millis(500);
+
+/// The time left depends on all that waits for the line, so working it out takes one part in so many of the time.
+const ESTIMATE_REST: u32 = 50;
 
 /// A shoot that nothing can make safe is looked at for this long: a computer that just joined or came back may not have said
 /// yet which drives it has.
@@ -93,6 +97,7 @@ async fn wait_for(
     reporter: &Reporter,
 ) -> Result<CardVerdict, Failure> {
     let (mut most, mut hopeless_since, mut motion) = (0, None, Motion::default());
+    let (mut left, mut next_estimate) = (None, Instant::now());
     loop {
         let judged = judge(engine, &mut files).await?;
         let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
@@ -135,7 +140,18 @@ async fn wait_for(
             return Ok(judged);
         }
         most = now.pending.max(most);
-        reporter.progress(progress(&now, most, engine.gate.opens_at()));
+        if Instant::now() >= next_estimate {
+            let (asked, rolls, begun) = (Arc::clone(engine), judged.rolls.clone(), Instant::now());
+            left = engine
+                .core
+                .ask(move |node| Timetable::new(&asked, node, &node.work()).of_rolls(rolls))
+                .await?;
+            next_estimate = begun + begun.elapsed() * ESTIMATE_REST;
+        }
+        reporter.progress(Progress {
+            seconds_left: left.map(|left| left.as_secs()),
+            ..progress(&now, most, engine.gate.delay())
+        });
         tokio::select! {
             () = tokio::time::sleep(ROUND) => {}
             () = reporter.cancelled() => {
@@ -172,8 +188,8 @@ fn remedy(node: &Node, rolls: &BTreeSet<RollId>) -> Option<Remedy> {
     if found.lacks_room() { node.remedy_for(&sight, &rule, views) } else { found.judgement.remedy }
 }
 
-fn progress(now: &Standing, most: u64, opens_at: Option<String>) -> Progress {
-    let hours = opens_at.map(|time| format!(" after {time}")).unwrap_or_default();
+fn progress(now: &Standing, most: u64, delay: Option<String>) -> Progress {
+    let hours = delay.map(|delay| format!(" {delay}")).unwrap_or_default();
     let on_the_way =
         (!now.waiting.is_empty()).then(|| format!("on the way to {}{hours}", now.waiting.join(", ")));
     let notes: Vec<String> = on_the_way.into_iter().chain(waits_for(&now.absent)).collect();
@@ -181,7 +197,7 @@ fn progress(now: &Standing, most: u64, opens_at: Option<String>) -> Progress {
         phase: ingest::PROTECTING.into(),
         bytes_done: most - now.pending,
         // Nobody knows when somebody comes back: without a total no time is worked out.
-        bytes_total: now.absent.is_empty().then_some(most),
+        bytes_total: (now.absent.is_empty() && hours.is_empty()).then_some(most),
         note: Some(if notes.is_empty() { "being checked".to_owned() } else { notes.join("; ") }),
         ..Progress::default()
     }

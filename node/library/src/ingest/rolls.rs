@@ -130,6 +130,7 @@ impl Worker {
         index::enter(&self.library.engine, roll, hash, &catalog.entries);
         self.known.note(roll, &catalog.entries);
         self.crowded.clear();
+        self.age.begin_roll();
         self.has_waited_in_vain &=
             catalog.entries.iter().all(|entry| entry.extents.iter().all(|extent| extent.roll.is_some()));
         self.known.look_again();

@@ -111,7 +111,7 @@ impl Worker {
             let is_leaving = can_leave
                 && outflow.staged_bytes > 0
                 && (motion.goes_on([outflow.staged_bytes, outflow.pending_bytes])
-                    || self.library.engine.gate.opens_at().is_some());
+                    || !self.library.engine.gate.is_open());
             if is_leaving {
                 last_leaving = Instant::now();
             }
@@ -137,6 +137,7 @@ impl Worker {
         let ground = async {
             PlacementContext::now(&library.engine, self.shoot.rule, &avoided)
                 .await?
+                .with_absent(self.shoot.archive_month > 0 && library.engine.has_reading_key())
                 .beside(&library.engine, self.shoot.id)
                 .await?
                 .sparing(&library.engine, size)
@@ -167,8 +168,7 @@ impl Worker {
     }
 
     fn wait_for_room(&self) -> Result<(), Failure> {
-        let hours =
-            self.library.engine.gate.opens_at().map(|time| format!(" after {time}")).unwrap_or_default();
+        let hours = self.library.engine.gate.delay().map(|delay| format!(" {delay}")).unwrap_or_default();
         self.report_with(0, Some(format!("waiting for room, while photos go to your other places{hours}")));
         std::thread::sleep(ROUND);
         self.check_cancelled()

@@ -214,6 +214,7 @@ impl Written {
                 bytes: padded(bytes),
                 replaces: None,
                 joins: Vec::new(),
+                archive_month: shoot.archive_month,
             },
             coding: record::Coding {
                 roll,

@@ -10,6 +10,7 @@ use safelight_common::{Failure, Notice, Progress, Reporter, notice, wall_millis}
 use safelight_proto::id::VolumeId;
 use tokio::runtime::Handle;
 
+use super::age::Age;
 use super::ahead::read_ahead;
 use super::batch::{Batch, Tally};
 use super::beside::NamedTogether;
@@ -31,6 +32,7 @@ use crate::walk::Skip;
 
 /// See the module's documentation. Blocks.
 pub struct Worker {
+    pub(super) age: Age,
     pub(super) library: Arc<Library>,
     pub(super) shoot: Shoot,
     pub(super) settings: Settings,
@@ -110,6 +112,7 @@ impl Worker {
             has_met_photos: false,
             has_waited_in_vain: false,
             may_compress: None,
+            age: Age::new(request),
         }
     }
 
@@ -173,6 +176,7 @@ impl Worker {
             let (current, outcome) = match next {
                 Some(Found::File(source)) if self.pass_over(&source) => continue,
                 Some(Found::File(source)) => {
+                    self.shoot.archive_month = self.age.note(&source.path, wall_millis());
                     let outcome = self.take(&source);
                     (Some(source), outcome)
                 }
@@ -262,6 +266,7 @@ impl Worker {
     pub(super) fn report_with(&self, more: u64, note: Option<String>) {
         let bytes_done = self.done.bytes + more;
         self.reporter.progress(Progress {
+            seconds_left: None,
             phase: "reading".into(),
             bytes_done,
             bytes_total: Some(self.expected.bytes.max(bytes_done)),

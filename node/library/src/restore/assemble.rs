@@ -31,7 +31,8 @@ impl Work<'_> {
                 }
             }
             self.tally.note(later.first().map(|(_, obstacle)| format!("waiting: {}", obstacle.why)));
-            let has_patience = later.iter().any(|(_, obstacle)| obstacle.hope) && self.pause().await?;
+            let has_patience = later.iter().any(|(_, obstacle)| obstacle.hope)
+                && self.pause(later.iter().any(|(_, obstacle)| obstacle.is_outage)).await?;
             for (number, obstacle) in later.extract_if(.., |(_, obstacle)| !(obstacle.hope && has_patience)) {
                 if !std::mem::replace(&mut jobs[number].over, true) {
                     self.cannot_read(&jobs[number].file, &obstacle.why);

@@ -54,7 +54,8 @@ impl Work<'_> {
                 let note = format!("waiting for {} lists of files: {}", unread.len(), obstacle.why);
                 self.tally.note(Some(note));
             }
-            if unread.is_empty() || !self.pause().await? {
+            if unread.is_empty() || !self.pause(unread.iter().any(|(_, obstacle)| obstacle.is_outage)).await?
+            {
                 self.tally.note(None);
                 for (roll, obstacle) in &unread {
                     let shown = format!("{} files ({})", roll.files, roll.roll.short());
@@ -145,7 +146,7 @@ impl Work<'_> {
                 return Ok(Ok((catalog, plain)));
             }
         }
-        Ok(Err(Obstacle { why: "its drives cannot be read".into(), hope: true }))
+        Ok(Err(Obstacle::new("its drives cannot be read", true)))
     }
 }
 
@@ -164,7 +165,7 @@ impl Work<'_> {
                     let other = || "it is not the one that is known here".into();
                     return Ok(if catalog == *known { Ok(()) } else { Err(other()) });
                 }
-                Err(obstacle) if obstacle.hope && self.pause().await? => {}
+                Err(obstacle) if obstacle.hope && self.pause(obstacle.is_outage).await? => {}
                 Err(obstacle) => return Ok(Err(obstacle.why)),
             }
         }

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use safelight_folders::tree::{is_frame, package};
 use safelight_proto::id::Hash;
 
 use super::files::{Folders, WantedFile, sort_for_reading};
@@ -30,10 +31,25 @@ impl InFolders {
         exchanged
     }
 
+    /// Takes out the editors' catalogs, so that work can go on while the photos come.
+    pub(super) fn catalogs(&mut self) -> Vec<WantedFile> {
+        let mut catalogs = Vec::from_iter(
+            self.files
+                .values_mut()
+                .flat_map(|copies| copies.extract_if(.., |file| is_of_catalog(&file.path))),
+        );
+        sort_for_reading(&mut catalogs);
+        catalogs
+    }
+
     /// What no shoot has asked for, such as an earlier version that a folder still had.
     pub(super) fn rest(self) -> Vec<WantedFile> {
         let mut rest: Vec<WantedFile> = self.files.into_values().flatten().collect();
         sort_for_reading(&mut rest);
         rest
     }
+}
+
+pub(super) fn is_of_catalog(path: &[u8]) -> bool {
+    package(path).is_some() && !is_frame(path)
 }

@@ -16,6 +16,7 @@ pub mod error;
 pub mod files;
 pub mod filter;
 pub(crate) mod in_folders;
+mod inherit;
 pub(crate) mod outcome;
 pub(crate) mod passes;
 mod read;
@@ -31,6 +32,7 @@ pub(crate) mod together;
 pub mod work;
 mod writer;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
@@ -156,7 +158,20 @@ pub(crate) async fn restore_with(
             work.look(shoot, request.as_of, &mut filter).await?;
         }
     }
-    for (shoot, folder) in order {
+    let catalogs = in_folders.catalogs();
+    work.tally.expect(catalogs.len() as u64, catalogs.iter().map(|file| file.wanted.len).sum());
+    work.files(catalogs).await?;
+    let mut turns = Vec::new();
+    for (rank, shoot, folder) in order {
+        let precedence = if chosen.len() > 1 && rank == request.first.len() {
+            Some(work.precedence(shoot).await?)
+        } else {
+            None
+        };
+        turns.push(((rank, Reverse(precedence)), shoot, folder));
+    }
+    turns.sort_by_key(|(turn, ..)| *turn);
+    for (_, shoot, folder) in turns {
         let (folder, failed) =
             ((request.what == Selection::All).then_some(&*folder), work.doc.files_failed.len());
         work.shoot(shoot, folder, &request, &mut filter, &mut in_folders).await?;
@@ -181,12 +196,12 @@ pub(crate) async fn restore_with(
     work.finish(began).await
 }
 
-/// The shoots with their folders, whose names do not depend on the order.
+/// The shoots with their places among the `first`, and their folders, whose names do not depend on the order.
 fn in_order<'a>(
     shoots: &'a [ShootView],
     first: &[String],
     folders: &mut Folders,
-) -> Result<Vec<(&'a ShootView, String)>, Failure> {
+) -> Result<Vec<(usize, &'a ShootView, String)>, Failure> {
     let mut ranks: BTreeMap<String, usize> = shoots.iter().map(|shoot| (title(shoot), first.len())).collect();
     for (rank, typed) in first.iter().enumerate().rev() {
         ranks.insert(
@@ -194,9 +209,7 @@ fn in_order<'a>(
             rank,
         );
     }
-    let mut all: Vec<_> = shoots.iter().map(|shoot| (shoot, folders.name(&title(shoot)))).collect();
-    all.sort_by_cached_key(|(shoot, _)| ranks[&title(shoot)]);
-    Ok(all)
+    Ok(shoots.iter().map(|shoot| (ranks[&title(shoot)], shoot, folders.name(&title(shoot)))).collect())
 }
 
 fn no_such_file<'a>(what: &Selection, asked: impl Iterator<Item = &'a str>) -> Failure {

@@ -46,7 +46,7 @@ impl Work<'_> {
         let known = self.engine.core.ask(move |node| roll_sources(node, &roll)).await?;
         let Some(mut known) = known else {
             let why = notice!("nothing is known of it yet ({})", public(&roll.short()));
-            return Ok(Attempt::Not(Obstacle { why, hope: true }));
+            return Ok(Attempt::Not(Obstacle::new(why, true)));
         };
         known.codings.retain(|coding| !self.wrong_codings.contains(&coding.coding));
         let order = self.rehearsal.as_ref().map_or(Order::Cheapest, |rehearsal| rehearsal.order(&roll));
@@ -57,7 +57,7 @@ impl Work<'_> {
         let (coding, geometry) = (coding.coding, coding.geometry);
         let opener = match self.opener(&known.roll) {
             Ok(opener) => opener,
-            Err(why) => return Ok(Attempt::Not(Obstacle { why: why.into(), hope: false })),
+            Err(why) => return Ok(Attempt::Not(Obstacle::new(why, false))),
         };
         let reader = RollReader::new(geometry, opener)
             .map_err(|error| NodeError::broke_off("reading photos", error))?;
@@ -76,7 +76,12 @@ impl Work<'_> {
             let (ended, feeds) = self.stretch(reader, runs, feeds, direct, sink).await?;
             let taken: Vec<u64> = feeds.iter().map(|feed| feed.taken).collect();
             drop(feeds);
-            self.note_taken(&readings, &taken);
+            if !self.inherited.contains(&roll) {
+                readings
+                    .iter()
+                    .zip(taken)
+                    .for_each(|(reading, bytes)| self.note_taken(&reading.source, bytes));
+            }
             match ended {
                 Ended::Done => {
                     self.note_used(roll, coding, &indexes);
@@ -107,16 +112,18 @@ impl Work<'_> {
             self.check_cancelled()?;
             let (into, came) = std::sync::mpsc::channel();
             let sink: Sink = Box::new(move |_, bytes| into.send(bytes.to_vec()).is_ok());
-            let reason =
-                match self.read(roll, |reader| (vec![reader.plan_data(wanted.clone())], sink)).await? {
-                    Attempt::Read => match came.try_iter().collect::<Vec<_>>().concat() {
-                        bytes if bytes.len() as u64 == wanted.end - wanted.start => return Ok(bytes),
-                        _ => notice!("the list of files does not fit what is stored"),
-                    },
-                    Attempt::Moved => continue,
-                    Attempt::Not(obstacle) if obstacle.hope && self.pause().await? => continue,
-                    Attempt::Not(obstacle) => obstacle.why,
-                };
+            let reason = match self
+                .read(roll, |reader| (vec![reader.plan_data(wanted.clone())], sink))
+                .await?
+            {
+                Attempt::Read => match came.try_iter().collect::<Vec<_>>().concat() {
+                    bytes if bytes.len() as u64 == wanted.end - wanted.start => return Ok(bytes),
+                    _ => notice!("the list of files does not fit what is stored"),
+                },
+                Attempt::Moved => continue,
+                Attempt::Not(obstacle) if obstacle.hope && self.pause(obstacle.is_outage).await? => continue,
+                Attempt::Not(obstacle) => obstacle.why,
+            };
             return Err(Failure::new(reason));
         }
     }
@@ -147,10 +154,8 @@ impl Work<'_> {
     }
 
     /// Counts what came from where.
-    fn note_taken(&mut self, readings: &[Reading], taken: &[u64]) {
-        for (reading, taken) in readings.iter().zip(taken) {
-            *self.taken.entry(reading.source.site.name().to_owned()).or_default() += taken;
-        }
+    pub(super) fn note_taken(&mut self, source: &Source, bytes: u64) {
+        *self.taken.entry(source.site.name().to_owned()).or_default() += bytes;
     }
 
     /// Reads on a thread that may block.

@@ -123,7 +123,7 @@ pub struct SliceReader(SourceFailures);
 
 impl SliceReader {
     pub fn new(engine: &Arc<Engine>) -> Self {
-        Self(SourceFailures::new(Arc::clone(engine), Vec::new()))
+        Self(SourceFailures::new(Arc::clone(engine), Vec::new(), None))
     }
 
     /// All bytes of the slices in their order, or what is in the way. Waits for nobody who is out of reach.
@@ -147,7 +147,7 @@ impl Work<'_> {
         loop {
             match self.slices(std::slice::from_ref(&slice)).await? {
                 Ok(chunks) => return Ok(Vec::from(chunks).concat()),
-                Err(obstacle) if obstacle.hope && self.pause().await? => {}
+                Err(obstacle) if obstacle.hope && self.pause(obstacle.is_outage).await? => {}
                 Err(obstacle) => return Err(Failure::new(obstacle.why)),
             }
         }
@@ -225,5 +225,5 @@ impl Work<'_> {
 }
 
 fn misfit() -> Obstacle {
-    Obstacle { why: "the list of files does not fit what is stored".into(), hope: false }
+    Obstacle::new("the list of files does not fit what is stored", false)
 }

@@ -1,6 +1,6 @@
 //! How far a restore is, told to the caller as it goes.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use safelight_common::{Progress, Reporter};
@@ -11,13 +11,20 @@ pub struct Tally {
     progress: Mutex<Progress>,
     /// Files were counted already: this is a second time through them.
     again: AtomicBool,
+    /// Bytes that count as done and are not written yet.
+    ahead: AtomicU64,
 }
 
 impl Tally {
     /// Nothing done yet.
     pub fn new(reporter: Reporter, phase: &str) -> Self {
         let progress = Progress { phase: phase.into(), ..Progress::default() };
-        Self { reporter, progress: Mutex::new(progress), again: AtomicBool::new(false) }
+        Self {
+            reporter,
+            progress: Mutex::new(progress),
+            again: AtomicBool::new(false),
+            ahead: AtomicU64::new(0),
+        }
     }
 
     /// So many more files and bytes are to be done.
@@ -46,7 +53,19 @@ impl Tally {
 
     /// Bytes were written.
     pub fn written(&self, bytes: u64) {
-        self.change(|progress| progress.bytes_done += bytes);
+        self.change(|progress| {
+            let counted = self.ahead.load(Ordering::Relaxed).min(bytes);
+            self.ahead.fetch_sub(counted, Ordering::Relaxed);
+            progress.bytes_done += bytes - counted;
+        });
+    }
+
+    /// So many of the bytes that are written next have been downloaded, which is what takes the time.
+    pub fn downloaded(&self, bytes: u64) {
+        self.change(|progress| {
+            progress.bytes_done =
+                (progress.bytes_done + bytes).saturating_sub(self.ahead.swap(bytes, Ordering::Relaxed))
+        });
     }
 
     /// Bytes that were written do not count.

@@ -22,6 +22,13 @@ impl Target {
         RestoreTarget::new(dir).map(Box::new).map(Self::Folder)
     }
 
+    pub fn dir(&self) -> Option<&Path> {
+        match self {
+            Self::Folder(folder) => Some(&folder.dir),
+            Self::Nowhere => None,
+        }
+    }
+
     /// Where files that belong together find their places.
     pub fn places(&self, files: &[NamedFile<'_>]) -> Vec<Place> {
         match self {

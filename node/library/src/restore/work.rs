@@ -18,7 +18,7 @@ use super::document::{RestoreDoc, SourceDoc};
 use super::error::RestoringError;
 use super::files::{WantedFile, named_files};
 use super::filter::Filter;
-use super::in_folders::InFolders;
+use super::in_folders::{InFolders, is_of_catalog};
 use super::passes::{Job, next_roll, ready, runs};
 use super::rehearsal::Rehearsal;
 use super::spread::Spread;
@@ -46,7 +46,7 @@ pub enum Attempt {
 pub struct Work<'a> {
     pub(super) engine: &'a Arc<Engine>,
     pub(super) reporter: &'a Reporter,
-    target: Arc<Target>,
+    pub(super) target: Arc<Target>,
     pub(super) troubles: SourceFailures,
     pub tally: Arc<Tally>,
     pub doc: RestoreDoc,
@@ -54,6 +54,10 @@ pub struct Work<'a> {
     pub(crate) unreadable: HashSet<Hash>,
     pub(super) taken: BTreeMap<String, u64>,
     pub(super) wrong_codings: BTreeSet<CodingId>,
+    /// Rolls may be kept on this computer's drives, and which were.
+    pub(super) may_inherit: bool,
+    pub(super) inherited: BTreeSet<RollId>,
+    pub(super) library_bytes: Option<u64>,
     /// It waits while others work with the drives, and keeps to the limit of what comes in.
     pub polite: bool,
     /// It does not wait for other nodes' hours.
@@ -76,8 +80,11 @@ impl<'a> Work<'a> {
         Self {
             engine,
             reporter,
+            may_inherit: target.dir().is_some() && without.is_empty(),
+            inherited: BTreeSet::new(),
+            library_bytes: None,
             target: Arc::new(target),
-            troubles: SourceFailures::new(Arc::clone(engine), without),
+            troubles: SourceFailures::new(Arc::clone(engine), without, reporter.outlasts_outages_since),
             tally: Arc::new(Tally::new(reporter.clone(), phase)),
             doc: RestoreDoc::default(),
             unreadable: HashSet::new(),
@@ -115,6 +122,16 @@ impl<'a> Work<'a> {
         let listing = Listing::as_of(self.engine, shoot, lists, as_of).await?;
         listing.files(shown(shoot)).for_each(|file| filter.look(&file.name));
         Ok(())
+    }
+
+    /// What puts a shoot before others: an editor's catalog in it, and then the date of its newest file.
+    pub(super) async fn precedence(&self, shoot: &ShootView) -> Result<(bool, Option<i64>), Failure> {
+        let (lists, _) = self.catalogs_here(shoot.rolls.clone()).await?;
+        let entries = || lists.iter().flat_map(|(_, catalog)| &catalog.entries);
+        Ok((
+            entries().any(|entry| is_of_catalog(entry.path.as_bytes())),
+            entries().filter_map(|entry| entry.modified_ns).max(),
+        ))
     }
 
     /// Brings the files of one shoot back, those that are wanted.
@@ -228,8 +245,10 @@ impl<'a> Work<'a> {
     async fn pass(&mut self, roll: RollId, jobs: &mut [Job], writer: &Writer) -> Result<Attempt, Failure> {
         let pieces = ready(jobs, roll);
         if pieces.is_empty() {
-            return Ok(Attempt::Not(Obstacle { why: "other files come first".into(), hope: true }));
+            return Ok(Attempt::Not(Obstacle::new("other files come first", true)));
         }
+        Box::pin(self.inherit(roll, pieces.iter().map(|piece| piece.plain.end - piece.plain.start).sum()))
+            .await?;
         let hand = writer.clone();
         let mut spread = None;
         let attempt = self
@@ -279,12 +298,17 @@ impl<'a> Work<'a> {
     async fn wait(&mut self, later: &mut BTreeMap<RollId, Obstacle>) -> Result<bool, Failure> {
         let told = later.values().next().map(|obstacle| format!("waiting: {}", obstacle.why));
         self.tally.note(told);
-        while self.pause().await? {
+        while self.pause(later.values().any(|obstacle| obstacle.is_outage)).await? {
             let rolls: Vec<RollId> = later.keys().copied().collect();
             let known = move |node: &safelight_core::node::Node| -> Vec<_> {
                 rolls.iter().map(|roll| (*roll, roll_sources(node, roll))).collect()
             };
             let known = self.engine.core.ask(known).await?;
+            // A holder that is declared lost meanwhile is waited for no longer.
+            for (roll, known) in &known {
+                let is_outage = known.as_ref().is_some_and(|known| self.troubles.obstacle(known).is_outage);
+                later.entry(*roll).and_modify(|obstacle| obstacle.is_outage = is_outage);
+            }
             let may = |source: &Source| source.within_reach && self.troubles.may(source);
             let readable = |known: &RollSources| known.choose(may).is_some();
             let found = known.into_iter().filter(|(_, known)| known.as_ref().is_some_and(readable));
@@ -299,13 +323,16 @@ impl<'a> Work<'a> {
         Ok(false)
     }
 
-    /// Waits a moment; `false` when the caller's patience is at its end.
-    pub async fn pause(&mut self) -> Result<bool, Failure> {
-        if self.waited >= self.reporter.patience() {
-            return Ok(false);
+    /// Waits a moment; `false` when the caller's patience is at its end. An outage uses up none of it.
+    pub async fn pause(&mut self, is_outage: bool) -> Result<bool, Failure> {
+        if !is_outage {
+            if self.waited >= self.reporter.patience() {
+                return Ok(false);
+            }
+            self.waited += GLANCE;
         }
         tokio::select! {
-            () = tokio::time::sleep(GLANCE) => self.waited += GLANCE,
+            () = tokio::time::sleep(GLANCE) => {}
             () = self.reporter.cancelled() => self.check_cancelled()?,
         }
         Ok(true)

@@ -2,6 +2,7 @@
 
 pub mod lines;
 mod rate;
+pub mod uplink;
 
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use self::lines::Lines;
+use self::uplink::Uplink;
 
 /// Bytes that may pass in one go after a pause, as time.
 const BURST: Duration = Duration::from_millis(250);
@@ -22,6 +24,8 @@ pub struct Pace {
     pub up: Bucket,
     /// What goes out to other places, beside others' traffic.
     pub lines: Lines,
+    /// The order among all that goes out to other places.
+    pub uplink: Uplink,
 }
 
 /// A rate, shared by all who move bytes in one direction.
@@ -36,9 +40,10 @@ struct State {
 }
 
 impl Bucket {
-    /// Sets the rate; nothing for no limit.
-    pub fn set(&self, bytes_a_second: Option<u64>) {
-        *self.0.lock() = State { bytes_a_second, paid: None };
+    /// Sets the rate; nothing for no limit. Returns whether that is a change.
+    pub fn set(&self, bytes_a_second: Option<u64>) -> bool {
+        std::mem::replace(&mut *self.0.lock(), State { bytes_a_second, paid: None }).bytes_a_second
+            != bytes_a_second
     }
 
     /// Takes note of bytes that pass, and says until when to wait before the next.

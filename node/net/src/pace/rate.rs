@@ -14,12 +14,14 @@ const FIRST: f64 = 262_144.0;
 const LEAST: f64 = 16_384.0;
 /// Bytes wait in the router when an echo takes so much longer than on an idle line, seconds, beside what varies anyway.
 const TOLERATED: f64 = 0.010;
-/// An echo that is late by so much needs no second one to be believed.
-const LATE: f64 = 0.060;
+/// An echo that is late by so much, beside a round trip in which a lost packet is sent again, needs no second one to be believed.
+const LATE: f64 = 0.100;
 /// The rate after that: this part of what the line carried, less what the router has to catch up.
-const BACK: f64 = 0.92;
+const BACK: f64 = 0.97;
+/// The same after a single late echo, of the rate before it.
+const BACK_AFTER_LATE: f64 = 0.9;
 /// The rate grows by this part with each echo, soon after the line was full,
-const GROWTH_SLOW: f64 = 0.01;
+const GROWTH_SLOW: f64 = 0.005;
 /// more and more with each echo after this many,
 const SLOW_ECHOES: u32 = 30;
 /// and at most this.
@@ -45,6 +47,8 @@ pub struct Rate {
     settled_at: f64,
     /// Echoes since the line was last full.
     clear: u32,
+    /// The rate to go on with once the router has caught up.
+    resumed: Option<f64>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -64,6 +68,7 @@ impl Default for Rate {
             spread: 0.002,
             settled_at: 0.0,
             clear: u32::MAX,
+            resumed: None,
         }
     }
 }
@@ -80,8 +85,9 @@ impl Rate {
 
     /// The oldest signal without an echo has been on its way for `age`.
     pub fn waits(&mut self, now: f64, age: f64) {
-        let late = self.idle().is_some_and(|idle| age > idle + LATE + 2.0 * self.spread);
+        let late = self.idle().is_some_and(|idle| age > 2.0 * idle + LATE + 2.0 * self.spread);
         if late && now >= self.settled_at {
+            self.resumed = Some(self.resumed.unwrap_or(self.bytes_a_second) * BACK_AFTER_LATE);
             self.fall(self.bytes_a_second / 2.0, now + 2.0 * SIGNAL_EVERY);
         }
     }
@@ -104,8 +110,9 @@ impl Rate {
         let (waits, tolerated) = (now_takes - idle, TOLERATED + self.spread);
         let carried = self.carried();
         if let Some(carried) = carried.filter(|_| waits > tolerated && self.echoes.len() >= JUDGED) {
-            let rate = carried.min(self.bytes_a_second) * (BACK - waits).max(0.25);
-            self.fall(rate, now + idle + waits + 4.0 * SIGNAL_EVERY);
+            let full = carried.min(self.resumed.unwrap_or(self.bytes_a_second));
+            self.resumed = Some(full * BACK);
+            self.fall(full * (BACK - 2.0 * waits).max(0.25), now + idle + waits + 4.0 * SIGNAL_EVERY);
         } else if waits <= tolerated / 2.0 {
             self.grow(idle, carried);
         }
@@ -116,7 +123,7 @@ impl Rate {
         let quicker = f64::from(self.clear.saturating_sub(SLOW_ECHOES).min(1000)) / 1000.0;
         // The longer the way, the later a change shows.
         let growth = (GROWTH_SLOW + quicker).min(GROWTH_MOST) * (0.1 / idle.max(0.1));
-        self.bytes_a_second *= 1.0 + growth;
+        self.bytes_a_second = self.resumed.take().unwrap_or(0.0).max(self.bytes_a_second * (1.0 + growth));
         // Where there was less to send than the line takes, nothing is known of what it takes.
         if let Some(carried) = carried.filter(|_| self.echoes.len() == MEASURED) {
             self.bytes_a_second = self.bytes_a_second.min((2.0 * carried).max(FIRST));
@@ -135,9 +142,11 @@ impl Rate {
         self.quickest.iter().map(|(_, took)| *took).reduce(f64::min)
     }
 
-    /// Bytes a second that arrived lately.
+    /// Bytes a second that arrived lately. Of the two echoes at either end the quicker one counts: the other may have waited for a lost packet.
     fn carried(&self) -> Option<f64> {
-        let (first, last) = (self.echoes.front()?, self.echoes.back()?);
+        let quicker = |one: &&Echo, other: &&Echo| one.took.total_cmp(&other.took);
+        let (first, last) =
+            (self.echoes.iter().take(2).min_by(quicker)?, self.echoes.iter().rev().take(2).min_by(quicker)?);
         let span = last.came - first.came;
         (span > 2.0 * SIGNAL_EVERY).then(|| (last.bytes - first.bytes) as f64 / span)
     }
@@ -157,6 +166,8 @@ mod tests {
         idle: f64,
         /// How much later echoes may come for other reasons.
         varies: f64,
+        /// The part of the echoes that wait for a lost packet.
+        resent: f64,
     }
 
     /// What came of a minute of sending.
@@ -189,7 +200,9 @@ mod tests {
                 }
                 if now >= next {
                     next = now + SIGNAL_EVERY;
-                    let late = f64::from(dice.next_u32()) / f64::from(u32::MAX) * self.varies;
+                    let mut draw = || f64::from(dice.next_u32()) / f64::from(u32::MAX);
+                    let late = draw() * self.varies
+                        + if draw() < self.resent { draw().powi(3) * 4.0 * self.idle } else { 0.0 };
                     let arrives = now + queue / takes + self.idle + late;
                     let arrives = signals.back().map_or(arrives, |(before, ..)| arrives.max(*before));
                     signals.push_back((arrives, now, sent));
@@ -209,10 +222,10 @@ mod tests {
     fn lines_are_used_and_stay_quick() {
         for megabits in [1.0, 5.0, 20.0, 100.0, 1000.0] {
             for idle in [0.004, 0.02, 0.04] {
-                let line = Line { bytes_a_second: megabits * 125_000.0, idle, varies: 0.003 };
+                let line = Line { bytes_a_second: megabits * 125_000.0, idle, varies: 0.003, resent: 0.0 };
                 let outcome = line.send(|_| 0.0);
                 assert!(
-                    outcome.used >= 0.85 && outcome.wait < 0.05,
+                    outcome.used >= 0.96 && outcome.wait < 0.05,
                     "{megabits} Mbit/s, {idle} s: {outcome:?}"
                 );
             }
@@ -221,14 +234,20 @@ mod tests {
 
     #[test]
     fn a_wireless_line_is_not_taken_for_a_full_one() {
-        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.02, varies: 0.03 }.send(|_| 0.0);
+        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.02, varies: 0.03, resent: 0.0 }.send(|_| 0.0);
         assert!(outcome.used >= 0.8 && outcome.wait < 0.05, "{outcome:?}");
+    }
+
+    #[test]
+    fn nor_is_one_that_loses_packets() {
+        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.03, varies: 0.003, resent: 0.3 }.send(|_| 0.0);
+        assert!(outcome.used >= 0.93 && outcome.wait < 0.06, "{outcome:?}");
     }
 
     #[test]
     fn others_have_their_part_at_once() {
         let call = |now| if (20.0..40.0).contains(&now) { 1.5e6 } else { 0.0 };
-        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.02, varies: 0.003 }.send(call);
+        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.02, varies: 0.003, resent: 0.0 }.send(call);
         assert!(outcome.used >= 0.75 && outcome.wait < 0.08, "{outcome:?}");
     }
 }

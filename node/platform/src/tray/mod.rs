@@ -21,6 +21,8 @@ pub enum Mark {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Choice {
     Open,
+    /// A value of the setting `pause`.
+    Pause(&'static str),
     Quit,
 }
 

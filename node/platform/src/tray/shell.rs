@@ -16,8 +16,18 @@ pub fn show(mut step: impl FnMut(Option<Choice>) -> Option<(Mark, &'static str)>
     let [verdict, open, quit] =
         [("Safelight", false), ("Open Safelight", true), ("Quit, and stop backing up", true)]
             .map(|(text, is_enabled)| MenuItem::new(text, is_enabled, None));
-    let menu = Menu::with_items(&[&verdict, &PredefinedMenuItem::separator(), &open, &quit])
-        .map_err(io::Error::other)?;
+    let pauses = [
+        ("Pause for an hour", "1h"),
+        ("Pause for a day", "1d"),
+        ("Pause until I resume", "on"),
+        ("Resume", "off"),
+    ]
+    .map(|(text, time)| (MenuItem::new(text, true, None), time));
+    let [(hour, _), (day, _), (endless, _), (resume, _)] = &pauses;
+    let line = PredefinedMenuItem::separator;
+    let menu =
+        Menu::with_items(&[&verdict, &line(), &open, &line(), hour, day, endless, resume, &line(), &quit])
+            .map_err(io::Error::other)?;
     // A click opens the menu on a Mac, and the dashboard on Windows.
     let builder = TrayIconBuilder::new().with_menu(Box::new(menu)).with_menu_on_left_click(!cfg!(windows));
     let tray = builder.with_icon(icon(Mark::Unknown)?).build().map_err(io::Error::other)?;
@@ -41,7 +51,13 @@ pub fn show(mut step: impl FnMut(Option<Choice>) -> Option<(Mark, &'static str)>
         let is_clicked = TrayIconEvent::receiver().try_iter().filter(is_click).count() > 0 && cfg!(windows);
         choice = match MenuEvent::receiver().try_recv() {
             Ok(event) if event.id == quit.id() => Some(Choice::Quit),
-            chosen => (is_clicked || chosen.is_ok()).then_some(Choice::Open),
+            Ok(event) => Some(
+                pauses
+                    .iter()
+                    .find(|(item, _)| event.id == item.id())
+                    .map_or(Choice::Open, |(_, time)| Choice::Pause(time)),
+            ),
+            Err(_) => is_clicked.then_some(Choice::Open),
         };
     }
     Ok(())

@@ -5,10 +5,12 @@ mod details;
 pub(crate) mod risk;
 mod silence;
 
+use std::time::Duration;
+
 use clap::Args;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::status::Status;
-use safelight_common::units::{bytes, counted, plain};
+use safelight_common::units::{about, bytes, counted, plain};
 use safelight_common::{Failure, Verdict};
 use safelight_library::shoots::ShootDoc;
 
@@ -45,11 +47,18 @@ pub(super) fn page(document: &StatusDoc) -> String {
         _ => sentence(document),
     };
     text.push('\n');
+    if let Some(pause) = &document.paused {
+        text += &format!(
+            "PAUSED {}: new photos stay on this computer. To go on: safelight config pause off\n",
+            plain(&pause.text)
+        );
+    }
     text.push_str(&silence::silent(document));
     let mut troubled: Vec<_> =
         document.shoots.iter().filter(|shoot| shoot.verdict != Verdict::Safe).collect();
     // What one remedy helps stands together, and it is said once.
-    troubled.sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_deref()));
+    troubled
+        .sort_by_key(|shoot| (std::cmp::Reverse(shoot.verdict), shoot.remedy.as_deref(), shoot.eta_seconds));
     let told = &troubled[..troubled.len().min(MAX_TOLD)];
     for alike in told.chunk_by(|one, next| one.remedy == next.remedy) {
         alike.iter().for_each(|shoot| text.push_str(&trouble(shoot)));
@@ -103,6 +112,9 @@ fn sentence(document: &StatusDoc) -> String {
             };
             format!("AT RISK: {risk} of {shoots}. {now}.")
         }
+        _ if document.paused.is_some() => {
+            format!("{safe} of {shoots} safe, the rest waits. Keep the cards until all are safe.")
+        }
         _ => format!("{safe} of {shoots} safe, the rest is being copied. Keep the cards until all are safe."),
     }
 }
@@ -112,6 +124,9 @@ fn trouble(shoot: &ShootDoc) -> String {
     if shoot.pending_bytes > 0 {
         text.push_str(&format!(", {} to go", bytes(shoot.pending_bytes)));
     }
+    text.extend(
+        shoot.eta_seconds.map(|seconds| format!(", sent in {}", about(Duration::from_secs(seconds)))),
+    );
     text.push('\n');
     text.extend(shoot.reason.iter().map(|reason| format!("    {}\n", plain(reason))));
     text

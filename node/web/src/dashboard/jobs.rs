@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
+use safelight_commands::Command;
 use safelight_commands::accounts::Role;
 use safelight_common::{Failure, Places, random, wall_millis};
 use tokio_util::sync::CancellationToken;
@@ -82,7 +83,10 @@ impl Jobs {
             return Err(Failure::from(ApiError::Busy { most: MAX_COMMANDS }).into());
         }
         let mut card = Arc::default();
-        let job = Job::start(&self.stop, patience, |reporter| {
+        let job = Job::start(&self.stop, patience, |mut reporter| {
+            reporter.node_stop = self.stop.clone();
+            reporter.outlasts_outages_since =
+                matches!(command, Command::RestoreEverything(_)).then(wall_millis);
             card = Arc::clone(&reporter.card);
             self.running.track_future(async move { command.perform(&app, &reporter).await })
         });

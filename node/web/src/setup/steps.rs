@@ -149,15 +149,15 @@ pub async fn recover(
 ) -> Next {
     let (plan, wishes) = read(&setup, &fields, caller).await?;
     let (phrase, peers) = (parse_phrase(&fields.secret("phrase"))?, Vec::from_iter(fields.text("address")));
-    let bucket = match fields.has("bucket") {
-        true => Some(FromBucket { access: fields.bucket_access()?, as_of: fields.optional("time")? }),
-        false => None,
+    let buckets = match fields.has("bucket") {
+        true => vec![FromBucket { access: fields.bucket_access()?, as_of: fields.optional("time")? }],
+        false => Vec::new(),
     };
     let recovery = Recovery {
         home: setup.dir.clone(),
         plan,
         peers,
-        bucket,
+        buckets,
         to: None,
         name_template: None,
         stolen: fields.has("stolen"),

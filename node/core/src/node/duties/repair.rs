@@ -2,25 +2,24 @@
 //! every shard the layout wants can be had from somewhere.
 //!
 //! A roll is looked at when something about it changed, and all are when the volumes that stay have changed. Who falls
-//! short waits in line, the most endangered first, and a few are worked on at once.
+//! short waits in line, by its rank, and a few are worked on at once.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{CodingId, RollId, VolumeId};
+use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
 use safelight_proto::record::{Body, Coding, Layout};
-use safelight_proto::vocabulary::Rule;
 
 use self::passage::Passage;
 use crate::event::{Effect, Made, Remake};
 use crate::node::state::{Context, State};
-use crate::place::{CodingView, Plan, evaluate_roll};
+use crate::place::{CodingView, Plan};
 use crate::repair::RollCondition;
 use crate::repair::{NOWHERE, Repair};
 
 mod economy;
 mod line;
 mod passage;
+mod reroute;
 
 use self::economy::Economy;
 use self::line::Line;
@@ -57,6 +56,10 @@ pub(crate) struct Repairs {
     awaited: BTreeMap<RollId, u64>,
     economy: Economy,
     passage: Passage,
+    /// Rolls whose layout is dated so late that no other can follow it.
+    overruled: BTreeSet<RollId>,
+    /// The nodes that not even the archive waits for.
+    long_away: BTreeSet<NodeId>,
     /// Where the literal copies of rolls are or are to be, and what counts of them, when they were last looked at.
     copies: BTreeMap<RollId, (BTreeSet<VolumeId>, Vec<CodingView>)>,
 }
@@ -90,13 +93,7 @@ impl Repairs {
         } else {
             self.awaited.entry(roll).or_insert(cx.now().steady + LAYOUT_GRACE_MS);
         }
-        let Some((body, _)) = cx.manifest().roll(&roll).filter(|_| !rests) else {
-            return self.line.leave(roll);
-        };
-        let left = evaluate_roll(cx.pool().all(), &Rule::default(), &cx.roll_view(body)).copies;
-        let said = cx.manifest().roll_timestamp(&roll).unwrap_or_default();
-        let urgency = (left.survives_volumes, Reverse(said), roll);
-        self.line.enter(roll, urgency);
+        if rests { self.line.leave(roll) } else { self.line.enter(roll, (cx.rank(&roll), roll)) }
     }
 
     /// Propagates a change in the literal copies of `roll`. That bears on others of its shoot, on all where it lacks some, and
@@ -137,6 +134,11 @@ impl Repairs {
             self.retry_hopeless_at = cx.now().steady + RETRY_HOPELESS_MS;
             cx.pool_mut().forget_plans();
             self.line.look_again();
+            let long_away = BTreeSet::from_iter(cx.silent().filter(|node| cx.is_long_away(node)));
+            if !long_away.is_subset(&self.long_away) {
+                cx.mark_dirty(cx.unsettled().cloned().unwrap_or_default());
+            }
+            self.long_away = long_away;
         }
         for _ in 0..MAX_PLANS_PER_TICK {
             let idle = self.line.making() < MAX_REMAKES_IN_FLIGHT;
@@ -209,15 +211,24 @@ impl Repairs {
         cx.fill_random(&mut random);
         let make = (0u8..).zip(plan.assignment.iter().copied()).collect();
         let (coding, layout) = (CodingId(std::array::from_fn(|at| random[at])), plan.assignment);
-        let remake =
-            Remake { roll: *roll, coding, k: plan.k, unit: 0, known: vec![], make, layout, urgent: false };
+        let remake = Remake {
+            roll: *roll,
+            coding,
+            k: plan.k,
+            unit: 0,
+            known: vec![],
+            make,
+            layout,
+            urgent: false,
+            within: None,
+        };
         self.start(cx, remake);
     }
 
     /// Shards of the present layout that nobody has.
     fn make_missing(&mut self, cx: &mut Context<Self>, roll: &RollId, unmade: &[(u8, VolumeId)]) {
         let Some((layout, coding)) = cx.manifest().laid_out(roll) else { return };
-        let remake = remake_of(coding, unmade.to_vec(), layout.volumes.clone());
+        let remake = Remake::of(coding, unmade.to_vec(), layout.volumes.clone());
         self.start(cx, remake);
     }
 
@@ -225,7 +236,7 @@ impl Repairs {
     fn grow(&mut self, cx: &mut Context<Self>, coding: &Coding, volumes: Vec<VolumeId>) {
         let more = (0u8..).zip(volumes.iter().copied()).skip(coding.shards.len());
         let make = more.filter(|(_, volume)| *volume != NOWHERE).collect();
-        self.start(cx, remake_of(coding, make, volumes));
+        self.start(cx, Remake::of(coding, make, volumes));
     }
 
     fn start(&mut self, cx: &mut Context<Self>, remake: Remake) {
@@ -253,11 +264,6 @@ impl Repairs {
         }
         cx.mark_dirty([roll]);
     }
-}
-
-fn remake_of(coding: &Coding, make: Vec<(u8, VolumeId)>, layout: Vec<VolumeId>) -> Remake {
-    let Coding { roll, coding, k, unit, shards: known, .. } = coding.clone();
-    Remake { roll, coding, k, unit, known, make, layout, urgent: false }
 }
 
 /// Whether shards that are gone are made again: of what waits in the inbox only by the vault that took it in.

@@ -62,12 +62,13 @@ impl Surplus {
         let is_live_here = cx.shards().of_roll(&roll).next().is_some() && !cx.is_dead(&roll);
         let layout = is_live_here.then(|| cx.manifest().laid_out(&roll)).flatten().map(|(layout, _)| layout);
         let known = &cx.memory().surplus;
-        let (whole, mut changed) = (cx.whole_copy(&roll), Vec::new());
+        let (extras, mut changed) = (cx.extras(&roll), Vec::new());
         for (volume, shard) in cx.shards().of_roll(&roll) {
-            let is_for_whole =
-                whole.iter().any(|want| (want.coding, want.index) == (shard.coding, shard.index));
+            let is_extra = extras
+                .iter()
+                .any(|want| (want.volume, want.coding, want.index) == (volume, shard.coding, shard.index));
             let surplus = layout.is_some_and(|layout| !wants(layout, &volume, shard));
-            let surplus = surplus && !is_for_whole && !cx.is_leaving(&volume);
+            let surplus = surplus && !is_extra && !cx.is_leaving(&volume);
             if surplus != known.contains_key(&(volume, shard.hash)) {
                 changed.push(((volume, shard.hash), surplus));
             }

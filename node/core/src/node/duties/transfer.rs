@@ -3,9 +3,10 @@
 //! Holders pull. The layout is the wish, the puller's holding is the receipt, and the stager frees what it staged once
 //! that receipt is believed. So there is no transfer to lose: after any crash the same wish stands.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{Hash, NodeId, RollId, VolumeId};
+use safelight_proto::vocabulary::Urgency;
 
 use crate::event::{Effect, PullError, Shard, Want};
 use crate::node::state::{Context, State};
@@ -13,26 +14,29 @@ use crate::time::Now;
 
 mod refusal;
 mod staging;
+mod start;
 mod wants;
 
 use self::refusal::Refusals;
 use self::staging::review_staging;
-use self::wants::Wants;
-
-/// Wants that are looked at in one step, so that many that must wait do not slow down all else.
-const MAX_LOOKS: usize = 64;
+use self::start::holders_to_ask;
+use self::wants::{Source, Waits, Wants};
 
 /// A failed pull is tried again after this long, milliseconds, doubled with every failure.
 const RETRY_MS: u64 = 1_000;
 const MAX_RETRY_MS: u64 = 60_000;
 const OFF_HOURS_RETRY_MS: u64 = 5_000;
-const NO_ROOM_RETRY_MS: u64 = 5_000;
+const FEEDER_RETRY_MS: u64 = 30_000;
 const VOLUME_RETRY_MS: u64 = 15_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Transfer {
     wants: Wants,
     refusals: Refusals,
+    /// Until when shards are pulled even if they could be made here, steady milliseconds.
+    distrusted_until: BTreeMap<Urgency, u64>,
+    /// Since when shards have been waiting to be made here.
+    queued_since: BTreeMap<Urgency, u64>,
 }
 
 impl Transfer {
@@ -56,8 +60,8 @@ impl Transfer {
         let (mut wanted, mut staged) = (BTreeSet::new(), Vec::new());
         let laid_out = cx.manifest().laid_out(&roll);
         if let Some((layout, coding)) = laid_out.filter(|_| !cx.is_dead(&roll)) {
-            let whole = cx.whole_copy(&roll);
-            let beyond = whole
+            let extras = cx.extras(&roll);
+            let beyond = extras
                 .iter()
                 .map(|want| (want.index, (&want.volume, &coding.shards[usize::from(want.index)])));
             for (index, (volume, hash)) in
@@ -78,10 +82,39 @@ impl Transfer {
             }
         }
         staged.into_iter().for_each(|(volume, shard)| cx.unstage(volume, shard));
-        for want in self.wants.set(roll, &wanted) {
-            self.forget_parts(cx, &want);
+        for want in Vec::from_iter(self.wants.of_roll(roll).filter(|want| !wanted.contains(want))) {
+            self.give_up(cx, want);
+        }
+        let mut rank = None;
+        for want in wanted {
+            self.wants.renew(want, *rank.get_or_insert_with(|| cx.rank(&roll)));
+            if self.has_better_way(cx, &want) {
+                cx.emit(Effect::StopPull(want));
+            }
         }
         review_staging(cx, roll);
+    }
+
+    fn give_up(&mut self, cx: &mut Context<Self>, want: Want) {
+        match self.wants.lane(&want) {
+            // It still tells how it ends.
+            Some((_, Source::Holder(_))) => cx.emit(Effect::StopPull(want)),
+            _ => self.forget_parts(cx, &want),
+        }
+        self.wants.remove(&want);
+    }
+
+    /// Whether a shard that is being pulled has become more urgent, or has been carried to this site.
+    fn has_better_way(&self, state: &State, want: &Want) -> bool {
+        let (Some((urgency, Source::Holder(from))), Some(history)) =
+            (self.wants.lane(want), self.wants.history(want))
+        else {
+            return false;
+        };
+        let holders = holders_to_ask(state, want, history.failures);
+        history.rank.urgency < urgency
+            || !holders.is_empty()
+                && holders.iter().all(|(distance, node)| !distance.is_far() && *node != from)
     }
 
     pub(crate) fn close(&mut self, volume: &VolumeId) {
@@ -100,25 +133,34 @@ impl Transfer {
                     cx.keep(volume, shard);
                 }
             }
-            Err(error) => {
-                let jitter = cx.random_below(RETRY_MS);
-                if !self.wants.has(&want) {
-                    self.forget_parts(cx, &want);
-                    return;
-                }
-                let backoff =
-                    RETRY_MS.saturating_mul(2 << self.wants.failures(&want).min(5)).min(MAX_RETRY_MS);
-                let wait = match error {
-                    PullError::Source => backoff,
-                    PullError::Volume => VOLUME_RETRY_MS,
-                    // Its volume says when it may try again.
-                    PullError::Full => 0,
-                };
-                self.wants.fail(&want, cx.now().steady + wait + jitter);
-                if let (PullError::Full, Some((_, bytes))) = (error, cx.shard_of(&want)) {
+            Err(error) => self.failed(cx, want, error),
+        }
+    }
+
+    fn failed(&mut self, cx: &mut Context<Self>, want: Want, error: PullError) {
+        let (jitter, now) = (cx.random_below(RETRY_MS), cx.now().steady);
+        let Some(history) = self.wants.history(&want) else { return self.forget_parts(cx, &want) };
+        let (lane, after) = (self.wants.lane(&want), |wait: u64| Waits::Time(now + wait + jitter));
+        match error {
+            // The late end of a pull that was given up for another way.
+            _ if matches!(lane, Some((_, Source::Derived))) => {}
+            PullError::Source => self
+                .wants
+                .fail(&want, after(RETRY_MS.saturating_mul(2 << history.failures.min(5)).min(MAX_RETRY_MS))),
+            PullError::Volume => self.wants.fail(&want, after(VOLUME_RETRY_MS)),
+            PullError::Full => {
+                // Its volume says when it may try again.
+                self.wants.fail(&want, after(0));
+                if let Some((_, bytes)) = cx.shard_of(&want) {
                     self.found_no_room(cx, want, bytes);
                 }
             }
+            PullError::Closed => {
+                lane.into_iter().for_each(|lane| self.wants.close_lane(lane, now + OFF_HOURS_RETRY_MS));
+                self.wants.fail(&want, Waits::Turn);
+            }
+            PullError::FeederFirst => self.wants.defer(&want, now, now + FEEDER_RETRY_MS),
+            PullError::Stopped => self.wants.wait(&want, after(0)),
         }
     }
 
@@ -134,57 +176,6 @@ impl Transfer {
         let missed: Vec<_> = self.wants.iter().filter_map(|want| missed_for(state, want)).collect();
         (missed.len(), missed.into_iter().flatten().collect())
     }
-
-    /// Starts pulls, as many as may be under way.
-    pub(crate) fn start_due(&mut self, cx: &mut Context<Self>) {
-        for _ in 0..MAX_LOOKS {
-            let Some(want) = self.wants.next(cx.now().steady) else { return };
-            let Some((hash, bytes)) = cx.shard_of(&want) else {
-                self.wants.wait_for(&want, Vec::new());
-                continue;
-            };
-            let holders = holders_near(cx, &want, self.wants.failures(&want));
-            let Some(from) = self.source(&want, &holders) else {
-                self.wants.wait_for(&want, holders);
-                continue;
-            };
-            if self.waits_for_room(&want, bytes, cx.now()) {
-                self.wants.rest(&want, cx.now().steady + NO_ROOM_RETRY_MS);
-            } else if from != cx.id() && !cx.may_move(&want.roll) {
-                self.wants.rest(&want, cx.now().steady + OFF_HOURS_RETRY_MS);
-            } else {
-                self.wants.start(&want, from);
-                let urgent = cx.is_endangered(&want.roll);
-                cx.emit(Effect::Pull { want, hash, bytes, from, urgent });
-            }
-        }
-    }
-
-    /// The least busy of the `holders` that may be asked for one more; after a failure the next of them, and so on.
-    fn source(&self, want: &Want, holders: &[NodeId]) -> Option<NodeId> {
-        let mut free: Vec<&NodeId> = holders.iter().filter(|node| self.wants.is_free(node)).collect();
-        free.sort_by_key(|node| self.wants.pulls_from(node));
-        let turn = self.wants.failures(want).checked_rem(free.len())?;
-        free.get(turn).map(|node| **node)
-    }
-}
-
-/// The nodes within reach that hold the wanted shard on another volume. Drives that are away and claims that did not
-/// prove true are left out. Downloads from a bucket cost money, so buckets join in only after as many `failures` as there are others.
-fn holders_near(state: &State, want: &Want, failures: usize) -> Vec<NodeId> {
-    let holdings = state.manifest().holdings(&want.roll);
-    let holders = holdings.get(&want.coding).into_iter().flatten().filter(|(volume, indexes)| {
-        **volume != want.volume
-            && indexes.contains(&want.index)
-            && !state.manifest().is_disproved(&want.roll, volume)
-    });
-    let there = |(volume, _): (&VolumeId, _)| {
-        let (host, info) = state.manifest().volume(volume)?;
-        (info.absent == 0 && state.is_near(&host)).then_some((info.bucket.is_some(), host))
-    };
-    let near: BTreeSet<(bool, NodeId)> = holders.filter_map(there).collect();
-    let drives = near.iter().filter(|(is_bucket, _)| !is_bucket).count();
-    near.into_iter().filter(|(is_bucket, _)| !is_bucket || failures >= drives).map(|(_, host)| host).collect()
 }
 
 /// Members out of reach that hold something of what `want` could be made from; nothing when it can be had now.

@@ -18,6 +18,11 @@ impl Writer<'_> {
             Body::Volume(info) => Some((info.volume, self.stand_of(&info.volume))),
             _ => None,
         };
+        if let Body::Node(info) = &record.body
+            && info.first != self.manifest.node(&record.author).map_or(&[][..], |old| &old.first)
+        {
+            self.state.dirty.mark_unsettled();
+        }
         let belonged = self.belongs();
         let (rules, rolls) = (self.rules_before(&record), self.before_it_changes(&record));
         let merged = self.state.manifest.merge(record, &mut change);

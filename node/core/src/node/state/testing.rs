@@ -101,6 +101,7 @@ impl Fixture {
             bytes: 1 << 19,
             replaces: None,
             joins: Vec::new(),
+            archive_month: 0,
         };
         let (shards, volumes) = (vec![shard(0).hash, shard(1).hash], vec![volume(STUDIO), volume(VAULT)]);
         self.receive(author, Body::from(body));

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use safelight_proto::id::{NodeId, RollId};
-use safelight_proto::record::{Body, Coding, Hlc, Record};
+use safelight_proto::record::{Body, Coding, Hlc, Record, Roll};
 use safelight_proto::vocabulary::Role;
 
 use crate::node::state::Writer;
@@ -88,6 +88,10 @@ fn agree(words: &Words, others: &Words) -> bool {
     let is_said = |word: &Body| {
         others.iter().any(|(_, other)| match (word, other) {
             (Body::Coding(old), Body::Coding(new)) => completes(new, old) || completes(old, new),
+            // A witness of an earlier version leaves the month out.
+            (Body::Roll(old), Body::Roll(new)) => {
+                Roll { archive_month: new.archive_month, ..(**old).clone() } == **new
+            }
             _ => word == other,
         })
     };

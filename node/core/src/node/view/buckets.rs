@@ -6,7 +6,6 @@ use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{BucketInfo, VolumeInfo};
 use safelight_proto::vocabulary::Role;
 
-use crate::event::Want;
 use crate::node::state::State;
 
 impl State {
@@ -37,11 +36,15 @@ impl State {
         tended.map(|(node, ..)| node).collect()
     }
 
+    /// The node itself, or the tender of a bucket's node.
+    pub(super) fn computer_of(&self, node: NodeId) -> NodeId {
+        self.bucket_nodes().find(|(id, ..)| *id == node).map_or(node, |(.., bucket)| bucket.tender)
+    }
+
     /// Those of `peers` on other computers, or all if there are none. A tender and its buckets were off together, so they cannot
     /// tell each other what happened meanwhile.
     pub(super) fn informants(&self, peers: BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        let own = self.bucket_nodes().find(|(node, ..)| *node == self.id());
-        let computer = own.map_or(self.id(), |(.., bucket)| bucket.tender);
+        let computer = self.computer_of(self.id());
         let mut elsewhere = &peers - &self.tended_by(&computer);
         elsewhere.remove(&computer);
         if elsewhere.is_empty() { peers } else { elsewhere }
@@ -60,26 +63,5 @@ impl State {
             manifest.believed(roll, volume) && manifest.has_enough_on(roll, |on| on == volume)
         };
         manifest.rolls().map(|(roll, _)| roll.roll).filter(move |roll| !self.is_dead(roll) && !is_there(roll))
-    }
-
-    /// The shards that this node's bucket keeps beyond the layout, so that it rebuilds `roll` alone. No layout names them, so
-    /// no other node relies on them to stay.
-    pub(crate) fn whole_copy(&self, roll: &RollId) -> Vec<Want> {
-        let is_whole = |volume: &&VolumeId| {
-            self.bucket(volume).is_some_and(|bucket| bucket.whole) && !self.is_leaving(volume)
-        };
-        let Some(&volume) = self.ledger().keys().find(is_whole) else { return Vec::new() };
-        let Some((layout, coding)) = self.manifest().laid_out(roll) else { return Vec::new() };
-        let is_laid_here = |index: &u8| layout.volumes.get(usize::from(*index)) == Some(&volume);
-        let (laid, mut others): (Vec<u8>, Vec<u8>) =
-            (0u8..).take(coding.shards.len()).partition(is_laid_here);
-        let held = self.manifest().holdings(roll).remove(&coding.coding).unwrap_or_default();
-        // What is here stays, since an upload is paid for. Next comes what can be had now.
-        others.sort_by_key(|index| {
-            let is_here = self.shards().get(&volume, &coding.shards[usize::from(*index)]).is_some();
-            (!is_here, !held.iter().any(|(on, indexes)| indexes.contains(index) && self.answers(on)))
-        });
-        others.truncate(usize::from(coding.k).saturating_sub(laid.len()));
-        others.into_iter().map(|index| Want { roll: *roll, coding: coding.coding, index, volume }).collect()
     }
 }

@@ -117,7 +117,7 @@ impl State {
     }
 
     /// The nodes that each hold enough of `roll` to rebuild it.
-    fn holders_of_enough(&self, roll: &RollId) -> BTreeSet<NodeId> {
+    pub(super) fn holders_of_enough(&self, roll: &RollId) -> BTreeSet<NodeId> {
         let holdings = self.manifest().holdings(roll);
         let mut enough = BTreeSet::new();
         for coding in self.manifest().codings(roll).into_values() {

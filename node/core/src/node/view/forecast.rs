@@ -53,15 +53,23 @@ pub struct Route {
     pub why: Why,
 }
 
+/// Bytes of a roll that are to go up this node's line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Queued {
+    pub roll: RollId,
+    pub to: NodeId,
+    pub bytes: u64,
+}
+
 /// The traffic on one route.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Load {
     /// Rolls that it is about.
     pub rolls: u64,
     /// Shards, those included that are only read to make others.
     pub shards: u64,
     pub bytes: u64,
-    last: Option<RollId>,
+    by_roll: Vec<(RollId, u64)>,
 }
 
 impl Load {
@@ -69,10 +77,11 @@ impl Load {
     pub(crate) fn add(&mut self, bytes: u64, roll: RollId) {
         self.shards += 1;
         self.bytes = self.bytes.saturating_add(bytes);
-        if self.last != Some(roll) {
-            self.last = Some(roll);
-            self.rolls += 1;
+        match self.by_roll.last_mut() {
+            Some((last, sum)) if *last == roll => *sum = sum.saturating_add(bytes),
+            _ => self.by_roll.push((roll, bytes)),
         }
+        self.rolls = self.by_roll.len() as u64;
     }
 }
 
@@ -171,6 +180,16 @@ impl State {
         }
         survey.relieve();
         survey.loads
+    }
+
+    /// What of `work` goes up this node's line, in the order in which it does.
+    pub fn queue(&self, work: &BTreeMap<Route, Load>) -> Vec<Queued> {
+        let own = work.iter().filter(|(route, _)| route.from == self.id() && self.is_off_site(&route.to));
+        let mut queue = Vec::from_iter(own.flat_map(|(route, load)| {
+            load.by_roll.iter().map(|&(roll, bytes)| Queued { roll, to: route.to, bytes })
+        }));
+        queue.sort_by_cached_key(|queued| (self.rank(&queued.roll), queued.roll));
+        queue
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Coding, Layout};
-use safelight_proto::vocabulary::Rule;
+use safelight_proto::vocabulary::{Rule, Urgency};
 
 use crate::manifest::holds;
 use crate::node::facts::pool::{Among, Case, Planned, Pool};
@@ -79,7 +79,7 @@ impl State {
     }
 
     /// Whether `roll` falls short of its rule, and something that is wanted on a volume whose node does not answer has not
-    /// come there, or is not proven to have. What is safe waits for whoever sleeps.
+    /// come there, or is not proven to have. What is safe waits for whoever sleeps, and the archive for a day.
     fn waits_for_the_silent(&self, roll: &RollId, pool: &Pool) -> bool {
         let laid_out = if pool.silent().is_empty() { None } else { self.manifest().laid_out(roll) };
         let Some((layout, _)) = laid_out.filter(|(l, _)| l.volumes.iter().any(|v| pool.silent().contains(v)))
@@ -91,8 +91,13 @@ impl State {
         let stands = |index: u8, volume: &VolumeId| {
             holds(held, volume, index) && self.manifest().believed(roll, volume)
         };
-        let waits = (0u8..).zip(&layout.volumes).any(|(at, v)| pool.silent().contains(v) && !stands(at, v));
-        waits
+        let cannot_wait = |volume: &VolumeId| {
+            self.manifest().host_of(volume).is_some_and(|host| self.is_long_away(&host))
+                || self.rank(roll).urgency < Urgency::Archive
+        };
+        (0u8..)
+            .zip(&layout.volumes)
+            .any(|(at, v)| pool.silent().contains(v) && !stands(at, v) && cannot_wait(v))
             && self.manifest().roll(roll).is_some_and(|(body, _)| {
                 let rule = self.rule_of(body);
                 !meets(pool.all(), &rule, &self.roll_view(body))

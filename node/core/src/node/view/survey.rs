@@ -7,6 +7,7 @@ use safelight_proto::id::{NodeId, RollId, VolumeId};
 use safelight_proto::record::{Coding, Hlc, Roll};
 use safelight_proto::vocabulary::Rule;
 
+use crate::event::Distance;
 use crate::manifest::{Held, Holdings};
 use crate::node::facts::pool::Pool;
 use crate::node::state::State;
@@ -201,7 +202,7 @@ impl<'a> Survey<'a> {
         maker: Option<(NodeId, &'a Coding)>,
     ) -> bool {
         let at_hand = target.coding.map(|coding| self.at_hand(coding, held)).unwrap_or_default();
-        let (mut made, mut moved) = (Vec::new(), false);
+        let (mut made, mut routes) = (Vec::new(), Vec::new());
         for (index, volume) in (0u8..).zip(&target.volumes).filter(|(_, volume)| **volume != NOWHERE) {
             let holders = at_hand.get(&index).map(Vec::as_slice).unwrap_or_default();
             let full = self.pool.refuses(volume, target.shard_bytes);
@@ -212,21 +213,55 @@ impl<'a> Survey<'a> {
             };
             let (to, why) = (to.node, self.why(body, target.coding, index, held, holders));
             match self.nearest(holders, to) {
-                Some(from) => {
-                    moved = true;
-                    self.add(Route { from, to, why }, target.shard_bytes, body.roll);
-                }
+                Some(from) => routes.push(Route { from, to, why }),
                 None => made.push((to, why)),
             }
         }
-        let (Some((by, read)), Some((_, why))) = (maker, made.first().copied()) else { return moved };
-        for from in self.read_from(read, held, by) {
-            self.add(Route { from, to: by, why }, read.shard_bytes, body.roll);
+        if let (Some((by, read)), Some(&(_, why))) = (maker, made.first()) {
+            for from in self.read_from(read, held, by) {
+                self.add(Route { from, to: by, why }, read.shard_bytes, body.roll);
+            }
+            routes.extend(made.into_iter().map(|(to, why)| Route { from: by, to, why }));
         }
-        for (to, why) in made {
-            self.add(Route { from: by, to, why }, target.shard_bytes, body.roll);
+        self.deliver(body.roll, target, held, &mut routes);
+        !routes.is_empty()
+    }
+
+    /// Adds one shard for each of `routes`, or what its receiver reads to make that from nearer ones.
+    fn deliver(&mut self, roll: RollId, target: &Target<'a>, held: &Holdings, routes: &mut [Route]) {
+        routes.sort_by_key(|route| route.to);
+        let mut served = Vec::new();
+        for batch in routes.chunk_by(|one, next| one.to == next.to) {
+            let (first, wanted) = (batch[0], (batch.len(), target.k));
+            let view = self.state.viewpoint(first.to);
+            let holder = if self.state.computer_of(first.from) == first.from {
+                view.distance(&first.from)
+            } else {
+                Distance::Bucket
+            };
+            let is_usable = |volume: &VolumeId| {
+                self.sources.volume(*volume).is_some() && self.state.can_give(&roll, volume)
+            };
+            if let Some(recipe) = view.recipe(&roll, held, wanted, holder, is_usable) {
+                let others = recipe.from.iter().copied().filter(|from| *from != first.to);
+                for from in others.chain(std::iter::repeat(first.to)).take(batch.len()) {
+                    self.add(Route { from, ..first }, target.shard_bytes, roll);
+                }
+            } else {
+                let feeder = view
+                    .feeders(&target.volumes, wanted, holder)
+                    .into_iter()
+                    .find(|node| served.contains(node));
+                for route in batch {
+                    self.add(
+                        Route { from: feeder.unwrap_or(route.from), ..*route },
+                        target.shard_bytes,
+                        roll,
+                    );
+                }
+            }
+            served.push(first.to);
         }
-        true
     }
 
     /// The other nodes that `by` reads shards from to make new ones, one for each shard that it has not itself.

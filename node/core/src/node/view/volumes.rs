@@ -250,6 +250,13 @@ impl State {
         topology.volumes().iter().filter(|view| self.is_silent(&view.node)).map(|view| view.id).collect()
     }
 
+    /// Whether `node` has never answered, or has been out of reach for longer than one computer is waited for.
+    pub fn is_long_away(&self, node: &NodeId) -> bool {
+        !self.is_near(node)
+            && (!self.has_answered(node)
+                || self.presence().away_for(node, self.now()) >= self.care_grace().node)
+    }
+
     fn is_silent(&self, node: &NodeId) -> bool {
         !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
     }

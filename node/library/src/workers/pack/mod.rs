@@ -261,7 +261,7 @@ async fn read(engine: &Arc<Engine>, old: RollId, kept: &Kept, stream: Stream) ->
             (runs, Box::new(move |offset, bytes| into.take(offset, bytes)))
         });
         if let Attempt::Not(obstacle) = attempt.await?
-            && !(obstacle.hope && work.pause().await?)
+            && !(obstacle.hope && work.pause(obstacle.is_outage).await?)
         {
             return Err(Failure::new(obstacle.why));
         }

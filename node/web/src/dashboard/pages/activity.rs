@@ -9,7 +9,7 @@ use safelight_common::Exit;
 use safelight_common::units::{counted, moment, rfc3339};
 
 use super::shoots::paged;
-use super::{job, overview, places};
+use super::{job, line, places};
 use crate::dashboard::page::{Page, Shown};
 use crate::widgets::{files_and_bytes, heading};
 
@@ -42,7 +42,7 @@ pub async fn activity(page: Page) -> Shown {
         (heading("Activity", "What happened in your library, the latest first."))
         div #activity .parts data-live {
             (job::running(&page))
-            (overview::transfers(&glance.status))
+            (line::transfers(&page, &glance.status))
             section.card { ul.list { @for (at, what) in shown { li { p { (what) } small { (moment(at)) } } } } }
             (pager)
         }

@@ -6,6 +6,7 @@ mod card;
 mod checklist;
 mod history;
 mod job;
+mod line;
 mod links;
 mod overview;
 mod places;
@@ -39,6 +40,7 @@ pub fn routes() -> Routes {
         .merge(shoot::routes())
         .merge(add::routes())
         .merge(places::routes())
+        .merge(line::routes())
         .merge(links::routes())
         .merge(recover::routes())
         .merge(history::routes())

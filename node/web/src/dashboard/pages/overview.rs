@@ -1,7 +1,5 @@
 //! Overview: is every shoot safe?
 
-use std::time::Duration;
-
 use maud::{Markup, html};
 use safelight_commands::accounts::Role;
 use safelight_commands::overview::document::StatusDoc;
@@ -9,14 +7,14 @@ use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::VolumeState;
 use safelight_commands::serving::facts;
 use safelight_common::Verdict;
-use safelight_common::units::{about, ago, bytes, counted, moment, number};
+use safelight_common::units::{ago, bytes, counted, moment, number};
 use safelight_library::drill::document::CertificateDoc;
 use safelight_library::shoots::ShootDoc;
 
-use super::{checklist, job, places, shoots, to_do};
+use super::{checklist, job, line, places, shoots, to_do};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
-use crate::widgets::{Tone, badge, bar, files_and_bytes, reloading, verdict_words};
+use crate::widgets::{Tone, files_and_bytes, reloading, verdict_words};
 
 const LATEST_SHOOTS: usize = 4;
 /// Shoots that "what if" names.
@@ -49,6 +47,7 @@ pub async fn overview(page: Page) -> Shown {
             section.verdict.large.(tone) {
                 h1 { (lead) " " em { (answer) } "." }
                 p { (about) }
+                (line::resume(&page, &glance.status))
                 @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
                     a.button.main href="/add" { "Add photos" }
                 }
@@ -59,7 +58,7 @@ pub async fn overview(page: Page) -> Shown {
             @if !latest.is_empty() { (what_if(&glance)) }
             (places::cards(&glance.status))
             (job::running(&page))
-            (transfers(&glance.status))
+            (line::transfers(&page, &glance.status))
             @if !latest.is_empty() {
                 section.stack {
                     div.row { h2 { "Latest shoots" } a.end.soft href="/shoots" { "All " (number(glance.shoots.len() as u64)) } }
@@ -116,7 +115,10 @@ fn of_library(Glance { status, shoots }: &Glance) -> Sentence {
         Verdict::Safe => "Every shoot is".into(),
         worst => counted(count(&|shoot| shoot.verdict == worst), "shoot is", "shoots are"),
     };
-    let (tone, answer) = verdict_words(worst);
+    let (tone, answer) = match verdict_words(worst) {
+        (tone, _) if worst == Verdict::CatchingUp && status.paused.is_some() => (tone, "not safe yet"),
+        words => words,
+    };
     Sentence { tone, lead, answer, about: format!("{all}, {size}. {more}") }
 }
 
@@ -240,32 +242,6 @@ fn without(glance: &Glance, place: &str) -> Markup {
             p.busy { strong { "Every file comes back, if what is silent now answers again." } }
         } @else {
             p.safe { strong { "Every file comes back" } " from the other places. Keep your 24 words away from " (place) "." }
-        }
-    }
-}
-
-pub fn transfers(status: &StatusDoc) -> Markup {
-    let begins = status.hours.as_ref().and_then(|hours| hours.begins.as_ref());
-    html! {
-        @for transfer in &status.transfers {
-            @let node = status.nodes.iter().find(|node| node.id == transfer.peer);
-            @let is_there = node.is_some_and(|node| node.state == NodeState::Online);
-            section.card.stack {
-                div.row {
-                    h2 { "To " (node.map_or("another computer", |node| &node.name)) }
-                    (badge((Tone::Busy, if is_there && begins.is_none() { "copying" } else { "waiting" })))
-                    small.end {
-                        (bytes(transfer.bytes_done)) " of " (bytes(transfer.bytes_total)) " · "
-                        @match (is_there, begins, transfer.eta_seconds) {
-                            (false, ..) => { "goes on when it answers" }
-                            (_, Some(time), _) => { "goes on at " (time) }
-                            (.., Some(seconds)) => { (about(Duration::from_secs(seconds))) }
-                            _ => { "no estimate yet" }
-                        }
-                    }
-                }
-                (bar("Copied", transfer.bytes_done, transfer.bytes_total))
-            }
         }
     }
 }

@@ -1,23 +1,22 @@
-//! The rolls that fall short and that this node sees to, the most endangered first, and what each of them waits for.
+//! The rolls that fall short and that this node sees to, in their order, and what each of them waits for.
 //!
 //! There may be ten thousand for which nothing can be done, and a node ticks four times a second. So each is looked at
 //! once, and then no more until what it waits for has come: a free hand, a time, or news of it or of the volumes.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::RollId;
-use safelight_proto::record::Hlc;
 
-/// How many more drives may die before a roll is gone, then the newest first.
-pub(crate) type Urgency = (u32, Reverse<Hlc>, RollId);
+use crate::node::view::order::Rank;
+
+type Position = (Rank, RollId);
 
 #[derive(Debug, Default)]
 pub(crate) struct Line {
     all: BTreeMap<RollId, Attempt>,
     /// One queue for each state of waiting.
-    ready: BTreeSet<Urgency>,
-    behind: BTreeSet<Urgency>,
+    ready: BTreeSet<Position>,
+    behind: BTreeSet<Position>,
     resting: BTreeSet<(u64, RollId)>,
     making: BTreeSet<RollId>,
 }
@@ -25,7 +24,7 @@ pub(crate) struct Line {
 #[derive(Debug, Default)]
 struct Attempt {
     /// Nothing for one that does not fall short: what was tried for it is remembered all the same.
-    urgency: Option<Urgency>,
+    position: Option<Position>,
     waits: Waits,
     failures: u32,
 }
@@ -47,15 +46,15 @@ enum Waits {
 impl Line {
     /// Rolls for which this node does something, or is going to.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &RollId> {
-        let waits = |attempt: &Attempt| attempt.urgency.is_some() && attempt.waits != Waits::News;
+        let waits = |attempt: &Attempt| attempt.position.is_some() && attempt.waits != Waits::News;
         self.all.iter().filter(move |(_, attempt)| waits(attempt)).map(|(roll, _)| roll)
     }
 
     /// Queues `roll`, unless shards of it are being made or it rests after a failure.
-    pub(crate) fn enter(&mut self, roll: RollId, urgency: Urgency) {
+    pub(crate) fn enter(&mut self, roll: RollId, position: Position) {
         let waits = self.all.entry(roll).or_default().waits;
         self.place(roll, Waits::News);
-        self.all.entry(roll).or_default().urgency = Some(urgency);
+        self.all.entry(roll).or_default().position = Some(position);
         let goes_on = matches!(waits, Waits::Time(_) | Waits::End);
         self.place(roll, if goes_on { waits } else { Waits::Turn });
     }
@@ -66,7 +65,7 @@ impl Line {
         let (waits, failures) = (attempt.waits, attempt.failures);
         self.place(roll, Waits::News);
         if matches!(waits, Waits::Time(_) | Waits::End) || failures > 0 {
-            self.all.entry(roll).or_default().urgency = None;
+            self.all.entry(roll).or_default().position = None;
             self.place(roll, waits);
         } else {
             self.all.remove(&roll);
@@ -82,7 +81,7 @@ impl Line {
 
     /// Queues all parked rolls.
     pub(crate) fn look_again(&mut self) {
-        let waits = |attempt: &Attempt| attempt.urgency.is_some() && attempt.waits == Waits::News;
+        let waits = |attempt: &Attempt| attempt.position.is_some() && attempt.waits == Waits::News;
         let waiting = self.all.iter().filter(|(_, attempt)| waits(attempt));
         for roll in waiting.map(|(roll, _)| *roll).collect::<Vec<RollId>>() {
             self.place(roll, Waits::Turn);
@@ -141,17 +140,17 @@ impl Line {
     /// The one place that changes what a roll waits for.
     fn place(&mut self, roll: RollId, waits: Waits) {
         let attempt = self.all.entry(roll).or_default();
-        let urgency = attempt.urgency;
+        let position = attempt.position;
         match std::mem::replace(&mut attempt.waits, waits) {
-            Waits::Turn => urgency.map(|urgency| self.ready.remove(&urgency)),
-            Waits::Hand => urgency.map(|urgency| self.behind.remove(&urgency)),
+            Waits::Turn => position.map(|position| self.ready.remove(&position)),
+            Waits::Hand => position.map(|position| self.behind.remove(&position)),
             Waits::Time(until) => Some(self.resting.remove(&(until, roll))),
             Waits::End => Some(self.making.remove(&roll)),
             Waits::News => None,
         };
         match waits {
-            Waits::Turn => urgency.map(|urgency| self.ready.insert(urgency)),
-            Waits::Hand => urgency.map(|urgency| self.behind.insert(urgency)),
+            Waits::Turn => position.map(|position| self.ready.insert(position)),
+            Waits::Hand => position.map(|position| self.behind.insert(position)),
             Waits::Time(until) => Some(self.resting.insert((until, roll))),
             Waits::End => Some(self.making.insert(roll)),
             Waits::News => None,
@@ -161,7 +160,15 @@ impl Line {
 
 #[cfg(test)]
 mod tests {
+    use std::cmp::Reverse;
+
+    use safelight_proto::vocabulary::Urgency;
+
     use super::*;
+
+    fn rank(spare_drives: u8) -> Rank {
+        Rank { urgency: Urgency::Repair, spare_drives: spare_drives.into(), date: Reverse(0) }
+    }
 
     fn roll(number: u8) -> RollId {
         RollId([number; 32])
@@ -170,7 +177,7 @@ mod tests {
     /// Roll 0 is in the greatest danger.
     fn line(rolls: std::ops::Range<u8>) -> Line {
         let mut line = Line::default();
-        rolls.for_each(|n| line.enter(roll(n), (n.into(), Reverse(Hlc(0)), roll(n))));
+        rolls.for_each(|n| line.enter(roll(n), (rank(n), roll(n))));
         line
     }
 
@@ -181,7 +188,7 @@ mod tests {
             assert_eq!(line.next(0, false), Some(roll(n)), "the most endangered first");
         }
         assert_eq!((line.next(0, true), line.is_ready(u64::MAX), line.iter().count()), (None, false, 0));
-        line.enter(roll(7), (0, Reverse(Hlc(0)), roll(7)));
+        line.enter(roll(7), (rank(0), roll(7)));
         assert_eq!(line.iter().next(), Some(&roll(7)));
         assert_eq!(line.next(0, false), Some(roll(7)));
         line.look_again();
@@ -198,7 +205,7 @@ mod tests {
         line.start(roll(0));
         assert_eq!((line.making(), line.next(0, true)), (1, Some(roll(1))));
         // Whatever is new about it, its shards are being made.
-        line.enter(roll(0), (0, Reverse(Hlc(0)), roll(0)));
+        line.enter(roll(0), (rank(0), roll(0)));
         line.start_over();
         assert_eq!((line.making(), line.next(0, true)), (1, None));
         line.succeed(roll(0));
@@ -212,7 +219,7 @@ mod tests {
         line.start(roll(0));
         assert_eq!(line.fail(roll(0)), 1);
         line.rest(roll(0), 5);
-        line.enter(roll(0), (0, Reverse(Hlc(0)), roll(0)));
+        line.enter(roll(0), (rank(0), roll(0)));
         assert_eq!((line.next(4, true), line.next(5, true)), (None, Some(roll(0))));
         line.leave(roll(0));
         assert_eq!((line.failures(&roll(0)), line.next(9, true)), (1, None));

@@ -1,4 +1,5 @@
 use super::*;
+use crate::event::Pull;
 use crate::node::state::testing::{CODING, Fixture, ROLL, STUDIO, VAULT, id, shard, volume};
 use crate::settings::Settings;
 
@@ -15,7 +16,15 @@ fn a_wanted_shard_is_pulled_from_its_holder_until_it_arrives() {
     node.change(|state| state.connect(id(VAULT)));
     node.run(|cx| transfer.review(cx, ROLL));
     let Shard { hash, bytes, .. } = shard(0);
-    let pull = [Effect::Pull { want, hash, bytes, from: id(VAULT), urgent: false }];
+    let pull = [Effect::Pull(Pull {
+        want,
+        hash,
+        bytes,
+        from: id(VAULT),
+        urgent: false,
+        urgency: Urgency::New,
+        feeders: vec![],
+    })];
     assert_eq!(node.run(|cx| transfer.start_due(cx)), pull);
 
     node.run(|cx| transfer.pulled(cx, want, Err(PullError::Source)));

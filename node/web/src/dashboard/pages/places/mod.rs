@@ -184,7 +184,7 @@ async fn places(page: Page) -> Shown {
             @for name in names(status) { (place(&page, status, name)) }
             (list("No longer in use", &gone, |(name, state, kind, id)| html! { p { (name) " " (badge(*state)) } (manage(&page, kind, id)) }))
         }
-        @if let Some(offered) = offered { (tools(&page, offered)) }
+        @if let Some(offered) = offered { (tools(&page, status, offered)) }
     };
     page.show("Places", body)
 }
@@ -221,12 +221,16 @@ fn place(page: &Page, status: &StatusDoc, name: &str) -> Markup {
     }
 }
 
-fn tools(page: &Page, offered: Markup) -> Markup {
+fn tools(page: &Page, status: &StatusDoc, offered: Markup) -> Markup {
+    let others = names(status).into_iter().filter(|name| *name != page.app().site().name());
+    let places =
+        Vec::from_iter([("", "Nowhere, it stays here")].into_iter().chain(others.map(|name| (name, name))));
     html! {
         section.card {
             (page.fold("drive", "Add a drive to this computer", &|| html! { (offered) (page.form("/places/drives", &|form| html! {
                 (picker::folder(form.input("A folder on it", "folder").hint("For a drive that is not listed, or to set a limit. Safelight fills this folder and touches nothing else.")))
                 (drive_options(form, &Fields::default()))
+                @if places.len() > 1 { (form.select("Fill it, to be carried to", "carried_to", &places, "")) }
                 div.row {
                     button.button.main { "Add the drive" }
                     @if page.may_decide() { button.button name="plan" value="yes" { "What would it change?" } }
@@ -243,7 +247,8 @@ fn tools(page: &Page, offered: Markup) -> Markup {
 }
 
 fn add_drive(fields: &Fields) -> Asked {
-    let volume = fields.drive("folder")?;
+    let volume = fields.drive("folder")?
+        + &fields.text("carried_to").map(|site| format!(",site={site}")).unwrap_or_default();
     if !fields.has("plan") {
         return Ok(Task::new("Adding a drive", "/places", VolumeAdd { volume }));
     }

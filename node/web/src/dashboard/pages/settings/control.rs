@@ -34,6 +34,12 @@ pub fn control(form: &Form, setting: &SettingDoc, label: &str, members: &[&NodeD
         match SETTINGS.iter().find(|known| known.key == setting.key).map(|known| (known.kind, known.default))
         {
             Some((Kind::Switch | Kind::Acme, _)) => vec![option("on", "On"), option("off", "Off")],
+            Some((Kind::Pause, _)) => vec![
+                option("off", "Not paused"),
+                option("1h", "For an hour"),
+                option("1d", "For a day"),
+                option("on", "Until I resume"),
+            ],
             Some((Kind::Span, default)) => spans(&setting.key, default),
             Some((Kind::Member, _)) if !members.is_empty() => {
                 let members = members.iter().map(|member| option(&member.id, &member.name));

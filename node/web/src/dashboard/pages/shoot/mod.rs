@@ -146,7 +146,7 @@ async fn shoot(page: Page, Path(id): Path<String>) -> Shown {
                 @if let Some(date) = date { (date.format("%-d %B %Y")) " · " }
                 (files_and_bytes(doc.files, doc.bytes)) (survives(doc))
             }
-            @if doc.verdict != Verdict::Safe { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) } }
+            @if doc.verdict != Verdict::Safe { div.card.stack { (why_and_remedy(&page, &doc.reason, &doc.remedy)) (super::line::turn(&page, doc)) } }
             // These mean the whole shoot, whatever is ticked.
             div.row hidden[is_choosing] {
                 @if page.is_owner() {

@@ -1,0 +1,54 @@
+//! What goes first, when it will be there, and the pause.
+
+use super::{archive, large_shards, set, two_places, until_all_safe};
+use crate::support::cluster::shoot_of;
+use crate::support::photos::one;
+use crate::words;
+
+#[test]
+fn a_card_and_a_chosen_shoot_overtake_the_pieces_under_way() {
+    let cluster = two_places();
+    set(&cluster, "studio", "limit.up", "200kB");
+    archive(&cluster, 6, 3_000_000);
+    let by_time = || {
+        let time = |status: &_, job| shoot_of(status, &format!("Job {job}"))?["eta_seconds"].as_u64();
+        let status =
+            cluster.until("studio", "times are told", |status| (0..6).all(|job| time(status, job).is_some()));
+        let mut jobs = [0, 1, 2, 3, 4, 5];
+        jobs.sort_by_key(|job| time(&status, *job));
+        jobs
+    };
+    assert_eq!(by_time(), [5, 4, 3, 2, 1, 0]);
+    one(&cluster.place("card"), "A.CR3", 1, 300_000);
+    cluster.ingest("studio", &cluster.place("card"), "Wedding");
+    cluster.until_safe("studio", "Wedding");
+    assert_eq!(large_shards(&cluster.volume("friend", "nas")), 0);
+
+    cluster.ask("studio", &words!["config", "send.first", "No such job"]).failed(1);
+    set(&cluster, "studio", "send.first", "Job 1");
+    assert_eq!(by_time()[0], 1);
+    cluster.until_safe("studio", "Job 1");
+    assert_eq!(large_shards(&cluster.volume("friend", "nas")), 1);
+}
+
+#[test]
+fn a_pause_is_told_lasts_through_a_restart_and_ends_by_itself() {
+    let mut cluster = two_places();
+    set(&cluster, "studio", "pause", "1d");
+    archive(&cluster, 1, 500_000);
+    let paused = cluster.status("studio")["paused"].clone();
+    cluster.kill("studio");
+    cluster.start("studio");
+    cluster.until_online("studio", 2);
+    cluster.until("friend", "it has heard of the shoot", |status| !status["shoots"][0].is_null());
+    let status = cluster.status("studio");
+    assert!(
+        paused["until"].is_string() && status["paused"] == paused && status["verdict"] != "safe",
+        "{status:#}"
+    );
+    assert_eq!(large_shards(&cluster.volume("friend", "nas")), 0);
+    cluster.ask("studio", &words!["config", "pause", "a while"]).failed(2);
+    set(&cluster, "studio", "pause", "2s");
+    until_all_safe(&cluster, "studio");
+    assert!(cluster.status("studio")["paused"].is_null());
+}

@@ -1,0 +1,64 @@
+//! A recovery downloads once, and goes on after kills and outages.
+
+use std::ffi::OsString;
+
+use super::{archive, large_shards, set, two_places, until_all_safe};
+use crate::support::process::Job;
+use crate::support::{Cluster, Tree, assert_same, column, eventually, warns};
+use crate::words;
+
+/// A recovery that has brought the newest of three shoots back, over a line that is slow from then on.
+fn under_way(more: &[&str]) -> (Cluster, Tree, Vec<OsString>, Job) {
+    let mut cluster = two_places();
+    let went = archive(&cluster, 3, 1_500_000);
+    until_all_safe(&cluster, "studio");
+    cluster.burn("studio");
+    set(&cluster, "friend", "limit.up", "250kB");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd", "hdd"]));
+    recover.extend(words!["--to", cluster.place("back")].into_iter().chain(more.iter().map(OsString::from)));
+    let job = cluster.begin("new", &recover);
+    eventually(|| if cluster.place("back/Job 2/IMG.CR3").exists() { Ok(()) } else { Err(job.said()) });
+    assert!(job.said().contains("have to be downloaded") && !cluster.place("back/Job 0/IMG.CR3").exists());
+    (cluster, went, recover, job)
+}
+
+#[test]
+fn the_same_command_goes_on_and_its_download_serves_the_repair() {
+    let (mut cluster, went, recover, job) = under_way(&[]);
+    job.kill();
+    set(&cluster, "friend", "limit.up", "none");
+    assert_ne!(cluster.ask("new", &recover).done()["files_kept"], 0);
+    assert_same(&went, &cluster.place("back"));
+    cluster.start("new");
+    cluster.until_online("new", 2);
+    cluster.ask("new", &words!["lost", "studio"]).json();
+    until_all_safe(&cluster, "new");
+    assert_eq!(["ssd", "hdd"].map(|drive| large_shards(&cluster.volume("new", drive))), [3, 3]);
+    assert_eq!(column(&cluster.status("new")["nodes"], "name").len(), 3);
+}
+
+#[test]
+fn the_node_goes_on_by_itself_once_the_folder_is_there() {
+    let (mut cluster, went, _, job) = under_way(&[]);
+    job.kill();
+    set(&cluster, "friend", "limit.up", "none");
+    let (back, away) = (cluster.place("back"), cluster.place("away"));
+    std::fs::rename(&back, &away).expect("unplugged");
+    cluster.start("new");
+    cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
+    std::fs::rename(&away, &back).expect("plugged in");
+    let status = cluster.until("new", "it is done", |status| warns(status, "recovery has finished: 3 files"));
+    assert!(!warns(&status, "was interrupted"), "{status:#}");
+    assert_same(&went, &back);
+    cluster.kill("friend");
+    assert_same(&went, &cluster.restore_all("new", "again", &[]));
+}
+
+#[test]
+fn a_timeout_bounds_the_wait_and_nothing_is_called_damaged() {
+    let (mut cluster, _, _, job) = under_way(&["--timeout", "10s"]);
+    cluster.kill("friend");
+    let failed = job.finish().exit(3)["files_failed"].to_string();
+    assert!(failed.contains("not within reach") && !failed.contains("damaged"), "{failed}");
+}

@@ -1,0 +1,60 @@
+//! Bytes that need not cross the studio's line. Where it is paused, none can.
+
+use super::{archive, large_shards, set, two_places, until_all_safe};
+use crate::support::cluster::shoot_of;
+use crate::support::{Cluster, assert_same, eventually, warns};
+use crate::words;
+
+#[test]
+fn a_vault_makes_its_copy_from_that_of_another() {
+    let cluster = Cluster::three_sites();
+    cluster.ask("studio", &words!["rule", "set", "3-2-2"]).done();
+    set(&cluster, "friend", "pause", "on");
+    let went = archive(&cluster, 1, 2_000_000);
+    cluster.until("studio", "the cloud has its copy", |status| {
+        shoot_of(status, "Job 0").is_some_and(|shoot| {
+            shoot["sites"].as_array().is_some_and(|all| all.iter().all(|site| site["survives"] == true))
+        })
+    });
+    set(&cluster, "studio", "pause", "on");
+    set(&cluster, "friend", "pause", "off");
+    cluster.until_safe("studio", "Job 0");
+    assert_same(
+        &went,
+        &cluster.restore_all("studio", "back", &["--without", "studio", "--without", "cloud"]),
+    );
+}
+
+#[test]
+fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
+    let mut cluster = two_places();
+    set(&cluster, "studio", "pause", "30d");
+    let (went, usb) = (archive(&cluster, 3, 1_000_000), cluster.volume("new", "usb"));
+    let fill = |cluster: &Cluster, node: &str, drive: &std::path::Path, site: &str| {
+        std::fs::create_dir_all(drive).expect("made");
+        cluster
+            .ask(node, &words!["volume", "add", format!("{},media=usb,site={site}", drive.display())])
+            .done();
+        cluster.until(node, "the drive is full", |status| warns(status, "is ready with"));
+        cluster.ask(node, &words!["volume", "eject", drive]).done();
+    };
+    let carrier = cluster.place("carrier");
+    fill(&cluster, "studio", &carrier, "friend");
+    assert_ne!(cluster.status("studio")["shoots"][0]["verdict"], "safe", "it may still lie on the desk");
+    cluster.ask("friend", &words!["volume", "add", carrier]).done();
+    eventually(|| {
+        (large_shards(&cluster.volume("friend", "nas")) == 3).then_some(()).ok_or("not unloaded".into())
+    });
+    cluster.until("friend", "it says so", |status| warns(status, "has been unloaded"));
+    set(&cluster, "studio", "pause", "off");
+    until_all_safe(&cluster, "studio");
+
+    cluster.burn("studio");
+    fill(&cluster, "friend", &usb, "studio");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["usb"]));
+    recover.extend(words!["--to", cluster.place("back")]);
+    let recovered = cluster.ask("new", &recover);
+    assert!(recovered.err.contains("Nothing has to be downloaded"), "{recovered:#?}");
+    assert_same(&went, &cluster.place("back"));
+}
