@@ -88,8 +88,7 @@ pub const PREDECESSORS: usize = 16;
 pub const FIRST_SHOOT_IDS: usize = 64;
 /// Nodes that a shard request names as possible feeders.
 pub const FEEDERS: usize = 16;
-/// The precision to which vaults learn the date of earlier work, milliseconds.
-pub const MONTH_MS: u64 = 30 * 86_400_000;
+
 /// Most events that a node says of one way that it told them.
 pub const TOLD: usize = 64;
 

@@ -1,11 +1,14 @@
 //! What nodes say to each other, checked where it enters: a message that breaks a bound is an error, and the
 //! connection it came on is dropped.
 
-use std::ops::Range;
+mod shard;
 
 use prost::Message;
 
-use crate::id::{Hash, IdError, LibraryId, NodeId, RecordId, RollId, VolumeId};
+pub use self::shard::{
+    FEEDER_FIRST, OFF_HOURS, SHARD_RANGES, ShardReply, ShardRequest, decode_shard_reply, encode_shard_reply,
+};
+use crate::id::{Hash, IdError, LibraryId, RecordId, RollId, VolumeId};
 use crate::schema::{self, join_request::Proof as WireProof, request::Kind as Ask, response::Kind as Say};
 use crate::{limit, vocabulary::Site};
 
@@ -185,73 +188,6 @@ fn records(records: Vec<Vec<u8>>) -> Result<Vec<Vec<u8>>> {
 
 fn within(count: usize, most: usize, what: &'static str) -> Result<()> {
     if count > most { Err(MessageError::Bounds(what)) } else { Ok(()) }
-}
-
-/// Opens a shard stream: which groups of which shard are wanted.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ShardRequest {
-    pub hash: Hash,
-    /// Ranges of 16 KiB groups; empty means all.
-    pub groups: Vec<Range<u64>>,
-    /// A person waits for it, or its roll is in danger: it is to be served outside of the holder's hours, too.
-    pub urgent: bool,
-    /// While one of these is being sent the same roll, the asker would rather be refused with [`FEEDER_FIRST`].
-    pub feeders: Vec<NodeId>,
-}
-
-/// The refusal after which the asker waits for one of its [`ShardRequest::feeders`].
-pub const FEEDER_FIRST: &str = "another node gets it first";
-/// How the refusal of a holder begins that sends nothing for now.
-pub const OFF_HOURS: &str = "it waits for its hours";
-
-/// Answers a [`ShardRequest`]: the length of the shard, after which its bao bytes follow, or why not.
-pub type ShardReply = std::result::Result<u64, String>;
-
-/// Most ranges in one [`ShardRequest`]: a shard so full of holes is asked for whole.
-pub const SHARD_RANGES: usize = 4096;
-
-impl ShardRequest {
-    pub fn encode(&self) -> Vec<u8> {
-        let ranges = self.groups.iter().map(|r| schema::Range { start: r.start, end: r.end }).collect();
-        let feeders = self.feeders.iter().map(|node| node.0.to_vec()).collect();
-        schema::ShardRequest { hash: self.hash.0.to_vec(), ranges, urgent: self.urgent, feeders }
-            .encode_to_vec()
-    }
-
-    /// A shard request from the bytes a member sent.
-    pub fn decode(bytes: &[u8]) -> Result<Self> {
-        let m = schema::ShardRequest::decode(bytes)?;
-        within(m.ranges.len(), SHARD_RANGES, "number of ranges")?;
-        if m.ranges.iter().any(|range| range.start >= range.end) {
-            return Err(MessageError::Bounds("range"));
-        }
-        Ok(Self {
-            hash: Hash::from_slice(&m.hash)?,
-            groups: m.ranges.iter().map(|range| range.start..range.end).collect(),
-            urgent: m.urgent,
-            feeders: m
-                .feeders
-                .iter()
-                .filter_map(|id| NodeId::from_slice(id).ok())
-                .take(limit::FEEDERS)
-                .collect(),
-        })
-    }
-}
-
-/// Bytes of a [`ShardReply`].
-pub fn encode_shard_reply(reply: &ShardReply) -> Vec<u8> {
-    match reply {
-        Ok(bytes) => schema::ShardReply { found: true, bytes: *bytes, reason: String::new() },
-        Err(reason) => schema::ShardReply { found: false, bytes: 0, reason: reason.clone() },
-    }
-    .encode_to_vec()
-}
-
-/// A [`ShardReply`] from the bytes a member sent.
-pub fn decode_shard_reply(bytes: &[u8]) -> Result<ShardReply> {
-    let m = schema::ShardReply::decode(bytes)?;
-    Ok(if m.found { Ok(m.bytes) } else { Err(m.reason.chars().take(REASON_CHARS).collect()) })
 }
 
 /// What a newcomer shows to be let in.
@@ -473,7 +409,7 @@ mod tests {
                 hash: Hash([7; 32]),
                 groups: vec![0..3, 9..10],
                 urgent,
-                feeders: vec![NodeId([3; 32])],
+                feeders: vec![crate::id::NodeId([3; 32])],
             };
             assert_eq!(ShardRequest::decode(&request.encode()), Ok(request));
         }

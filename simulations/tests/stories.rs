@@ -12,7 +12,8 @@ use simulations::story::{Act, Fault, What, play};
 use simulations::{kept, story};
 
 /// Stories that are short enough for a build that is not optimized.
-const SHORT: [&str; 13] = [
+const SHORT: [&str; 14] = [
+    "first-upload",
     "wedding",
     "fire",
     "friend",

@@ -196,7 +196,12 @@ fn answers_like(release: &Path) {
                 if step["ends"] != ends {
                     wrong.push(format!("{said}: ends with {ends}, not {}: {document}", step["ends"]));
                 }
-                wrong.extend(lacks(&step["document"], &document, &format!("{said}: ")));
+                let mut lacking = lacks(&step["document"], &document, &format!("{said}: "));
+                // A removal lists the shoots that are not safe without the node: none, if the repair was quicker.
+                if document["removed"].is_object() && document["verdict"] == "safe" {
+                    lacking.remove(&format!("{said}: .shoots is empty"));
+                }
+                wrong.extend(lacking);
             }
         }
     }

@@ -23,7 +23,7 @@ const ROWS: [(&str, &str); 13] = [
     ("photos", "Chunk.total Chunk.bytes"),
     ("sizes", "Roll.data_bytes Roll.catalog_bytes Roll.bytes Coding.shard_bytes ShardReply.bytes"),
     ("numbers", "Roll.files Drill.of_files Drill.rolls Node.backlog_files Node.backlog_under_way"),
-    ("shoots", "Roll.shoot Roll.shoot_name Roll.references"),
+    ("shoots", "Roll.shoot Roll.shoot_name Roll.references Roll.archive_rank Node.first"),
     (
         "deletions",
         "Trash.roll Trash.all Trash.hidden Packed.roll Packed.stands Replaced.roll Replaced.left_out \
@@ -33,12 +33,12 @@ const ROWS: [(&str, &str); 13] = [
     (
         "machines",
         "Head.format Process.began Process.twin_seen Admit.node Admit.role Admit.site Delegate.node Node.name Node.addresses Lost.node Lost.lost Retired.node \
-         Node.may_have_backlog Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
+         Node.may_have_backlog Node.paused_until Seeding.node Seeding.at Remove.node JoinRequest.site JoinRequest.name JoinRequest.comparison \
          Predecessor.node Predecessor.since JoinReply.refused Confirm.attended Confirm.site Refused.reason",
     ),
     (
         "drives",
-        "Volume.media Volume.capacity Volume.free Volume.site Volume.device Volume.host Volume.trust_declared \
+        "Volume.media Volume.capacity Volume.free Volume.site Volume.carried_to Volume.device Volume.host Volume.trust_declared \
          Volume.since Volume.absent Volume.refuses Volume.inbox Volume.waits Volume.has_strays Retired.volume Retired.retired",
     ),
     (
@@ -58,7 +58,7 @@ const ROWS: [(&str, &str); 13] = [
          Drill.files Drill.bytes Drill.failed",
     ),
     ("messages", "Way.target Told.event Told.at Told.times Node.phrase_checked"),
-    ("restores", "ShardRequest.hash ShardRequest.urgent Range.start Range.end"),
+    ("restores", "ShardRequest.hash ShardRequest.urgent ShardRequest.feeders Range.start Range.end"),
 ];
 
 /// Fields that tell nothing by themselves: random ids, keys, signatures, hashes of what is sealed; and what carries records or

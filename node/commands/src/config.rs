@@ -1,5 +1,6 @@
 //! `config`: this node's settings.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -243,6 +244,9 @@ async fn set(
             app.engine.core.settle(Event::Say(vec![Body::Grace(grace)])).await?;
         }
     }
+    if matches!(setting.kind, Kind::Pause | Kind::Shoot) {
+        publish_node_record(&app.engine).await?;
+    }
     if web::has(key) {
         Arc::clone(&app.web).reload().await;
     }
@@ -262,17 +266,20 @@ async fn set(
     get(app, Some(key)).await
 }
 
-/// Tells all nodes which shoot goes first, and returns its name.
+/// Writes down the ids of the shoot that goes first, and returns its name.
 async fn put_first(engine: &Arc<Engine>, text: &str) -> Result<String, Failure> {
     let (mut name, mut ids) = (NONE.to_owned(), Vec::new());
     if text != NONE {
         studio_only(engine, "choose the shoot that goes first")?;
-        let shoot = guess_shoot(&list_shoots(engine).await?, text)?;
-        (name, ids) =
-            (title(&shoot), shoot.ids.iter().take(FIRST_SHOOT_IDS).map(ToString::to_string).collect());
+        let mut shoot = guess_shoot(&list_shoots(engine).await?, text)?;
+        // Each ingest has an id. Those that find no room in the record are small edits.
+        shoot.rolls.sort_by_key(|roll| Reverse(roll.data_bytes));
+        let largest = shoot.rolls.iter().filter_map(|roll| shoot.ids.take(&roll.shoot));
+        ids.extend(largest.take(FIRST_SHOOT_IDS).map(|id| id.to_string()));
+        name = title(&shoot);
     }
     with_store(engine, move |store| store.keep_document(SEND_FIRST_IDS, &ids)).await?;
-    publish_node_record(engine).await?;
+
     Ok(name)
 }
 

@@ -15,12 +15,12 @@ use safelight_library::ingest::preview::{IngestPreview, IngestPreviewDoc, previe
 use safelight_library::ingest::{Ingest, ingest};
 use safelight_library::naming::Rules;
 use safelight_library::restore::document::RestoreDoc;
-use safelight_library::restore::{Restore, restore};
+use safelight_library::restore::{Restore, Selection, restore};
 
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::buckets;
-use crate::recover::job::Request;
+use crate::recover::job::{Request, forget_result};
 use crate::trash::doubles;
 
 const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
@@ -70,7 +70,12 @@ impl Action for Restore {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<RestoreDoc>, Failure> {
-        restore(&app.engine, self, reporter).await
+        let is_all = self.what == Selection::All && self.include.is_empty() && self.exclude.is_empty();
+        let done = restore(&app.engine, self, reporter).await?;
+        if is_all && done.exit == Exit::Done {
+            forget_result(&app.engine).await;
+        }
+        Ok(done)
     }
 }
 

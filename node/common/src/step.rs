@@ -86,6 +86,8 @@ steps! {
     Volumes => "volumes",
     AddVolume => "volume add",
     AddCarrier { drive } => format!("volume add {drive}"),
+    EjectCarrier { id } => format!("volume eject {id}"),
+    RetireCarrier { id } => format!("volume retire {id}"),
     NameVolume => "volume add PATH,drive=NAME",
     EjectVolume => "volume eject",
     RetireVolume => "volume retire",

@@ -93,6 +93,7 @@ impl Library {
             bucket: None,
             waits: 0,
             has_strays: false,
+            carried_to: None,
         };
         self.say(node, Body::from(info))
     }
@@ -144,7 +145,7 @@ impl Library {
                 bytes: SHARD * 4,
                 replaces: None,
                 joins: Vec::new(),
-                archive_month: 0,
+                archive_rank: 0,
             }),
             Body::Coding(Coding {
                 roll,

@@ -154,10 +154,17 @@ impl Engine {
         vec![self.core.changed(), &self.scrubs.busy_changed]
     }
 
-    /// The open volumes that new shards may be written to, with their room. A leaving one takes none, not even for a while.
+    /// The open volumes that new shards may be written to, with their room. A leaving one or a carrier takes none, not even for a while.
     pub async fn rooms(&self) -> Result<BTreeMap<VolumeId, (Arc<FsVolume>, u64)>, Stopped> {
         let rooms = self.volumes.rooms().await;
-        self.core.ask(move |node| rooms.into_iter().filter(|(id, _)| !node.is_leaving(id)).collect()).await
+        self.core
+            .ask(move |node| {
+                rooms
+                    .into_iter()
+                    .filter(|(id, _)| !node.is_leaving(id) && node.carried_to(id).is_none())
+                    .collect()
+            })
+            .await
     }
 
     /// The buckets that this node tends, each with its own node.

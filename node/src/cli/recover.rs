@@ -119,6 +119,11 @@ pub(super) fn page(document: &RecoverDoc) -> String {
     if document.restored.files > 0 || !document.restored.files_failed.is_empty() {
         text.push_str(&came_back(&document.restored));
     }
+    if !document.restored.files_failed.is_empty() {
+        text.push_str(
+            "Once there is room and the other computers are on, the same command brings the rest.\n",
+        );
+    }
     text.extend(document.takeover.as_ref().map(takeover::page));
     if !document.silent.is_empty() {
         text.push_str(&format!("\nThese computers did not answer:\n{}", nodes_table(&document.silent)));

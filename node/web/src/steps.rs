@@ -25,9 +25,14 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | RemoveWithPhrase { .. }
         | RemoveStolen { .. }
         | Retire => ("See your places", "/places"),
-        Volumes | RetireVolume | EjectVolume | LostVolume { .. } | ReplaceVolume { .. } | Verify => {
-            ("See your drives", "/places")
-        }
+        Volumes
+        | RetireVolume
+        | EjectVolume
+        | EjectCarrier { .. }
+        | RetireCarrier { .. }
+        | LostVolume { .. }
+        | ReplaceVolume { .. }
+        | Verify => ("See your drives", "/places"),
         AddVolume | AddCarrier { .. } | AddFolder { .. } | PlanAdd | PlanDrive { .. } => {
             ("Add a drive", "/places#drive")
         }

@@ -102,6 +102,8 @@ pub struct NodeInfo {
     pub predecessors: Vec<(NodeId, u64)>,
     /// The ids of the shoot that this studio wants sent before all others.
     pub first: Vec<ShootId>,
+    /// The end of its pause, milliseconds since 1970.
+    pub paused_until: u64,
 }
 
 /// A way in which a node sends messages to people.
@@ -167,6 +169,8 @@ pub struct VolumeInfo {
     pub waits: u64,
     /// It came from another computer, and may hold work that the library does not know.
     pub has_strays: bool,
+    /// It only carries shards to this site.
+    pub carried_to: Option<Site>,
     /// Set if it is a storage bucket.
     pub bucket: Option<BucketInfo>,
 }
@@ -217,8 +221,8 @@ pub struct Roll {
     pub replaces: Option<Replaced>,
     /// The small rolls whose files it carries on, sorted.
     pub joins: Vec<RollId>,
-    /// For earlier work the date of its files, in [`crate::limit::MONTH_MS`] since 1970. Zero for cards and edits.
-    pub archive_month: u32,
+    /// Zero for cards and edits. Of earlier work the higher ones are newer; it is no date.
+    pub archive_rank: u32,
 }
 
 /// The roll that another was packed anew from. What is not left out is carried on, in its order.

@@ -152,6 +152,7 @@ fn volume_to_schema(b: &VolumeInfo) -> schema::Volume {
         media: media_to_schema(b.media) as i32,
         capacity: b.capacity,
         free: b.free,
+        carried_to: b.carried_to.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
         site: b.site.as_ref().map(|site| site.name().to_owned()).unwrap_or_default(),
         device: b.device.clone(),
         host: b.host.clone(),
@@ -175,6 +176,7 @@ fn volume_from_schema(b: schema::Volume) -> Result<VolumeInfo> {
         capacity: b.capacity,
         free: b.free,
         site: site_or_none(&b.site)?,
+        carried_to: Site::new(&b.carried_to),
         device: b.device,
         host: b.host,
         trust_declared: b.trust_declared,
@@ -206,7 +208,7 @@ fn roll_to_schema(b: &Roll) -> schema::Roll {
             left_out: bits_of(&replaced.left_out),
         }),
         joins: ids_to_bytes(&b.joins),
-        archive_month: b.archive_month,
+        archive_rank: b.archive_rank,
     }
 }
 
@@ -239,7 +241,7 @@ fn roll_from_schema(b: schema::Roll) -> Result<Roll> {
         bytes: b.bytes,
         replaces: b.replaces.map(replaced_from_schema).transpose()?,
         joins: ids_from_bytes(&b.joins, limit::JOINED_ROLLS),
-        archive_month: b.archive_month,
+        archive_rank: b.archive_rank,
     })
 }
 

@@ -33,6 +33,7 @@ fn bodies() -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        carried_to: None,
     };
     vec![
         Body::Founding(Founding { reading_public: [5; 32] }),
@@ -58,7 +59,7 @@ fn bodies() -> Vec<Body> {
             bytes: 61_200_000_000,
             replaces: None,
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         }),
         Body::Coding(Coding {
             roll,
@@ -126,7 +127,7 @@ fn bodies() -> Vec<Body> {
             bytes: 31_200_000_000,
             replaces: Some(Replaced { roll, left_out: [0, 9, 2411].into() }),
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         }),
         Body::Packed(Packed { roll: RollId([16; 32]), stands: true }),
         Body::Grace(Grace { node: 3_600_000, site: 86_400_000 }),

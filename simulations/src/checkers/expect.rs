@@ -63,7 +63,7 @@ impl Simulation {
             let is_card = |roll: &&RollId| {
                 self.node(0)
                     .and_then(|node| node.manifest().body(roll))
-                    .is_none_or(|body| body.archive_month == 0)
+                    .is_none_or(|body| body.archive_rank == 0)
             };
             let met = Vec::from_iter(wanted.iter().filter(is_card).map(|roll| self.is_met(*roll)));
             self.judge_share(

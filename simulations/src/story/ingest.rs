@@ -48,8 +48,8 @@ impl Simulation {
         let Some(machine) = dice.pick(&all).copied() else { return false };
         let files = dice.spread(load.files.0, load.files.1);
         let bytes = files * dice.spread(load.file_bytes.0, load.file_bytes.1);
-        let month = if load.is_archive { 500 + dice.below(100) as u32 } else { 0 };
-        self.write_roll(machine, shoot, (files, bytes), Vec::new(), month, dice)
+        let rank = if load.is_archive { 1 + dice.below(100) as u32 } else { 0 };
+        self.write_roll(machine, shoot, (files, bytes), Vec::new(), rank, dice)
     }
 
     /// Whether a roll with so many files and bytes found room.
@@ -59,7 +59,7 @@ impl Simulation {
         shoot: Option<ShootId>,
         (files, bytes): (u64, u64),
         joins: Vec<RollId>,
-        archive_month: u32,
+        archive_rank: u32,
         dice: &mut Dice,
     ) -> bool {
         let shape = StreamShape { data_bytes: padded(bytes), catalog_bytes: padded(files * 200) };
@@ -83,7 +83,7 @@ impl Simulation {
             bytes,
             replaces: None,
             joins,
-            archive_month,
+            archive_rank,
         };
         let bodies = vec![
             Body::from(body),

@@ -276,6 +276,7 @@ fn drives(node: &Node, site: &Site, dice: &mut Dice) -> Vec<Body> {
         bucket: None,
         waits: 0,
         has_strays: false,
+        carried_to: None,
     })]
 }
 

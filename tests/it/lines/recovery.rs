@@ -61,4 +61,11 @@ fn a_timeout_bounds_the_wait_and_nothing_is_called_damaged() {
     cluster.kill("friend");
     let failed = job.finish().exit(3)["files_failed"].to_string();
     assert!(failed.contains("not within reach") && !failed.contains("damaged"), "{failed}");
+    cluster.start("friend");
+    cluster.start("new");
+    cluster.introduce("new", "friend");
+    set(&cluster, "friend", "limit.up", "none");
+    assert!(warns(&cluster.status("new"), "did not come back"));
+    cluster.restore_all("new", "back", &[]);
+    assert!(!warns(&cluster.status("new"), "did not come back"));
 }

@@ -2,7 +2,8 @@
 
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::cluster::shoot_of;
-use crate::support::{Cluster, assert_same, eventually, warns};
+use crate::support::photos::one;
+use crate::support::{Cluster, assert_same, column, eventually, warns};
 use crate::words;
 
 #[test]
@@ -10,6 +11,7 @@ fn a_vault_makes_its_copy_from_that_of_another() {
     let cluster = Cluster::three_sites();
     cluster.ask("studio", &words!["rule", "set", "3-2-2"]).done();
     set(&cluster, "friend", "pause", "on");
+    cluster.until("studio", "it knows why nothing goes there", |status| warns(status, "friend is paused"));
     let went = archive(&cluster, 1, 2_000_000);
     cluster.until("studio", "the cloud has its copy", |status| {
         shoot_of(status, "Job 0").is_some_and(|shoot| {
@@ -29,7 +31,7 @@ fn a_vault_makes_its_copy_from_that_of_another() {
 fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
     let mut cluster = two_places();
     set(&cluster, "studio", "pause", "30d");
-    let (went, usb) = (archive(&cluster, 3, 1_000_000), cluster.volume("new", "usb"));
+    let (went, usb) = (archive(&cluster, 3, 2_000_000), cluster.volume("new", "usb"));
     let fill = |cluster: &Cluster, node: &str, drive: &std::path::Path, site: &str| {
         std::fs::create_dir_all(drive).expect("made");
         cluster
@@ -39,22 +41,47 @@ fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
         cluster.ask(node, &words!["volume", "eject", drive]).done();
     };
     let carrier = cluster.place("carrier");
-    fill(&cluster, "studio", &carrier, "friend");
-    assert_ne!(cluster.status("studio")["shoots"][0]["verdict"], "safe", "it may still lie on the desk");
-    cluster.ask("friend", &words!["volume", "add", carrier]).done();
-    eventually(|| {
-        (large_shards(&cluster.volume("friend", "nas")) == 3).then_some(()).ok_or("not unloaded".into())
-    });
-    cluster.until("friend", "it says so", |status| warns(status, "has been unloaded"));
+    // It has room for two of the three.
+    for delivered in [2, 3] {
+        fill(&cluster, "studio", &carrier, "friend,capacity=5MB");
+        let verdicts = column(&cluster.status("studio")["shoots"], "verdict");
+        assert!(
+            verdicts.iter().filter(|verdict| *verdict == "safe").count() < delivered,
+            "it may still lie on the desk"
+        );
+        cluster.ask("friend", &words!["volume", "add", carrier]).done();
+        eventually(|| {
+            (large_shards(&cluster.volume("friend", "nas")) == delivered)
+                .then_some(())
+                .ok_or("not unloaded".into())
+        });
+        cluster.until("friend", "it says so", |status| warns(status, "has been unloaded"));
+        cluster.ask("friend", &words!["volume", "eject", carrier]).done();
+    }
     set(&cluster, "studio", "pause", "off");
     until_all_safe(&cluster, "studio");
 
     cluster.burn("studio");
     fill(&cluster, "friend", &usb, "studio");
     let mut recover = cluster.recover_words("new", &cluster.address("friend"));
-    recover.extend(cluster.volume_words("new", &["usb"]));
+    recover.extend(cluster.volume_words("new", &["ssd", "usb"]));
     recover.extend(words!["--to", cluster.place("back")]);
     let recovered = cluster.ask("new", &recover);
     assert!(recovered.err.contains("Nothing has to be downloaded"), "{recovered:#?}");
     assert_same(&went, &cluster.place("back"));
+}
+
+#[test]
+fn a_whole_copy_is_made_on_the_only_drive_that_has_room_for_it() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd,capacity=15MB"]);
+    cluster.join("friend", &["nas,capacity=40MB"]);
+    cluster.join("cloud", &["cloud,capacity=40MB"]);
+    cluster.ask("studio", &words!["rule", "set", "2-1-1", "full"]).done();
+    ["studio", "cloud"].into_iter().for_each(|node| set(&cluster, node, "limit.inbox", "none"));
+    cluster.until_online("friend", 3);
+    cluster.until("friend", "it knows the rule", |status| status["rule"] == "2-1-1 full");
+    one(&cluster.place("card"), "A.CR3", 2, 25_000_000);
+    cluster.ingest("friend", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
 }

@@ -15,7 +15,7 @@ use safelight_library::timetable::Timetable;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
-use super::transfers::{carriers, offers, transfers};
+use super::transfers::{carriers, offers, pauses, transfers};
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
@@ -74,7 +74,7 @@ pub fn status(
         rolls.extend(own);
     }
     let transfers = transfers(node, &local.sent, &timetable, rolls);
-    let by_car = [offers(node, &transfers, &timetable), carriers(node)].concat();
+    let about_the_line = [offers(node, &transfers, &timetable), carriers(node), pauses(node)].concat();
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {
@@ -99,7 +99,7 @@ pub fn status(
             .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))
             .chain(behind)
-            .chain(by_car)
+            .chain(about_the_line)
             .collect(),
         nodes,
         volumes,

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use safelight_common::notice::public;
 use safelight_common::units::{about, bytes, plain};
-use safelight_common::{Notice, Step, notice};
+use safelight_common::{Notice, Pause, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_core::shown::quoted;
 use safelight_library::pending::pending_bytes;
 use safelight_library::timetable::Timetable;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::record::VolumeInfo;
 use safelight_proto::vocabulary::Media;
 
 use super::document::TransferDoc;
@@ -48,8 +49,9 @@ pub fn offers(node: &Node, transfers: &[TransferDoc], timetable: &Timetable<'_>)
             (timetable.of_node(&peer).filter(|time| *time > WEEK)?, manifest.stands_at(&peer)?);
         let is_visitable =
             manifest.each_volume().any(|(host, info)| host == peer && info.media != Media::Cloud);
-        let has_carrier =
-            manifest.each_volume().any(|(host, info)| host == node.id() && info.site.as_ref() == Some(&site));
+        let has_carrier = manifest.each_volume().any(|(host, info)| {
+            host == node.id() && info.carried_to.as_ref() == Some(&site) && !node.is_leaving(&info.volume)
+        });
         (is_visitable && !has_carrier).then(|| {
             notice!(
                 "carry-a-drive",
@@ -65,36 +67,72 @@ pub fn offers(node: &Node, transfers: &[TransferDoc], timetable: &Timetable<'_>)
     transfers.iter().filter_map(offer).collect()
 }
 
-/// The next step for each drive here that carries shards.
-pub fn carriers(node: &Node) -> Vec<Notice> {
-    let step = |volume| {
-        let site = node.manifest().volume(volume)?.1.site.as_ref()?;
-        let (drive, place) = (plain(&node.drive_name(volume)), plain(site.name()));
-        let cargo = node.cargo(volume)?;
-        let to_load = node.wants().any(|want| want.volume == *volume) && node.refuses(volume) == 0;
-        let text = match node.manifest().stands_at(&node.id()).as_ref() == Some(site) {
-            true if cargo.undelivered_bytes > 0 => {
-                notice!("{} is being unloaded. Leave it plugged in", public(&drive))
-            }
-            true => {
-                notice!("{} has been unloaded. To take it away again: {}", public(&drive), Step::RetireVolume)
-            }
-            false if to_load => notice!(
-                "{} is being filled for {}, with {} so far. Leave it plugged in",
-                public(&drive),
-                public(&place),
-                public(&bytes(cargo.bytes))
-            ),
-            false => notice!(
-                "{} is ready with {} for {}. Take it there and add it to the computer there. It counts for that place \
-                 from then on. First: {}",
-                public(&drive),
-                public(&bytes(cargo.bytes)),
-                public(&place),
-                Step::EjectVolume
-            ),
+/// Names the other computers that are paused.
+pub fn pauses(node: &Node) -> Vec<Notice> {
+    let paused = |id: &NodeId| {
+        let info = node.manifest().node(id).filter(|info| info.paused_until > wall_millis())?;
+        let end = if info.paused_until == u64::MAX {
+            "until somebody resumes it there".into()
+        } else {
+            Pause { until_ms: info.paused_until }.in_words()
         };
-        Some(text.coded("carried-drive"))
+        Some(notice!(
+            "paused-elsewhere",
+            "Copying to and from {} is paused {}",
+            public(&plain(&info.name)),
+            public(&end)
+        ))
     };
-    node.ledger().keys().filter_map(step).collect()
+    node.connected().iter().filter_map(paused).collect()
+}
+
+/// The next step for each drive of this computer that carries shards.
+pub fn carriers(node: &Node) -> Vec<Notice> {
+    let own = node
+        .manifest()
+        .each_volume()
+        .filter(|(host, info)| *host == node.id() && !node.is_leaving(&info.volume));
+    own.filter_map(|(_, info)| Some(next_step(node, info)?.coded("carried-drive"))).collect()
+}
+
+fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
+    let (volume, id) = (&info.volume, info.volume.short());
+    let drive = public(&format!("The drive for {}", plain(info.carried_to.as_ref()?.name())));
+    let there = public(&match node.carries_everything(volume) {
+        true => "name it as one more drive when you recover",
+        false => "add it to the computer there",
+    });
+    let Some(cargo) = node.ledger().get(volume) else {
+        return Some(notice!("{} is unplugged. It counts for that place once you {}", drive, there));
+    };
+    let size = public(&bytes(cargo.values().map(|shard| shard.bytes).sum()));
+    let is_loading = node.refuses(volume) == 0 && node.wants().any(|want| want.volume == *volume);
+    Some(match (node.bound_for(volume), cargo.is_empty()) {
+        _ if is_loading => {
+            notice!(
+                "{} is being filled, with {} so far. Leave it plugged in, and the other computers on",
+                drive,
+                size
+            )
+        }
+        (Some(_), true) => notice!("{} is empty: nothing that fits on it waits for that place", drive),
+        (Some(_), false) => {
+            notice!(
+                "{} is ready with {}. Eject it with `{}`, take it along, and {}",
+                drive,
+                size,
+                Step::EjectCarrier { id },
+                there
+            )
+        }
+        (None, true) => {
+            notice!("{} has been unloaded. To take it away again: {}", drive, Step::RetireCarrier { id })
+        }
+        (None, false) => notice!(
+            "{} has arrived, and still holds {}. It can go once `{}` says that it is retired",
+            drive,
+            size,
+            Step::RetireCarrier { id }
+        ),
+    })
 }

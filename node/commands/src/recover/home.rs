@@ -26,10 +26,8 @@ impl NewHome {
         reporter: &Reporter,
     ) -> Result<Self, Failure> {
         if let Ok(home) = Home::open(dir) {
-            let next = notice!(
-                "a recovery that was interrupted goes on by itself there. See how far it is: {}",
-                Step::Status
-            );
+            let next =
+                notice!("stop it first, unless `{}` says that the recovery goes on by itself", Step::Status);
             let (lock, database) =
                 (home.lock().map_err(|error| Failure::from(error).next(next))?, home.database());
             let recovered = blocking(move || {

@@ -29,7 +29,9 @@ use crate::takeover::{Takeover, TakeoverDoc};
 
 const KEY: &str = "recovery-job";
 const RESULT: &str = "recovery-result";
-const TOLD_FOR_MS: u64 = 7 * 86_400_000;
+const TOLD_FOR_MS: u64 = 30 * 86_400_000;
+/// A node writes down who answers every ten minutes, so after a kill their last answers seem older than they are.
+const UNSAVED_ANSWERS_MS: u64 = 15 * 60_000;
 /// A job whose folder is not there is dropped when it is this old.
 const AWAITED_FOR_MS: u64 = 90 * 86_400_000;
 const LOOK: Duration = Duration::from_secs(1);
@@ -70,13 +72,24 @@ impl Request {
     ) -> Result<RestoreDoc, Failure> {
         let folder = self.folder();
         let disk = blocking(move || Space::of(existing(&folder)).ok()).await;
+        if let Some(earlier) = Job::of(engine).filter(|earlier| earlier.request.folder() == self.folder())
+            && earlier.disk_bytes != disk.map(|disk| disk.total)
+            && !earlier.has_its_folder().await
+        {
+            let away = notice!(
+                "the drive that had {} is not there; your photos are not harmed",
+                earlier.shown_folder()
+            );
+            return Err(Failure::new(away).next("plug it in and try again, or name another folder"));
+        }
         announce(engine, disk, reporter).await?;
         let job =
             Job { request: self.clone(), begun_ms: wall_millis(), disk_bytes: disk.map(|disk| disk.total) };
-        keep(engine, Some(job), None).await;
+        keep(engine, Some(job.clone()), None).await;
         let done = self.run(engine, reporter).await;
         if !reporter.node_stop.is_cancelled() {
-            keep(engine, None, None).await;
+            let incomplete = done.as_ref().ok().filter(|done| !done.files_failed.is_empty());
+            keep(engine, None, incomplete.map(|done| job.result(Ok(done)))).await;
         }
         done
     }
@@ -102,12 +115,19 @@ async fn keep(engine: &Engine, job: Option<Job>, result: Option<Notice>) {
     }
 }
 
+/// All files have come back in another way, so an incomplete recovery is no longer told.
+pub(crate) async fn forget_result(engine: &Engine) {
+    if engine.store.setting(RESULT).is_some() {
+        keep(engine, Job::of(engine), None).await;
+    }
+}
+
 async fn announce(engine: &Arc<Engine>, disk: Option<Space>, reporter: &Reporter) -> Result<(), Failure> {
     let size: u64 = list_shoots(engine).await?.iter().map(ShootView::bytes).sum();
     let download = engine.core.ask(download_bytes).await?;
     let time = about(Duration::from_secs(download / USUAL_BYTES_PER_SECOND));
     let cost = match download {
-        0 => "Nothing has to be downloaded".into(),
+        0 => "Nothing has to be downloaded from other places".into(),
         _ => format!("Up to {} have to be downloaded, which takes {time} at 100 Mbit/s", bytes(download)),
     };
     let free = disk.map(|disk| format!(", and that disk has {} free", bytes(disk.free))).unwrap_or_default();
@@ -150,7 +170,10 @@ impl Job {
     /// Restores while the folder is there and no other job has begun. Returns nothing if it has stopped for that.
     async fn attempt(&self, app: &App) -> Option<Result<RestoreDoc, Failure>> {
         let (reporter, reports) = Reporter::new(DEFAULT_TIMEOUT);
-        let (reporter, mut estimate) = (reporter.outlasting_outages(self.begun_ms), Estimate::default());
+        let (reporter, mut estimate) = (
+            reporter.outlasting_outages(self.begun_ms.saturating_sub(UNSAVED_ANSWERS_MS)),
+            Estimate::default(),
+        );
         let mut restoring = Box::pin(self.request.clone().run(&app.engine, &reporter));
         while Self::of(&app.engine).as_ref() == Some(self) && self.has_its_folder().await {
             if let Ok(done) = tokio::time::timeout(LOOK, &mut restoring).await {
@@ -177,7 +200,7 @@ impl Job {
         *app.recovery.lock() = Some(text);
     }
 
-    fn result(&self, done: Result<RestoreDoc, Failure>) -> Notice {
+    fn result(&self, done: Result<&RestoreDoc, &Failure>) -> Notice {
         let why = match done {
             Ok(done) if done.files_failed.is_empty() => {
                 let files = counted(done.files, "file is", "files are");
@@ -192,7 +215,7 @@ impl Job {
                 "{} not come back",
                 public(&counted(done.files_failed.len() as u64, "file did", "files did"))
             ),
-            Err(failure) => failure.message,
+            Err(failure) => failure.message.clone(),
         };
         notice!(
             "recovery-incomplete",
@@ -214,10 +237,10 @@ pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>>
                 if let Request::Shoots { stolen, .. } = job.request {
                     take_over(&app, stolen).await;
                 }
-                keep(&app.engine, None, Some(job.result(done))).await;
+                keep(&app.engine, None, Some(job.result(done.as_ref()))).await;
                 break;
             } else if wall_millis().abs_diff(job.begun_ms) > AWAITED_FOR_MS {
-                keep(&app.engine, None, Some(job.result(Err(Failure::new("that folder is not there")))))
+                keep(&app.engine, None, Some(job.result(Err(&Failure::new("that folder is not there")))))
                     .await;
                 break;
             }

@@ -42,6 +42,11 @@ pub fn web_settings(engine: &Engine) -> WebSettings {
     WebSettings::of(&engine.store)
 }
 
+/// The name of the shoot that the owner has put first.
+pub fn first_shoot(engine: &Engine) -> Option<String> {
+    engine.store.setting(settings::list::SEND_FIRST)
+}
+
 pub fn working_folder(engine: &Engine) -> Option<PathBuf> {
     settings::working_folder(&engine.store)
 }

@@ -138,7 +138,7 @@ mod tests {
             bytes: files,
             replaces: None,
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         }
     }
 

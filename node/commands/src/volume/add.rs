@@ -57,15 +57,25 @@ impl Action for VolumeAdd {
                 marker.volume
             }
             None => {
-                let (media, capacity, site) = (arg.media, arg.capacity, arg.site.clone());
-                let spec = VolumeSpec { library: app.engine.library_id, media, capacity, site };
+                let (media, capacity) = (arg.media, arg.capacity);
+                let spec = VolumeSpec { library: app.engine.library_id, media, capacity, site: None };
                 let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
                 made.shutdown().await;
                 made.id()
             }
         };
-        let marked = arg.clone();
-        blocking(move || mark(&marked)).await.map_err(failed)?;
+        let (marked, site) = (arg.clone(), arg.site.clone());
+        let has_computer = app
+            .engine
+            .core
+            .ask(move |node| {
+                node.manifest()
+                    .members()
+                    .iter()
+                    .any(|(id, _)| node.is_off_site(id) && node.manifest().stands_at(id) == site)
+            })
+            .await?;
+        blocking(move || mark(&marked, has_computer)).await.map_err(failed)?;
         arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
         if let Some(open) = app.engine.volumes.get(&id) {
             arg.capacity.into_iter().for_each(|capacity| open.set_capacity(capacity));
@@ -134,10 +144,10 @@ async fn check_name(engine: &Arc<Engine>, arg: &VolumeArg) -> Result<(), Failure
 }
 
 /// Writes down on the drive what was said of it.
-fn mark(arg: &VolumeArg) -> Result<(), DriveError> {
+fn mark(arg: &VolumeArg, site_has_computer: bool) -> Result<(), DriveError> {
     Marker::set_terms(&arg.path, arg.media, arg.capacity)?;
     if let Some(site) = &arg.site {
-        Marker::set_site(&arg.path, site)?;
+        Marker::set_site(&arg.path, site, site_has_computer)?;
     }
     arg.drive.as_ref().map_or(Ok(()), |drive| Marker::set_drive(&arg.path, drive.as_ref()))
 }

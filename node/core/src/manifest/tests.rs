@@ -100,6 +100,7 @@ fn holdings_count_only_from_the_volumes_own_node() {
         bucket: None,
         waits: 0,
         has_strays: false,
+        carried_to: None,
     };
     let mut records = membership();
     records.extend([say(2, 5, Body::from(info)), say(2, 6, holding(0)), say(1, 7, holding(1))]);
@@ -200,7 +201,7 @@ fn roll(n: u8) -> Body {
         bytes: 1,
         replaces: None,
         joins: Vec::new(),
-        archive_month: 0,
+        archive_rank: 0,
     })
 }
 

@@ -21,7 +21,6 @@ mod state;
 mod view;
 
 pub use self::state::{Identity, State};
-pub use self::view::extras::Cargo;
 pub use self::view::forecast::{Forecast, Load, Lowest, Queued, Route, WhatIf, Why};
 pub use self::view::health::TurnedAway;
 pub use self::view::inbox::Backlog;

@@ -77,7 +77,7 @@ struct Watch {
     asked: Vec<(NodeId, RollId, VolumeId, u64)>,
     /// Records that were said.
     published: usize,
-    /// Who made shards out of others.
+    /// Who made shards that nobody had.
     made: Vec<NodeId>,
     /// Who was asked for a shard.
     sources: Vec<NodeId>,
@@ -107,7 +107,7 @@ impl Observer for Watch {
             Effect::Publish(_) => watch.published += 1,
             Effect::Audit { roll, volume, .. } => watch.asked.push((id, *roll, *volume, world.now)),
             Effect::Pull(pull) => watch.sources.push(pull.from),
-            Effect::Remake(_) => watch.made.push(id),
+            Effect::Remake(remake) if remake.within.is_none() => watch.made.push(id),
             Effect::Welcome(_, reply) => seen.replies.push(reply.clone()),
             Effect::Tell(text) => seen.told.push(text.clone()),
             Effect::End(_) => seen.ended = true,
@@ -346,7 +346,7 @@ fn ingested_body(roll: RollId, seed: u8) -> Body {
         bytes: 1 << 20,
         replaces: None,
         joins: Vec::new(),
-        archive_month: 0,
+        archive_rank: 0,
     })
 }
 

@@ -165,5 +165,6 @@ fn info_of(drive: &Drive, refuses: u64) -> VolumeInfo {
         bucket: None,
         waits: 0,
         has_strays: false,
+        carried_to: None,
     }
 }

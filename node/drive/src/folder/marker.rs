@@ -29,6 +29,8 @@ pub struct Marker {
     pub made: u64,
     /// The site of the drive while it travels unmounted, if it has its own.
     pub site: Option<Site>,
+    /// The site that it only carries shards to.
+    pub carried_to: Option<Site>,
     /// The owner's name for the underlying drive.
     pub drive: Option<DriveName>,
 }
@@ -46,6 +48,8 @@ struct Text {
     made: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     site: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    carried_to: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     drive: Option<String>,
 }
@@ -79,15 +83,22 @@ impl Marker {
             capacity: self.capacity,
             made: self.made,
             site: self.site.as_ref().map(|site| site.name().to_owned()),
+            carried_to: self.carried_to.as_ref().map(|site| site.name().to_owned()),
             drive: self.drive.as_ref().map(|drive| drive.name().to_owned()),
         };
         let bytes = serde_json::to_vec_pretty(&text).map_err(|e| DriveError::io(&path, e.into()))?;
         durable::replace(&path, &bytes).map_err(|e| DriveError::io(&path, e))
     }
 
-    /// Records the site of the volume in `dir` while it travels.
-    pub fn set_site(dir: &Path, site: &Site) -> Result<(), DriveError> {
-        Self::change(dir, |marker| marker.site = Some(site.clone()))
+    /// Records where the volume in `dir` is taken: to be plugged in if that site `has_computer`, or else to stand there. Naming the same
+    /// site again changes nothing.
+    pub fn set_site(dir: &Path, site: &Site, has_computer: bool) -> Result<(), DriveError> {
+        Self::change(dir, |marker| {
+            if marker.site.as_ref().or(marker.carried_to.as_ref()) != Some(site) {
+                (marker.site, marker.carried_to) =
+                    ((!has_computer).then(|| site.clone()), has_computer.then(|| site.clone()));
+            }
+        })
     }
 
     /// Records the medium and capacity of the volume in `dir`, where given. They apply when it is next opened.
@@ -131,6 +142,7 @@ impl Marker {
             capacity: text.capacity,
             made: text.made,
             site: text.site.as_deref().and_then(Site::new),
+            carried_to: text.carried_to.as_deref().and_then(Site::new),
             drive: text.drive.as_deref().and_then(DriveName::new),
         })
     }

@@ -115,6 +115,7 @@ impl FsVolume {
         getrandom::fill(&mut id).map_err(|e| DriveError::io(dir, io::Error::other(e)))?;
         let media = spec.media.or(device.media).unwrap_or(Media::Hdd);
         let marker = Marker {
+            carried_to: None,
             volume: VolumeId(id),
             library: spec.library,
             media,

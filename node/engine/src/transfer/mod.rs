@@ -180,7 +180,9 @@ async fn copy(engine: &Engine, to: &FsVolume, hash: Hash, bytes: u64, groups: &G
         drop(writer);
         sent
     };
-    let (sent, received) = tokio::join!(send, to.receive(hash, bytes, groups, &mut reader));
+    // Each end closes the pipe when it is done, or the other would wait for ever.
+    let (sent, received) =
+        tokio::join!(send, async move { to.receive(hash, bytes, groups, &mut reader).await });
     if let Err(error @ DriveError::Damaged(_)) = sent {
         return Err(CarryError::Peer(error.to_string()));
     }

@@ -54,6 +54,11 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         backlog,
         predecessors,
         first: settings::first_shoot(&engine.store),
+        paused_until: engine
+            .gate
+            .pause()
+            .filter(|_| engine.tended.is_none())
+            .map_or(0, |pause| pause.until_ms),
         process: None,
     };
     let body = Body::from(info.clone());

@@ -177,7 +177,7 @@ pub struct Shoot {
     pub rule: Rule,
     pub reader: ReadingPublic,
     /// For the record of the roll that is being written.
-    pub archive_month: u32,
+    pub archive_rank: u32,
 }
 
 /// Takes files in. Ends when they are stored, or when the shoot is safe, as was asked.
@@ -352,7 +352,7 @@ pub async fn find_or_name(
     let sealed_name = seal_text(&reader, engine.library_id, SHOOT_NAME, &name, random)
         .map_err(|error| Failure::from(NodeError::broke_off("sealing the shoot's name", error)))?;
     let (id, rule) = whole.unwrap_or_else(|| (ShootId(random_array(random)), rule));
-    Ok(Shoot { id, name, sealed_name, rule, reader, archive_month: 0 })
+    Ok(Shoot { id, name, sealed_name, rule, reader, archive_rank: 0 })
 }
 
 /// The ids under which the shoot is known now: several, where nodes met its name apart.

@@ -137,7 +137,7 @@ impl Worker {
         let ground = async {
             PlacementContext::now(&library.engine, self.shoot.rule, &avoided)
                 .await?
-                .with_absent(self.shoot.archive_month > 0 && library.engine.has_reading_key())
+                .with_absent(self.shoot.archive_rank > 0 && library.engine.has_reading_key())
                 .beside(&library.engine, self.shoot.id)
                 .await?
                 .sparing(&library.engine, size)

@@ -214,7 +214,7 @@ impl Written {
                 bytes: padded(bytes),
                 replaces: None,
                 joins: Vec::new(),
-                archive_month: shoot.archive_month,
+                archive_rank: shoot.archive_rank,
             },
             coding: record::Coding {
                 roll,

@@ -220,6 +220,7 @@ impl Lab {
             bucket: None,
             waits: 0,
             has_strays: false,
+            carried_to: None,
         };
         self.hear(&key, Body::from(info)).await;
         // Who has never answered is planned with only where nobody else will do.

@@ -176,7 +176,8 @@ impl Worker {
             let (current, outcome) = match next {
                 Some(Found::File(source)) if self.pass_over(&source) => continue,
                 Some(Found::File(source)) => {
-                    self.shoot.archive_month = self.age.note(&source.path, wall_millis());
+                    self.shoot.archive_rank =
+                        self.age.note(&self.library.engine, &source.path, wall_millis());
                     let outcome = self.take(&source);
                     (Some(source), outcome)
                 }

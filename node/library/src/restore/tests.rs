@@ -192,7 +192,7 @@ impl Studio {
                 bytes: catalog.entries.iter().map(|entry| entry.bytes).sum(),
                 replaces: None,
                 joins: Vec::new(),
-                archive_month: 0,
+                archive_rank: 0,
             }),
             Body::Coding(coding.clone()),
             Body::Layout(Layout { roll: id, coding: plan.coding, volumes: places.clone(), levels: false }),

@@ -64,5 +64,5 @@ pub async fn shoot_for_replacement(engine: &Engine, old: &Roll, list: &Catalog) 
     let (rule, reader) = asked.await?;
     let reader = ReadingPublic(reader.ok_or_else(|| Failure::new("the library's public key is not known"))?);
     let (name, sealed_name) = (list.shoot_name.clone(), old.shoot_name.clone());
-    Ok(Shoot { id: old.shoot, name, sealed_name, rule, reader, archive_month: 0 })
+    Ok(Shoot { id: old.shoot, name, sealed_name, rule, reader, archive_rank: 0 })
 }

@@ -154,7 +154,7 @@ fn since_when_a_roll_may_go_outlives_a_restart() {
         bytes: 1,
         replaces: None,
         joins: Vec::new(),
-        archive_month: 0,
+        archive_rank: 0,
     });
     let trash = |all| Event::Say(vec![Body::Trash(Trash::new(roll, all, Default::default()))]);
     let mut at = |event, steady| node.handle(event, Now { wall: 5 + steady, steady });

@@ -68,7 +68,11 @@ impl Surplus {
                 .iter()
                 .any(|want| (want.volume, want.coding, want.index) == (volume, shard.coding, shard.index));
             let surplus = layout.is_some_and(|layout| !wants(layout, &volume, shard));
-            let surplus = surplus && !is_extra && !cx.is_leaving(&volume);
+            let surplus = surplus
+                && !is_extra
+                && !cx.is_inherited(shard)
+                && cx.carried_to(&volume).is_none()
+                && !cx.is_leaving(&volume);
             if surplus != known.contains_key(&(volume, shard.hash)) {
                 changed.push(((volume, shard.hash), surplus));
             }

@@ -111,7 +111,7 @@ impl Transfer {
         else {
             return false;
         };
-        let holders = holders_to_ask(state, want, history.failures);
+        let holders = holders_to_ask(state, want, history);
         history.rank.urgency < urgency
             || !holders.is_empty()
                 && holders.iter().all(|(distance, node)| !distance.is_far() && *node != from)
@@ -141,23 +141,26 @@ impl Transfer {
         let (jitter, now) = (cx.random_below(RETRY_MS), cx.now().steady);
         let Some(history) = self.wants.history(&want) else { return self.forget_parts(cx, &want) };
         let (lane, after) = (self.wants.lane(&want), |wait: u64| Waits::Time(now + wait + jitter));
+        let nearest = holders_to_ask(cx, &want, history).first().map(|(distance, _)| *distance);
         match error {
             // The late end of a pull that was given up for another way.
             _ if matches!(lane, Some((_, Source::Derived))) => {}
-            PullError::Source => self
-                .wants
-                .fail(&want, after(RETRY_MS.saturating_mul(2 << history.failures.min(5)).min(MAX_RETRY_MS))),
-            PullError::Volume => self.wants.fail(&want, after(VOLUME_RETRY_MS)),
+            PullError::Source => self.wants.fail(
+                &want,
+                nearest,
+                after(RETRY_MS.saturating_mul(2 << history.failures.min(5)).min(MAX_RETRY_MS)),
+            ),
+            PullError::Volume => self.wants.fail(&want, nearest, after(VOLUME_RETRY_MS)),
             PullError::Full => {
                 // Its volume says when it may try again.
-                self.wants.fail(&want, after(0));
+                self.wants.fail(&want, nearest, after(0));
                 if let Some((_, bytes)) = cx.shard_of(&want) {
                     self.found_no_room(cx, want, bytes);
                 }
             }
             PullError::Closed => {
                 lane.into_iter().for_each(|lane| self.wants.close_lane(lane, now + OFF_HOURS_RETRY_MS));
-                self.wants.fail(&want, Waits::Turn);
+                self.wants.fail(&want, nearest, Waits::Turn);
             }
             PullError::FeederFirst => self.wants.defer(&want, now, now + FEEDER_RETRY_MS),
             PullError::Stopped => self.wants.wait(&want, after(0)),

@@ -116,7 +116,7 @@ mod tests {
             bytes: 1,
             replaces: None,
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         }
     }
 

@@ -101,7 +101,7 @@ impl Fixture {
             bytes: 1 << 19,
             replaces: None,
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         };
         let (shards, volumes) = (vec![shard(0).hash, shard(1).hash], vec![volume(STUDIO), volume(VAULT)]);
         self.receive(author, Body::from(body));
@@ -136,6 +136,7 @@ pub(crate) fn volume_info(member: u8, media: Media) -> Body {
         bucket: None,
         waits: 0,
         has_strays: false,
+        carried_to: None,
     })
 }
 

@@ -88,9 +88,9 @@ fn agree(words: &Words, others: &Words) -> bool {
     let is_said = |word: &Body| {
         others.iter().any(|(_, other)| match (word, other) {
             (Body::Coding(old), Body::Coding(new)) => completes(new, old) || completes(old, new),
-            // A witness of an earlier version leaves the month out.
+            // A witness of an earlier version leaves the rank out.
             (Body::Roll(old), Body::Roll(new)) => {
-                Roll { archive_month: new.archive_month, ..(**old).clone() } == **new
+                Roll { archive_rank: new.archive_rank, ..(**old).clone() } == **new
             }
             _ => word == other,
         })

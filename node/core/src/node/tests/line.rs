@@ -38,7 +38,7 @@ fn the_archive_waits_for_a_short_absence_and_not_for_a_long_one() {
     if let Event::Stored { bodies, .. } = &mut old
         && let Body::Roll(roll) = &mut bodies[0]
     {
-        roll.archive_month = 1;
+        roll.archive_rank = 1;
     }
     world.tell(1, old);
     let (archive, card) = (RollId([61; 32]), ingested(&mut world, 1, 62, 1));

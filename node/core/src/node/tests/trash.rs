@@ -44,7 +44,7 @@ fn refer(world: &mut World, n: u8, seed: u8, roll: RollId) -> RollId {
             bytes: 1,
             replaces: None,
             joins: Vec::new(),
-            archive_month: 0,
+            archive_rank: 0,
         })]),
     );
     referring

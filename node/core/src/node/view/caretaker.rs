@@ -6,9 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::record::VolumeInfo;
 
 use crate::node::facts::pool::{Among, Pool};
 use crate::node::state::State;
+use crate::node::view::volumes::free_on;
 use crate::repair::Repair;
 
 impl State {
@@ -21,8 +23,9 @@ impl State {
     /// The caretaker of `roll` given `pool`, which caches the plans that this takes.
     pub(crate) fn caretaker_on(&self, roll: &RollId, pool: &mut Pool) -> Option<NodeId> {
         let first = self.first_in_line(roll, pool, |_| true)?;
-        // Only studios can tell which shoots are one, and so where literal copies belong.
-        let full = self.manifest().roll(roll).is_some_and(|(body, _)| self.rule_of(body).full);
+        // Only studios can tell which shoots are one, and so where literal copies belong. Anybody can make those that are laid out.
+        let full = self.manifest().body(roll).is_some_and(|body| self.rule_of(body).full)
+            && self.unmade(roll, pool).is_empty();
         match !self.is_studio(&first) && (full || self.takes_a_studio(roll, first, pool)) {
             true => self.first_in_line(roll, pool, |node| self.is_studio(node)).or(Some(first)),
             false => Some(first),
@@ -81,6 +84,17 @@ impl State {
         let trusted = near().any(|node| !doubted.contains(node));
         let all = || near().filter(|node| !trusted || !doubted.contains(node));
         let least = all().filter_map(want_of_room).min()?;
+        if least > 1 {
+            // The only room that is left may be what is set aside for the missing shard itself.
+            let mut awaiting =
+                self.unmade(roll, pool).into_iter().filter_map(|(_, volume)| self.manifest().volume(&volume));
+            let has_room = |(host, info): &(NodeId, &VolumeInfo)| {
+                info.absent == 0 && free_on(info) >= shard && all().any(|node| node == host)
+            };
+            if let Some((host, _)) = awaiting.find(has_room) {
+                return Some(host);
+            }
+        }
         let near = all().filter(|node| want_of_room(node) == Some(least));
         let holders = self.holders_of_enough(roll);
         let first =

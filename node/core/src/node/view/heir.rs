@@ -5,19 +5,28 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{RollId, VolumeId};
 
-use crate::event::Remake;
+use crate::event::{Remake, Shard};
 use crate::node::state::State;
 
 impl State {
+    fn is_orphaned(&self, volume: &VolumeId) -> bool {
+        self.manifest().host_of(volume).is_some_and(|host| self.is_studio(&host) && !self.has_answered(&host))
+    }
+
+    /// Whether the layout wants a shard of this studio on one that it never met. Then it is no surplus here.
+    pub(crate) fn is_inherited(&self, shard: &Shard) -> bool {
+        let layout = self.manifest().layout(&shard.roll).filter(|layout| layout.coding == shard.coding);
+        self.am_studio()
+            && layout
+                .and_then(|layout| layout.volumes.get(usize::from(shard.index)))
+                .is_some_and(|place| self.is_orphaned(place))
+    }
+
     /// The shards of `roll` that lay with a studio which this one never met, or that repair wants here. With them the roll can
     /// be read from this node's volumes. Nothing if it can already, or if they do not fit into `room`.
     pub fn inheritance(&self, roll: &RollId, mut room: BTreeMap<VolumeId, u64>) -> Option<Remake> {
         let (layout, coding) = self.manifest().laid_out(roll).filter(|_| !self.is_dead(roll))?;
-        let is_orphaned = |volume: &VolumeId| {
-            self.manifest()
-                .host_of(volume)
-                .is_some_and(|host| self.is_studio(&host) && !self.has_answered(&host))
-        };
+        let is_orphaned = |volume: &VolumeId| self.is_orphaned(volume);
         if !self.has_lost(roll, is_orphaned) || self.holders_of_enough(roll).contains(&self.id()) {
             return None;
         }

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use safelight_proto::id::{NodeId, RollId, VolumeId};
-use safelight_proto::limit::MONTH_MS;
 use safelight_proto::record::Roll;
 use safelight_proto::vocabulary::{Role, Rule, Urgency};
 
@@ -20,7 +19,7 @@ pub struct Rank {
     pub urgency: Urgency,
     /// How many more drives may die, for a roll that has lost something.
     pub(crate) spare_drives: u32,
-    /// The date of its photos, milliseconds since 1970.
+    /// When it was stored, milliseconds since 1970; or its `archive_rank`, which is less than any such time.
     pub(crate) date: Reverse<u64>,
 }
 
@@ -48,10 +47,10 @@ impl State {
         let stored_ms = self.manifest().roll_timestamp(&roll.roll).unwrap_or_default().millis();
         // Its photos are safe in the rolls that it is to replace.
         let is_housekeeping = !roll.joins.is_empty() || roll.replaces.is_some() && roll.data_bytes > 0;
-        let date_ms = match roll.archive_month {
+        let date = match roll.archive_rank {
             _ if is_housekeeping => 0,
             0 => stored_ms,
-            month => u64::from(month) * MONTH_MS,
+            rank => rank.into(),
         };
         let studios = self.manifest().members().iter().filter(|(_, member)| member.role == Role::Studio);
         let mut wishes =
@@ -59,12 +58,12 @@ impl State {
         let urgency = match () {
             () if is_housekeeping => Urgency::Archive,
             () if wishes.any(|info| info.first.contains(&roll.shoot)) => Urgency::First,
-            () if roll.archive_month == 0 && self.now().wall < stored_ms.saturating_add(NEW_FOR_MS) => {
+            () if roll.archive_rank == 0 && self.now().wall < stored_ms.saturating_add(NEW_FOR_MS) => {
                 Urgency::New
             }
             () => Urgency::Archive,
         };
-        (urgency, Reverse(date_ms))
+        (urgency, Reverse(date))
     }
 
     /// Whether a volume that had a part of `roll` is gone, or has withdrawn what it is to hold.

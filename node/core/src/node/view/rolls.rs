@@ -45,9 +45,7 @@ impl State {
                 known.extend(indexes);
                 if counts(volume) && self.manifest().believed(&roll.roll, volume) {
                     let holding = |index: &u8| Holding { index: (*index).into(), volume: *volume };
-                    let has_landed =
-                        |index: &&u8| !self.is_in_transit(&roll.roll, &coding.coding, **index, volume);
-                    holdings.extend(indexes.iter().filter(has_landed).map(holding));
+                    holdings.extend(indexes.iter().map(holding));
                 }
             }
             CodingView { k: coding.k, holdings, known_anywhere: known.len() as u16 }

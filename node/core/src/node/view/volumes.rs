@@ -160,7 +160,7 @@ impl State {
 
     /// Whether anything new is to be put on `volume`.
     pub(crate) fn takes(&self, volume: &VolumeId) -> bool {
-        !self.is_leaving(volume) && !self.is_failing(volume)
+        !self.is_leaving(volume) && !self.is_failing(volume) && self.carried_to(volume).is_none()
     }
 
     /// The volumes that are `chosen`, by their nodes and what these say of them.

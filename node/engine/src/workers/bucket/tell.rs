@@ -105,6 +105,7 @@ pub(crate) async fn tell(engine: &Engine, tended: &Tended, exactly: bool) -> Res
         inbox: 0,
         waits: 0,
         has_strays: problem == Some(BucketError::TakenOver),
+        carried_to: None,
         bucket: Some(bucket),
     };
     drives::publish(engine, info, true).await?;

@@ -44,7 +44,8 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
     let Some((Ok(usage), read)) = engine.volumes.ask(&volume.id(), measure).await else {
         return Ok(());
     };
-    let (site, drive) = read.ok().flatten().map_or((None, None), |marker| (marker.site, marker.drive));
+    let (site, carried_to, drive) =
+        read.ok().flatten().map(|marker| (marker.site, marker.carried_to, marker.drive)).unwrap_or_default();
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
     let capacity = volume.capacity().unwrap_or(used + usage.room);
@@ -54,6 +55,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         capacity,
         free: usage.room.min(capacity),
         site,
+        carried_to,
         device: volume.device().identity(drive.as_ref()),
         host: host().chars().take(limit::DEVICE_BYTES / 4).collect(),
         trust_declared: engine.trust_declared,

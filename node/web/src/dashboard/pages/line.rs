@@ -7,6 +7,7 @@ use maud::{Markup, html};
 use safelight_commands::config::ConfigSet;
 use safelight_commands::overview::document::StatusDoc;
 use safelight_commands::overview::nodes::NodeState;
+use safelight_commands::serving::facts;
 use safelight_common::units::{about, bytes};
 use safelight_engine::settings::list::{PAUSE, SEND_FIRST};
 use safelight_library::shoots::ShootDoc;
@@ -47,7 +48,7 @@ pub fn resume(page: &Page, status: &StatusDoc) -> Markup {
 
 /// When a shoot that is on its way will have gone up.
 pub fn turn(page: &Page, shoot: &ShootDoc) -> Markup {
-    let is_first = shoot.name.is_some() && page.app().engine().store.setting(SEND_FIRST) == shoot.name;
+    let is_first = shoot.name.is_some() && facts::first_shoot(page.app().engine()) == shoot.name;
     html! {
         @if shoot.pending_bytes > 0 {
             p {

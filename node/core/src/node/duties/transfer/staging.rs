@@ -12,7 +12,13 @@ use crate::place::{self, RollView, evaluate_roll};
 /// Frees what was staged here for a volume that has it now, durably and believed; never what would leave the roll
 /// below its rule when it met that before.
 pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
-    if !cx.shards().has_staged(&roll) {
+    // Cargo is staged, too. That for a recovery stays.
+    let is_cargo = |volume: &VolumeId| {
+        cx.carried_to(volume).is_some()
+            && cx.manifest().host_of(volume) == Some(cx.id())
+            && !cx.carries_everything(volume)
+    };
+    if !cx.shards().of_roll(&roll).any(|(volume, shard)| shard.staged || is_cargo(&volume)) {
         return;
     }
     let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
@@ -25,8 +31,13 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
                 && cx.volume_counts(wanted)
         })
     };
-    let of_layout = |shard: &Shard| shard.staged && shard.coding == layout.coding;
-    let staged = cx.shards().of_roll(&roll).filter(|(_, s)| of_layout(s) && arrived(s.index));
+    let is_delivered = |on: &VolumeId, shard: &Shard| {
+        is_cargo(on)
+            && layout.volumes.get(usize::from(shard.index)).is_some_and(|to| to != on && cx.answers(to))
+    };
+    let staged = cx.shards().of_roll(&roll).filter(|(on, shard)| {
+        (shard.staged || is_delivered(on, shard)) && shard.coding == layout.coding && arrived(shard.index)
+    });
     let staged: Vec<(VolumeId, Shard)> = staged.map(|(volume, shard)| (volume, *shard)).collect();
     let complete = (0u8..).take(layout.volumes.len()).all(arrived);
     for (volume, shard) in staged {
@@ -57,7 +68,10 @@ fn may_go(state: &State, volume: &VolumeId, shard: &Shard, complete: bool) -> bo
         }
         view
     };
-    let is_here = |held: &place::Holding| state.shards().is_open(&held.volume);
+    let is_here = |held: &place::Holding| {
+        state.shards().is_open(&held.volume)
+            && (held.volume == *volume || state.carried_to(&held.volume).is_none())
+    };
     let is_it = |held: &place::Holding| held.volume == *volume && held.index == u16::from(shard.index);
     let kept = only(&known, &|wanted, held| wanted || is_here(held));
     let remains = |wanted: bool, held: &place::Holding| (wanted || is_here(held)) && !is_it(held);
@@ -74,6 +88,10 @@ fn may_go(state: &State, volume: &VolumeId, shard: &Shard, complete: bool) -> bo
     };
     if place::meets(&topology, &rule, &believed) {
         return keeps_rule(&only(&believed, &remains));
+    }
+    // A carrier needs its room for the next trip, long before the other sites have their parts.
+    if state.carried_to(volume).is_some() && after.readable {
+        return true;
     }
     let wished_by = state.manifest().layout_author(&shard.roll);
     complete

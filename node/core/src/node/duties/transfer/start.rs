@@ -37,13 +37,14 @@ impl Transfer {
     /// Returns what `want` waits for next, unless that is news. The beginning of this node's hours is news of all rolls.
     fn start(&mut self, cx: &mut Context<Self>, want: Want, history: History) -> Option<Waits> {
         let (now, urgency) = (cx.now().steady, history.rank.urgency);
-        let ((hash, bytes), mut holders) = (cx.shard_of(&want)?, holders_to_ask(cx, &want, history.failures));
+        let ((hash, bytes), mut holders) = (cx.shard_of(&want)?, holders_to_ask(cx, &want, history));
         if !cx.may_move(&want.roll) {
             holders.retain(|(_, node)| *node == cx.id());
         }
         let (nearest, _) = *holders.first()?;
         let may_derive = self.distrusted_until.get(&urgency).is_none_or(|until| *until <= now)
-            && !self.refusals.contains_key(&want.volume);
+            && !self.refusals.contains_key(&want.volume)
+            && cx.carried_to(&want.volume).is_none();
         if may_derive && let Some(waits) = self.derive(cx, want, history, nearest) {
             return Some(waits);
         }
@@ -80,7 +81,10 @@ impl Transfer {
         let (roll, now, lane) = (want.roll, cx.now().steady, (history.rank.urgency, Source::Derived));
         let coding = cx.manifest().coding(&roll, &want.coding).filter(|_| holder.is_far())?;
         let (view, mut indexes) = (cx.viewpoint(cx.id()), BTreeSet::new());
-        let idle = self.wants.of_roll(roll).filter(|other| self.wants.lane(other).is_none());
+        let idle = self
+            .wants
+            .of_roll(roll)
+            .filter(|other| self.wants.lane(other).is_none() && cx.carried_to(&other.volume).is_none());
         let mut batch =
             Vec::from_iter([want].into_iter().chain(idle).filter(|other| indexes.insert(other.index)));
         batch.truncate(view.made_at_once(batch.len()));
@@ -127,14 +131,14 @@ impl Transfer {
     }
 }
 
-/// The nodes that can give a wanted shard now, the nearest first. Farther ones join in only after the nearer ones have had two
-/// `failures` each.
-pub(super) fn holders_to_ask(state: &State, want: &Want, failures: usize) -> Vec<(Distance, NodeId)> {
+/// The nodes that can give a wanted shard now, the nearest first. Farther ones join in only after the nearer ones have failed.
+pub(super) fn holders_to_ask(state: &State, want: &Want, history: History) -> Vec<(Distance, NodeId)> {
     let (holdings, view) = (state.manifest().holdings(&want.roll), state.viewpoint(state.id()));
     let holders = holdings.get(&want.coding).into_iter().flatten().filter(|(volume, indexes)| {
         **volume != want.volume && indexes.contains(&want.index) && state.can_give(&want.roll, volume)
     });
     let all = BTreeSet::from_iter(holders.filter_map(|(volume, _)| view.locate(volume)));
-    let farthest = all.iter().nth(failures / 2).map_or(Distance::Bucket, |(distance, _)| *distance);
+    let failures = history.failures_with(all.first().map(|(distance, _)| *distance));
+    let farthest = all.iter().nth(failures).map_or(Distance::Bucket, |(distance, _)| *distance);
     all.into_iter().filter(|(distance, _)| *distance <= farthest).collect()
 }

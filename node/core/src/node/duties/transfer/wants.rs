@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use safelight_proto::id::{CodingId, NodeId, RollId, VolumeId};
 use safelight_proto::vocabulary::Urgency;
 
-use crate::event::Want;
+use crate::event::{Distance, Want};
 use crate::node::view::order::Rank;
 
 /// These hold for each urgency by itself. So a card never waits for the archive's pieces, and the archive never stops.
@@ -47,8 +47,16 @@ struct Attempt {
 pub(crate) struct History {
     pub(crate) rank: Rank,
     pub(crate) failures: usize,
+    /// The nearest holder at the last failure. A nearer one starts with a clean record.
+    pub(crate) failed_at: Distance,
     /// Since when it has waited for another node to get the roll, steady milliseconds.
     pub(crate) deferred_since: Option<u64>,
+}
+
+impl History {
+    pub(crate) fn failures_with(&self, nearest: Option<Distance>) -> usize {
+        if nearest.is_some_and(|nearest| nearest < self.failed_at) { 0 } else { self.failures }
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -114,7 +122,7 @@ impl Wants {
 
     /// Adds a want, or tells it that there is news of its roll.
     pub(crate) fn renew(&mut self, want: Want, rank: Rank) {
-        let history = History { rank, failures: 0, deferred_since: None };
+        let history = History { rank, failures: 0, failed_at: Distance::Bucket, deferred_since: None };
         let waits = self.all.entry(want).or_insert(Attempt { waits: NEWS, history }).waits.clone();
         self.wait(&want, NEWS);
         self.all.entry(want).and_modify(|attempt| attempt.history.rank = rank);
@@ -147,8 +155,11 @@ impl Wants {
         Some((*want, self.history(want)?))
     }
 
-    pub(crate) fn fail(&mut self, want: &Want, waits: Waits) {
-        self.all.entry(*want).and_modify(|attempt| attempt.history.failures += 1);
+    pub(crate) fn fail(&mut self, want: &Want, nearest: Option<Distance>, waits: Waits) {
+        if let Some(Attempt { history, .. }) = self.all.get_mut(want) {
+            (history.failures, history.failed_at) =
+                (history.failures_with(nearest) + 1, nearest.unwrap_or(history.failed_at));
+        }
         self.wait(want, waits);
     }
 
@@ -250,7 +261,7 @@ mod tests {
     fn news_ends_the_wait_for_a_feeder_but_not_that_after_a_failure() {
         let mut wants = Wants::default();
         add(&mut wants, 0..2, Urgency::New);
-        wants.fail(&want(0), Waits::Time(5));
+        wants.fail(&want(0), None, Waits::Time(5));
         wants.defer(&want(1), 0, 5);
         assert!(start(&mut wants, 1).is_empty());
         add(&mut wants, 0..2, Urgency::New);
@@ -262,7 +273,7 @@ mod tests {
         let mut wants = Wants::default();
         add(&mut wants, 0..9, Urgency::New);
         start(&mut wants, 0);
-        wants.fail(&want(0), Waits::Time(5));
+        wants.fail(&want(0), None, Waits::Time(5));
         wants.close(&want(1).volume);
         assert!(wants.next(9).is_none());
         let left =
