@@ -6,7 +6,7 @@ inputs=(proto/ node/core/ simulations/)
 known_seeds() {
   local story
   target/release/simulations run --kept
-  for story in wedding fire friend seeding uplinks thief-month tight editing bucket bucket-thief; do
+  for story in wedding fire friend seeding uplinks thief-month tight editing bucket bucket-thief first-upload; do
     target/release/simulations run --scenario "simulations/scenarios/$story.toml" --seeds 2
   done
   target/release/simulations run --seeds 12 --hours 0.02

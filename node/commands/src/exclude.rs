@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use safelight_common::{Failure, Outcome, Reporter};
 use safelight_folders::exclude::{Exclusions, fixed_list, literal};
@@ -70,9 +69,9 @@ impl Action for WatchExclude {
             })
             .await?;
             for folder in &folders {
-                let is_wider =
-                    wider.contains(&None) || wider.contains(&Some(folder.path.display().to_string()));
-                folder.shared.was_widened.fetch_or(is_wider, Ordering::Relaxed);
+                if wider.contains(&None) || wider.contains(&Some(folder.path.display().to_string())) {
+                    folder.expect_more().await?;
+                }
                 folder.shared.rescan();
             }
         }

@@ -188,7 +188,7 @@ pub struct Shared {
     /// A person has said that its present changes are meant.
     pub(crate) is_trusted: AtomicBool,
     /// Less is left out than at the last whole scan.
-    pub was_widened: AtomicBool,
+    pub(crate) was_widened: AtomicBool,
     pub(crate) lacking: Mutex<Arc<Lacking>>,
     /// Damaged files that wait for an answer.
     pub(crate) held: Mutex<BTreeSet<Vec<u8>>>,

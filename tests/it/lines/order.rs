@@ -3,6 +3,9 @@
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::cluster::shoot_of;
 use crate::support::photos::one;
+use crate::support::{eventually, warns};
+use crate::web::access::signed_in;
+use crate::web::forms::send;
 use crate::words;
 
 #[test]
@@ -51,4 +54,42 @@ fn a_pause_is_told_lasts_through_a_restart_and_ends_by_itself() {
     set(&cluster, "studio", "pause", "2s");
     until_all_safe(&cluster, "studio");
     assert!(cluster.status("studio")["paused"].is_null());
+}
+
+#[test]
+fn the_pages_pause_resume_and_put_a_shoot_first() {
+    let cluster = two_places();
+    set(&cluster, "studio", "limit.up", "20kB");
+    archive(&cluster, 2, 3_000_000);
+    let status = cluster.until("studio", "it uploads", |status| !status["transfers"][0].is_null());
+    let owner = signed_in(&cluster, "owner");
+    let shows = |page: &str, text: &str| {
+        eventually(|| {
+            let shown = owner.get(page).text();
+            if shown.contains(text) { Ok(()) } else { Err(shown) }
+        });
+    };
+    shows("/", "Pause until I resume");
+    send(&owner, "/", "/line/pause", &[("time", "on")]);
+    shows("/", "Copying is paused");
+    send(&owner, "/", "/line/pause", &[("time", "off")]);
+    assert!(cluster.status("studio")["paused"].is_null());
+
+    let id = shoot_of(&status, "Job 0").and_then(|shoot| shoot["id"].as_str()).expect("a shoot");
+    let page = format!("/shoots/{id}");
+    shows(&page, "Send this shoot first");
+    send(&owner, &page, "/line/first", &[("shoot", id)]);
+    shows(&page, "It goes before all other shoots.");
+}
+
+#[test]
+fn a_drive_is_offered_once_the_hours_stretch_the_upload_beyond_a_week() {
+    let cluster = two_places();
+    set(&cluster, "studio", "limit.up", "20kB");
+    archive(&cluster, 3, 8_000_000);
+    let status =
+        cluster.until("studio", "a time is told", |status| status["shoots"][0]["eta_seconds"].is_u64());
+    assert!(!warns(&status, "Carrying a drive"), "{status:#}");
+    set(&cluster, "studio", "limit.hours", "03:00-03:01");
+    cluster.until("studio", "a drive is offered", |status| warns(status, "Carrying a drive"));
 }

@@ -100,8 +100,35 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
 }
 
 #[test]
-fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
+fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
     let cluster = Cluster::easily_safe();
+    let point = cluster.place("media/T7");
+    let Some(drive) = Plugged::at(&point, &cluster.place("image"), "ext4") else { return };
+    let jobs = point.join("Jobs");
+    ["1.jpg", "Main.lrcat", "Main.lrcat.lock"].iter().for_each(|name| write(&jobs, name, name.as_bytes()));
+    let lock = fs::File::open(jobs.join("Main.lrcat.lock"));
+    lock.and_then(|lock| lock.set_modified(std::time::UNIX_EPOCH)).expect("dated");
+    cluster.ask("studio", &words!["watch", "add", jobs]).done();
+    let told =
+        |text| cluster.until("studio", text, |status| status["not_backed_up"].to_string().contains(text));
+    until_files(&cluster, "Jobs", 1);
+    told("locked for more");
+    drop(drive);
+    told("unplugged before");
+    let _other = Plugged::at(&point, &cluster.place("other"), "ext4");
+    write(&jobs, "2.jpg", b"of another drive");
+    told("may be another");
+}
+
+#[test]
+fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
+    for is_running in [true, false] {
+        less_is_left_out(is_running);
+    }
+}
+
+fn less_is_left_out(is_running: bool) {
+    let mut cluster = Cluster::easily_safe();
     let (point, image) = (cluster.place("media/T7"), cluster.place("image"));
     let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
     ["1.jpg", "2.psb"].iter().for_each(|name| write(&point, name, name.as_bytes()));
@@ -109,7 +136,13 @@ fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
     cluster.ask("studio", &words!["watch", "add", point]).done();
     cluster.ask("studio", &words!["working", "restore", "--folder", point]).done();
     drop(drive);
+    if !is_running {
+        cluster.kill("studio");
+    }
     cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.psb"]).done();
+    if !is_running {
+        cluster.start("studio");
+    }
     cluster.until("studio", "she is told", |status| {
         status["not_backed_up"].to_string().contains("no longer leave out")
     });

@@ -1,6 +1,6 @@
 //! The dashboard, and what phones and clients get.
 
-mod access;
+pub mod access;
 mod browser;
 pub mod client;
 mod dav;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::Ordering;
 
-use safelight_common::{Notice, notice, timing, wall_millis};
+use safelight_common::{Failure, Notice, notice, timing, wall_millis};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Path, ancestors, files, package, parent};
@@ -16,9 +16,10 @@ use super::remarks::reminder;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::drive::Drive;
+use crate::checkout::folder::Folder;
 use crate::tally::Fate;
 use crate::walk::{VANISHED, why_unreadable};
-use crate::watches::WatchState;
+use crate::watches::{WatchSettings, WatchState, WatchTarget};
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
@@ -169,13 +170,11 @@ impl Watcher {
         gaps.values_mut().for_each(|gap| gap.is_under_way = false);
         self.hints.take();
         let was_widened = self.folder.shared.was_widened.swap(false, Ordering::Relaxed);
-        let why = (self.hints.take_writes() || files > 0).then_some(LEFT_EARLY);
+        // A scan of another drive with its name would clear the gaps of single files.
+        let has_gaps = gaps.values().any(|gap| !gap.is_left_out && gap.reason.code() != ONLY_HERE);
+        let why = (self.hints.take_writes() || files > 0 || has_gaps).then_some(LEFT_EARLY);
         if let Some(why) = why.or(was_widened.then_some(WAS_EXCLUDED)) {
-            let gap =
-                Gap { files: files.max(1), ..file_gap(Notice::from(why).coded(UNPLUGGED), self.shoot()) };
-            if gaps.get(&path).is_none_or(|known| known.is_left_out) {
-                gaps.insert(path.clone(), gap);
-            }
+            ask_for_drive(&mut gaps, &path, why, files.max(1), self.shoot());
         }
         library.backlog.report(vec![(inlet, gaps)]).await;
         let course = WatchState {
@@ -202,6 +201,37 @@ impl Watcher {
             WatchState { problem: Some(why), taken: 0, ..library.watches.course(&self.subject) },
         );
         library.backlog.report(vec![(inlet, gaps)]).await;
+    }
+}
+
+impl Folder {
+    /// Less is left out from now on. If its drive is away, that is a gap at once, whether a watcher runs or not.
+    pub async fn expect_more(&self) -> Result<(), Failure> {
+        self.shared.was_widened.store(true, Ordering::Relaxed);
+        if self.shared.is_here.load(Ordering::Relaxed) || self.with(Self::unplugged_since_ms).await?.is_none()
+        {
+            return Ok(());
+        }
+        let subject =
+            if self.is_working() { WatchTarget::Working } else { WatchTarget::Folder(self.path.clone()) };
+        let mut gaps = self.library.backlog.gaps(&subject.inlet());
+        let watched = WatchSettings::of(self.store()).folders;
+        let own = watched.iter().find(|one| one.path.as_path() == self.path && !one.shoot_per_folder);
+        ask_for_drive(
+            &mut gaps,
+            &self.path.display().to_string(),
+            WAS_EXCLUDED,
+            1,
+            own.map(|one| &*one.shoot),
+        );
+        self.library.backlog.report(vec![(subject.inlet(), gaps)]).await;
+        Ok(())
+    }
+}
+
+fn ask_for_drive(gaps: &mut Gaps, path: &str, why: &'static str, files: u64, shoot: Option<&str>) {
+    if gaps.get(path).is_none_or(|known| known.is_left_out) {
+        gaps.insert(path.to_owned(), Gap { files, ..file_gap(Notice::from(why).coded(UNPLUGGED), shoot) });
     }
 }
 
