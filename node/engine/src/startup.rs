@@ -72,7 +72,7 @@ pub struct Running {
 /// Why a node ends that nobody stopped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
-    /// Its core failed.
+    /// Its core or its network failed.
     Failed(String),
     /// Another process has its key, and was there first.
     GivesWay(String),
@@ -154,6 +154,7 @@ impl Running {
         // A core that fails lets go of its hands: then only the other of the two has something to tell.
         tokio::select! {
             Some(reason) = told(&mut self.gives_way) => End::GivesWay(reason),
+            () = self.engine.net.ended() => End::Failed("its network stopped working".into()),
             reason = told(&mut self.ended) => End::Failed(reason.unwrap_or_else(|| "the node's core ended".into())),
         }
     }

@@ -61,6 +61,7 @@ struct Offer {
     at: Multiaddr,
     /// The place, since when it was asked for.
     held: Option<(ListenerId, Instant)>,
+    is_granted: bool,
     failures: u32,
     next_try: Instant,
 }
@@ -76,7 +77,7 @@ impl Reservations {
         if let Some(offer) = self.0.get_mut(&node) {
             offer.at = at;
         } else if self.0.len() < limits::RELAYS {
-            self.0.insert(node, Offer { at, held: None, failures: 0, next_try: now });
+            self.0.insert(node, Offer { at, held: None, is_granted: false, failures: 0, next_try: now });
         }
     }
 
@@ -98,8 +99,14 @@ impl Reservations {
     pub fn on_asked(&mut self, node: NodeId, listener: Option<ListenerId>, now: Instant) {
         let Some(offer) = self.0.get_mut(&node) else { return };
         match listener {
-            Some(listener) => offer.held = Some((listener, now)),
+            Some(listener) => (offer.held, offer.is_granted) = (Some((listener, now)), false),
             None => offer.fail(now),
+        }
+    }
+
+    pub fn on_granted(&mut self, node: &NodeId) {
+        if let Some(offer) = self.0.get_mut(node) {
+            offer.is_granted = true;
         }
     }
 
@@ -114,9 +121,14 @@ impl Reservations {
         true
     }
 
-    /// This node is reached directly: gives up all places.
+    /// This node is reached directly: gives up the places that were granted. The others wait for their answer,
+    /// since libp2p-relay 0.22 panics over a grant for a closed listener.
     pub fn give_up(&mut self) -> Vec<ListenerId> {
-        self.0.values_mut().filter_map(|offer| Some(offer.held.take()?.0)).collect()
+        self.0
+            .values_mut()
+            .filter(|offer| offer.is_granted)
+            .filter_map(|offer| Some(offer.held.take()?.0))
+            .collect()
     }
 }
 
@@ -184,6 +196,8 @@ mod tests {
         places.offer(NODE, peer, Some(&place), now);
         let listener = ListenerId::next();
         places.on_asked(NODE, Some(listener), now);
+        assert!(places.give_up().is_empty(), "its answer is on the way");
+        places.on_granted(&NODE);
         assert_eq!(places.give_up(), [listener]);
         assert_eq!(places.due(now, |_| true).len(), 1, "it may be needed again");
         places.offer(NODE, peer, None, now);

@@ -313,6 +313,11 @@ impl NetHandle {
         }
     }
 
+    /// Returns once the network's task is gone: after a shutdown, or a panic.
+    pub async fn ended(&self) {
+        self.commands.closed().await;
+    }
+
     fn tell(&self, command: Command) -> Option<()> {
         self.commands.send(command).ok()
     }

@@ -114,6 +114,15 @@ impl Task {
                     self.peers.limit(&node, now + limits::STRANGER_CIRCUIT);
                 }
             }
+            BehaviourEvent::RelayClient(relay::client::Event::ReservationReqAccepted {
+                relay_peer_id,
+                ..
+            }) => {
+                if let Ok(node) = node_id(&relay_peer_id) {
+                    self.reachability.places.on_granted(&node);
+                    self.on_addresses_changed();
+                }
+            }
             BehaviourEvent::MdnsV4(mdns::Event::Discovered(found))
             | BehaviourEvent::MdnsV6(mdns::Event::Discovered(found)) => {
                 // To call an IPv6 address that means something on one cable only, one has to know which cable.
