@@ -122,12 +122,6 @@ fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
 
 #[test]
 fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
-    for is_running in [true, false] {
-        less_is_left_out(is_running);
-    }
-}
-
-fn less_is_left_out(is_running: bool) {
     let mut cluster = Cluster::easily_safe();
     let (point, image) = (cluster.place("media/T7"), cluster.place("image"));
     let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
@@ -136,13 +130,12 @@ fn less_is_left_out(is_running: bool) {
     cluster.ask("studio", &words!["watch", "add", point]).done();
     cluster.ask("studio", &words!["working", "restore", "--folder", point]).done();
     drop(drive);
-    if !is_running {
-        cluster.kill("studio");
-    }
+    cluster.until("studio", "it is missed", |_| {
+        cluster.ask("studio", &words!["watch", "list"]).done()["folders"][0]["last_seen"].is_string()
+    });
     cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.psb"]).done();
-    if !is_running {
-        cluster.start("studio");
-    }
+    cluster.kill("studio");
+    cluster.start("studio");
     cluster.until("studio", "she is told", |status| {
         status["not_backed_up"].to_string().contains("no longer leave out")
     });

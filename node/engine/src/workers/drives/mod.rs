@@ -152,10 +152,11 @@ async fn check(engine: Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
         },
         None => seek(&engine, id).await?,
     }
-    drop(turn);
     let Some(volume) = engine.volumes.get(&id) else { return Ok(()) };
     let given_up = engine.core.ask(move |node| node.is_given_up(&id)).await?;
+    // Within the turn, or this could overwrite the record of an eject.
     tell::volume(&engine, &volume).await?;
+    drop(turn);
     if given_up {
         // It is here after all, and stays.
         let stays = Body::Retired(Retired { what: Leaver::Volume(id), retired: false });

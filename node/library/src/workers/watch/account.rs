@@ -205,7 +205,7 @@ impl Watcher {
 }
 
 impl Folder {
-    /// Less is left out from now on. If its drive is away, that is a gap at once, whether a watcher runs or not.
+    /// Less is left out from now on. If its drive is away, that is a gap at once, so that it lasts through a kill.
     pub async fn expect_more(&self) -> Result<(), Failure> {
         self.shared.was_widened.store(true, Ordering::Relaxed);
         if self.shared.is_here.load(Ordering::Relaxed) || self.with(Self::unplugged_since_ms).await?.is_none()

@@ -12,7 +12,7 @@ use crate::place::{self, RollView, evaluate_roll};
 /// Frees what was staged here for a volume that has it now, durably and believed; never what would leave the roll
 /// below its rule when it met that before.
 pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
-    // Cargo is staged, too. That for a recovery stays.
+    // Cargo is staged, too, until the site that it is for has it. That for a recovery stays while it is loaded.
     let is_cargo = |volume: &VolumeId| {
         cx.carried_to(volume).is_some()
             && cx.manifest().host_of(volume) == Some(cx.id())
@@ -32,8 +32,9 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
         })
     };
     let is_delivered = |on: &VolumeId, shard: &Shard| {
-        is_cargo(on)
-            && layout.volumes.get(usize::from(shard.index)).is_some_and(|to| to != on && cx.answers(to))
+        let site = |to| cx.manifest().stands_at(&cx.manifest().host_of(to)?);
+        let is_destination = |to| to != on && cx.answers(to) && site(to).as_ref() == cx.carried_to(on);
+        is_cargo(on) && layout.volumes.get(usize::from(shard.index)).is_some_and(is_destination)
     };
     let staged = cx.shards().of_roll(&roll).filter(|(on, shard)| {
         (shard.staged || is_delivered(on, shard)) && shard.coding == layout.coding && arrived(shard.index)
