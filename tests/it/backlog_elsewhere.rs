@@ -89,7 +89,9 @@ fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
     cluster.until_safe("laptop", "Tether");
     cluster.stop("laptop");
     cluster.until("studio", "it still counts", |status| status[KEY][0]["online"] == false);
-    cluster.ask("studio", &words!["lost", "laptop"]).done();
+    let lost = cluster.ask("studio", &words!["lost", "laptop"]);
+    assert!(lost.err.contains("not backed up, which Safelight no longer counts"), "{lost:#?}");
+    lost.done();
     until_over(&cluster);
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use safelight_common::notice::public;
+use safelight_common::units::{counted, plain};
 use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_core::event::Event;
 use safelight_engine::resolve::{LostSubject, resolve_nodes};
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::overview::document::StatusDoc;
+use crate::overview::elsewhere::backlogs;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::status::{Shoots, snapshot};
 use crate::takeover::others::recall_stale;
@@ -39,8 +41,18 @@ impl Action for DeclareLost {
         if let Some(online) = nodes.iter().find(|node| node.state == NodeState::Online && is_found(node)) {
             return Err(LostError::IsOnline { name: online.name.clone() }.into());
         }
+        let backlogs = app.engine.core.ask(backlogs).await?;
         let bodies = found.iter().map(|node| Body::Lost(Lost { node: *node, lost: true })).collect();
         app.engine.core.settle(Event::Say(bodies)).await?;
+        for backlog in backlogs.iter().filter(|backlog| found.iter().any(|id| id.to_string() == backlog.node))
+        {
+            reporter.notice(notice!(
+                "{} had {} not backed up, which Safelight no longer counts. Keep its cards and drives if you \
+                 still have them, and take them in here.",
+                public(&plain(&backlog.name)),
+                public(&counted(backlog.files, "file", "files"))
+            ));
+        }
         for bucket in
             buckets.into_iter().filter(|bucket| found.iter().any(|id| id.to_string() == bucket.node))
         {

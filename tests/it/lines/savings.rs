@@ -72,6 +72,28 @@ fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
 }
 
 #[test]
+fn a_carrier_that_leaves_before_it_is_unloaded_counts_no_longer() {
+    let cluster = two_places();
+    set(&cluster, "studio", "pause", "30d");
+    archive(&cluster, 1, 2_000_000);
+    let carrier = cluster.place("carrier");
+    std::fs::create_dir_all(&carrier).expect("made");
+    cluster
+        .ask("studio", &words!["volume", "add", format!("{},media=usb,site=friend", carrier.display())])
+        .done();
+    cluster
+        .until("studio", "it is full", |status| warns(status, "is ready with") && large_shards(&carrier) > 0);
+    cluster.ask("studio", &words!["volume", "eject", carrier]).done();
+    cluster.ask("friend", &words!["volume", "eject", cluster.volume("friend", "nas")]).done();
+    cluster.ask("friend", &words!["volume", "add", carrier]).done();
+    cluster.until_safe("studio", "Job 0");
+    assert_ne!(cluster.ask("friend", &words!["volume", "eject", carrier]).done()["verdict"], "safe");
+    cluster.until("studio", "it is not safe", |status| {
+        shoot_of(status, "Job 0").is_some_and(|shoot| shoot["verdict"] != "safe")
+    });
+}
+
+#[test]
 fn a_whole_copy_is_made_on_the_only_drive_that_has_room_for_it() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd,capacity=15MB"]);

@@ -139,9 +139,13 @@ fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
     cluster.until("studio", "she is told", |status| {
         status["not_backed_up"].to_string().contains("no longer leave out")
     });
+    cluster.ask("studio", &words!["watch", "exclude", "*.psb"]).done();
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    cluster.ask("studio", &words!["watch", "exclude", "--remove", "*.psb"]).done();
+    assert_ne!(cluster.status("studio")["verdict"], "safe", "new trouble counts anew");
     let _drive = Plugged::at(&point, &image, "ext4");
-    until_files(&cluster, "T7", 2);
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");
+    assert_eq!(cluster.status("studio")["shoots"][0]["files"], 2, "green only once it is in");
 }
 
 #[test]

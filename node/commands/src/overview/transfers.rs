@@ -97,13 +97,18 @@ pub fn carriers(node: &Node) -> Vec<Notice> {
 
 fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
     let (volume, id) = (&info.volume, info.volume.short());
-    let drive = public(&format!("The drive for {}", plain(info.carried_to.as_ref()?.name())));
+    let drive = public(&format!("The drive {id} for {}", plain(info.carried_to.as_ref()?.name())));
     let there = public(&match node.carries_everything(volume) {
         true => "name it as one more drive when you recover",
         false => "add it to the computer there",
     });
     let Some(cargo) = node.ledger().get(volume) else {
-        return Some(notice!("{} is unplugged. It counts for that place once you {}", drive, there));
+        return Some(notice!(
+            "{} is unplugged. It counts for that place once you {}. If it is no longer needed: {}",
+            drive,
+            there,
+            Step::RetireCarrier { id }
+        ));
     };
     let size = public(&bytes(cargo.values().map(|shard| shard.bytes).sum()));
     let is_loading = node.refuses(volume) == 0 && node.wants().any(|want| want.volume == *volume);

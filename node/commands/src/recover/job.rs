@@ -139,12 +139,13 @@ async fn announce(engine: &Arc<Engine>, disk: Option<Space>, reporter: &Reporter
     Ok(())
 }
 
-/// The bytes that come from other places when every roll within reach is read once.
+/// The bytes that come from other places when every roll is read once.
 fn download_bytes(node: &Node) -> u64 {
     let live = node.manifest().rolls().filter(|(roll, _)| !node.is_dead(&roll.roll));
     let far = live.filter_map(|(roll, _)| {
         let known = roll_sources(node, &roll.roll)?;
-        let (coding, chosen) = known.choose(|source| source.within_reach)?;
+        let (coding, chosen) =
+            known.choose(|source| source.within_reach).or_else(|| known.choose(|_| true))?;
         coding
             .geometry
             .shard_len()

@@ -1,6 +1,6 @@
 //! Shards that a volume keeps beyond the layout: a bucket's whole copy, and the cargo of a drive that is carried to another site.
 //!
-//! No layout names them, so no other node relies on them to stay. A carrier counts where its node is, like any drive.
+//! No layout names them, so no other node relies on them to stay. A carrier counts where its node is, while it is plugged in.
 
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_proto::vocabulary::Site;

@@ -32,7 +32,9 @@ impl State {
 
     /// Whether `host` finds the volume, or it is trusted while it is away.
     pub(crate) fn is_there_or_trusted(&self, grace: Grace, host: &NodeId, info: &VolumeInfo) -> bool {
-        let is_awaited = || info.absent != GIVEN_UP && !self.is_leaving(&info.volume);
+        // Nobody knows where an unplugged carrier is.
+        let is_awaited =
+            || info.absent != GIVEN_UP && !self.is_leaving(&info.volume) && info.carried_to.is_none();
         info.absent == 0 || is_awaited() && self.now().wall < self.trusted_until(grace, host, info)
     }
 

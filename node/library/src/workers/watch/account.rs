@@ -83,8 +83,11 @@ impl Watcher {
         // What was a gap before stays one until it is in.
         let (mut before, held) =
             (library.backlog.gaps(&self.subject.inlet()), self.folder.shared.held.lock().clone());
-        let was_late = before.get(&shown(b"")).is_some_and(|gap| gap.reason.code() == QUEUED);
         let own = self.folder.path.display().to_string();
+        let was_late = [&shown(b""), &own]
+            .into_iter()
+            .filter_map(|top| before.get(top))
+            .any(|gap| [QUEUED, UNPLUGGED, STUCK].contains(&gap.reason.code()));
         let may_be_another = course.missing > 0 || scan.gone().next().is_some();
         let away = before.get(&own).filter(|gap| may_be_another && gap.reason.code() == UNPLUGGED);
         let away =
@@ -231,7 +234,12 @@ impl Folder {
 
 fn ask_for_drive(gaps: &mut Gaps, path: &str, why: &'static str, files: u64, shoot: Option<&str>) {
     if gaps.get(path).is_none_or(|known| known.is_left_out) {
-        gaps.insert(path.to_owned(), Gap { files, ..file_gap(Notice::from(why).coded(UNPLUGGED), shoot) });
+        // With a new mark, an earlier choice to leave it out does not hold.
+        let mark = Some(wall_millis());
+        gaps.insert(
+            path.to_owned(),
+            Gap { files, mark, ..file_gap(Notice::from(why).coded(UNPLUGGED), shoot) },
+        );
     }
 }
 
