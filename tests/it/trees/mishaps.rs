@@ -35,11 +35,27 @@ fn photos_that_are_cut_short_stay_out_while_new_work_comes_in_and_that_survives_
 
 #[test]
 fn one_photo_that_was_cut_short_is_named_by_restores_after_a_fire() {
+    cut_photo_is_named(false);
+}
+
+#[test]
+fn one_photo_that_was_cut_short_is_named_where_the_old_folder_survived() {
+    cut_photo_is_named(true);
+}
+
+fn cut_photo_is_named(folder_survives: bool) {
     let (mut cluster, work) = studio_and_friend();
     take_card(&cluster, &work);
     write(&work, "Smith/IMG_2.NEF", b"");
     recorded(&cluster, &work);
-    fire(&mut cluster, &[]);
+    if folder_survives {
+        fire(&mut cluster, &[]);
+        cluster.until("new", "the folder is read", |_| {
+            cluster.ask("new", &words!["working"]).json()["files"] != 0
+        });
+    } else {
+        fire_destroying(&mut cluster, &[&work], &[]);
+    }
     let copied = cluster.ask("new", &words!["restore", "--folder", work, "--to", cluster.place("copy")]);
     work_in(&cluster, "new", &cluster.place("again"));
     for said in [copied, cluster.ask("new", &words!["working", "restore"])] {

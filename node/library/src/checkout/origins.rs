@@ -71,6 +71,17 @@ pub fn own_history(store: &Store, me: NodeId, path: &Path) -> Result<Option<Hist
     Ok(latest_at(&all, u64::MAX).map(|(history, _)| history.clone()))
 }
 
+/// The history of the folder that this computer worked in before the one at `path`.
+pub fn former_working(store: &Store, me: NodeId, path: &Path) -> Result<Option<History>, StoreError> {
+    let path = history_path(path);
+    let others = store.histories(
+        |history| history.studio == me && history.subject == Subject::Working && history.folder != path,
+        1,
+    )?;
+    latest_at(&others, u64::MAX)
+        .map_or(Ok(None), |(former, _)| own_history(store, me, as_path(&former.folder)))
+}
+
 /// The files that looked damaged in the moment that a folder `follows`, or in those that this goes on from.
 pub fn inherited_damage(store: &Store, mut follows: Option<(HistoryId, u64)>) -> Result<Tree, StoreError> {
     let (mut unvisited, mut damaged) = (store.histories(|_| true, 0)?, Tree::new());

@@ -16,7 +16,7 @@ use super::alarm::Alarm;
 use super::back::{Chosen, Refilled};
 use crate::checkout::account::{CopiedDoc, tell_of_damaged, text};
 use crate::checkout::folder::{Folder, author};
-use crate::checkout::origins::inherited_damage;
+use crate::checkout::origins::{former_working, inherited_damage};
 use crate::checkout::{Checkout, Manner};
 use crate::layout::Members;
 use crate::listing::as_of::AsOf;
@@ -142,7 +142,14 @@ async fn tell_of_alarm(checkout: &Checkout, last_good: AsOf) -> Result<(), Failu
 /// Blocks.
 fn inherited(folder: &Folder) -> Result<Tree, Failure> {
     let follows = folder.state()?.follows.map(|(history, moment)| (HistoryId(history), moment));
-    Ok(inherited_damage(folder.store(), follows)?)
+    let source = match follows {
+        None if folder.is_working() => {
+            former_working(folder.store(), folder.library.engine.me, &folder.path)?
+                .map(|history| (history.id, u64::MAX))
+        }
+        follows => follows,
+    };
+    Ok(inherited_damage(folder.store(), source)?)
 }
 
 /// Has the files that were removed at these paths come back, unless something there is missing or freed. Returns whether anything

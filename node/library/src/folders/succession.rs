@@ -7,7 +7,6 @@ use std::sync::Arc;
 use safelight_common::units::sample;
 use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
-use safelight_folders::history::latest_at;
 use safelight_platform::device::label;
 use safelight_platform::path::real;
 use safelight_proto::journal::Subject;
@@ -16,7 +15,7 @@ use super::alarm::Alarm;
 use super::refill::{Totals, count};
 use crate::checkout::error::unwritable;
 use crate::checkout::folder::Folder;
-use crate::checkout::origins::{Bequest, history_path, own_history};
+use crate::checkout::origins::{Bequest, former_working, history_path, own_history};
 use crate::checkout::staging::mark;
 use crate::context::Library;
 use crate::moments;
@@ -102,9 +101,7 @@ pub fn fill_from_former(folder: &Folder) -> Result<(), Failure> {
     let own =
         folder.store().histories(|history| history.studio == me && history.subject == Subject::Working, 1)?;
     if own.iter().all(|history| history.folder != path)
-        && let Some((former, _)) = latest_at(&own, u64::MAX)
-        && let Some(history) =
-            own_history(folder.store(), me, crate::checkout::drive::as_path(&former.folder))?
+        && let Some(history) = former_working(folder.store(), me, &folder.path)?
     {
         folder.inherit(history.id, u64::MAX, |_| ())?;
     }
