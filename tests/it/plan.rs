@@ -13,6 +13,12 @@ fn list<'a>(document: &'a Value, key: &str) -> &'a [Value] {
     document[key].as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
+/// What goes where in a plan, without the speeds: each node has measured only its own.
+fn traffic(plan: &Value) -> Vec<[String; 6]> {
+    let keys = ["from", "to", "why", "rolls", "shards", "bytes"];
+    list(plan, "links").iter().map(|link| keys.map(|key| link[key].to_string())).collect()
+}
+
 /// What must not change by asking.
 fn picture(cluster: &Cluster, node: &str) -> Value {
     let mut status = cluster.status(node);
@@ -62,9 +68,10 @@ fn a_retirement_goes_as_planned_and_asking_changes_nothing() {
     cluster.until_online("cloud", 4);
     let blind = crate::support::eventually(|| {
         let blind = cluster.ask("cloud", &words!["plan", "retire", "friend"]).done();
-        if blind["links"] == plan["links"] { Ok(blind) } else { Err(format!("{blind:#}\n{plan:#}")) }
+        let (theirs, ours) = (traffic(&blind), traffic(&plan));
+        if theirs == ours { Ok(blind) } else { Err(format!("{theirs:?}\n{ours:?}")) }
     });
-    assert_eq!((&blind["links"], &blind["shoots"][0]["name"]), (&plan["links"], &Value::Null), "{blind:#}");
+    assert_eq!(blind["shoots"][0]["name"], Value::Null, "{blind:#}");
     assert_eq!(picture(&cluster, "studio"), before, "nothing has changed");
 
     // What is read to make shards is not kept; the studio makes them.

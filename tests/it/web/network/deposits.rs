@@ -246,7 +246,12 @@ fn a_left_delivery_is_served_while_the_studio_is_off_with_its_password_count_and
     scene.cluster.ask("studio", &words!["nodes", "address", "friend", address]).done();
     until("the studio hears the count", || (listed(&scene.cluster)["downloads"] == 2).then_some(()));
     scene.cluster.ask("studio", &words!["links", "end", link["id"].as_str().expect("an id")]).done();
-    assert_eq!((scene.deposited_files().len(), first.get("/zip").status), (0, 404));
+    assert_eq!(scene.deposited_files().len(), 0);
+    // The gateway says that the studio is off until that has asked for its clients again.
+    assert_eq!(
+        until("the studio answers", || Some(first.get("/zip").status).filter(|status| *status != 503)),
+        404
+    );
 }
 
 #[test]
