@@ -207,6 +207,15 @@ pub(super) fn multiaddrs(at: SocketAddr) -> [Multiaddr; 2] {
     [ip.clone().with(Protocol::Tcp(at.port())), ip.with(Protocol::Udp(at.port())).with(Protocol::QuicV1)]
 }
 
+/// Where the node that answers at `quic` takes TCP: as it says among `listens`, or else on the same port, as a router forwards it.
+pub(super) fn tcp_beside(quic: &Multiaddr, listens: &[Multiaddr]) -> Option<Multiaddr> {
+    let (host, Protocol::Udp(port)) = (quic.iter().next()?, quic.iter().nth(1)?) else { return None };
+    let said = listens.iter().find(|place| {
+        AddressKind::of(place) == AddressKind::FarTcp && place.iter().next().as_ref() == Some(&host)
+    });
+    Some(said.cloned().unwrap_or_else(|| Multiaddr::from(host).with(Protocol::Tcp(port))))
+}
+
 /// The address's IP, where it starts with one.
 pub(super) fn ip_of(place: &Multiaddr) -> Option<IpAddr> {
     match place.iter().next()? {
@@ -396,6 +405,18 @@ mod tests {
         ] {
             assert!(!public(local), "{local}");
         }
+    }
+
+    #[test]
+    fn tcp_is_dialled_on_the_host_that_has_answered() {
+        let place = |text: &str| text.parse::<Multiaddr>().expect("a multiaddr");
+        let listens =
+            ["/ip4/10.0.0.2/tcp/7", "/ip4/192.0.2.7/udp/8/quic-v1", "/ip4/192.0.2.7/tcp/9"].map(place);
+        assert_eq!(tcp_beside(&listens[1], &listens).as_ref(), Some(&listens[2]));
+        assert_eq!(
+            tcp_beside(&place("/dns/nas.example/udp/5/quic-v1"), &listens),
+            Some(place("/dns/nas.example/tcp/5"))
+        );
     }
 
     #[test]

@@ -14,9 +14,9 @@ pub(crate) const GOSSIP_TRANSMIT: usize = 64 << 10;
 /// Longest gossip payload, in bytes: what fits the transmission beside its envelope.
 pub(crate) const GOSSIP_PAYLOAD: usize = GOSSIP_TRANSMIT - 1024;
 
-/// Connections of one peer. Two simultaneous dials make two; the rest is room for a stranger's
+/// Connections of one peer. Two simultaneous dials make two, and TCP beside QUIC a third; the rest is room for a stranger's
 /// connection that is being replaced by a member's, and for a relayed one.
-pub(crate) const CONNECTIONS_PER_PEER: u32 = 4;
+pub(crate) const CONNECTIONS_PER_PEER: u32 = 6;
 /// Connections of all peers.
 pub(crate) const CONNECTIONS: u32 = 512;
 /// Inbound connections whose handshake is not done.

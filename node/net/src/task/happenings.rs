@@ -41,10 +41,12 @@ impl Task {
                 let Ok(node) = node_id(&peer_id) else { return };
                 let cause = cause.as_ref().map(|cause| root(cause));
                 tracing::debug!(node = %node.short(), cause, "connection closed");
+                self.close_tcp_with(node, connection_id, now);
                 if self.peers.remove(node, connection_id) {
                     self.on_member_gone(&node);
                     self.dialer.on_disconnected(node, now);
                 }
+                self.steer_streams(node, peer_id);
                 self.connected.send_replace(self.peers.view());
             }
             SwarmEvent::OutgoingConnectionError { peer_id, connection_id, error } => {
@@ -254,6 +256,8 @@ impl Task {
             self.peers.links().any(|(.., other, link)| other == id && is_loopback(link.address.place()));
         if self.members.contains(&peer) {
             self.learn_from(node, peer, id, &info, now);
+            self.dial_tcp(node, peer, id, &info.listen_addrs, now);
+            self.steer_streams(node, peer);
         }
         let places = info.listen_addrs.into_iter().filter(|place| here || !is_loopback(place));
         self.dialer.learn(node, places, now);

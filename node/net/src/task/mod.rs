@@ -1,5 +1,6 @@
 //! The network task: owns the swarm, does what it is asked, tells what happens.
 
+mod bulk;
 mod calls;
 mod commands;
 mod happenings;
@@ -98,6 +99,7 @@ pub(super) async fn start(
         outbox: Outbox::default(),
         exchanges: Exchanges::default(),
         calls: Vec::new(),
+        tcp_dials: BTreeMap::new(),
         commands,
         orders,
         addresses,
@@ -131,6 +133,8 @@ struct Task {
     outbox: Outbox,
     exchanges: Exchanges,
     calls: Vec<calls::Call>,
+    /// When members were dialled by TCP beside QUIC, while that may still be under way.
+    tcp_dials: BTreeMap<NodeId, Instant>,
     commands: mpsc::UnboundedSender<Command>,
     orders: mpsc::UnboundedReceiver<Command>,
     addresses: watch::Sender<Vec<Address>>,

@@ -324,6 +324,7 @@ impl Task {
     }
 
     pub(super) fn on_member_gone(&mut self, node: &NodeId) {
+        self.tcp_dials.remove(node);
         self.reachability.witnesses.remove(node);
         self.reachability.detours.end(node);
         self.on_addresses_changed();
