@@ -17,7 +17,7 @@ use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
 use crate::web_server::WebServer;
-use crate::{alerting, backlog_report, departure, lockout, recover, takeover, thin, trash};
+use crate::{alerting, backlog_report, departure, lockout, recover, takeover, thin, trash, working};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -74,6 +74,9 @@ impl RunningApp {
             tasks.start(lockout::Withdrawals::new(&app));
             if let Some(recovery) = recover::job::resume(&app) {
                 tasks.spawn(Job { name: "recovery", activity: "bringing your photos back" }, recovery);
+            }
+            if let Some(filling) = working::resume::resume(&app) {
+                tasks.spawn(Job { name: "refill", activity: "putting your folders back" }, filling);
             }
         }
         Ok((Self { app, running }, web))

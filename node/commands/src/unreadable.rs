@@ -23,12 +23,14 @@ use crate::links::recall::{self, Recall};
 use crate::withdrawn::{self, Withdrawn};
 
 /// Notes that are made again, or only shown for a while. The log tells of them.
-const DISPOSABLE: [&str; 9] = [
+const DISPOSABLE: [&str; 11] = [
     "last-recovery",
     "arrivals",
     "deleted-doubles",
     "thinning-rescue",
     "last-shrinking",
+    "recovery-folders",
+    "recovery-result",
     "recovery-notes",
     "recovery-notices",
     "takeover",

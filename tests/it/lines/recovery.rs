@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::process::Job;
-use crate::support::{Cluster, Tree, assert_same, column, eventually, warns};
+use crate::support::{Cluster, Tree, assert_same, column, eventually, photos, warns};
 use crate::words;
 
 /// A recovery that has brought the newest of three shoots back, over a line that is slow from then on.
@@ -68,4 +68,57 @@ fn a_timeout_bounds_the_wait_and_nothing_is_called_damaged() {
     assert!(warns(&cluster.status("new"), "did not come back"));
     cluster.restore_all("new", "back", &[]);
     assert!(!warns(&cluster.status("new"), "did not come back"));
+}
+
+#[test]
+fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
+    let mut cluster = two_places();
+    let (old, new) = (cluster.place("old edits"), cluster.place("new edits"));
+    photos::write(&old, "Smith/A.CR3", &photos::noise(44, 0, 1_500_000));
+    cluster.ask("studio", &words!["config", "working.folder", old]).done();
+    cluster.until_safe("studio", "Smith");
+    until_all_safe(&cluster, "studio");
+    cluster.burn("studio");
+    std::fs::remove_dir_all(&old).expect("burnt");
+    let recover =
+        [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
+    cluster.ask("new", &recover.concat()).done();
+    cluster.kill("friend");
+    cluster.start("new");
+    std::fs::create_dir(&new).expect("made");
+    cluster.ask("new", &words!["config", "working.folder", new]).done();
+    cluster.ask("new", &words!["working", "restore", "--timeout", "1s"]).exit(3);
+    cluster.until("new", "it waits", |status| warns(status, "goes on by itself"));
+    cluster.kill("new");
+    assert!(!new.join("Smith/A.CR3").exists());
+    cluster.start("friend");
+    cluster.start("new");
+    cluster.introduce("new", "friend");
+    let back = eventually(|| std::fs::read(new.join("Smith/A.CR3")).map_err(|error| error.to_string()));
+    assert!(back == photos::noise(44, 0, 1_500_000));
+    cluster.until("new", "it is done", |status| !warns(status, "goes on by itself"));
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_folder_is_awaited_for_90_days_and_that_it_never_came_is_told_for_30() {
+    let (cluster, _, _, job) = under_way(&[]);
+    job.kill();
+    std::fs::rename(cluster.place("back"), cluster.place("away")).expect("unplugged");
+    for (days, wanted) in
+        [(89, [true, false]), (91, [false, true]), (120, [false, true]), (122, [false, false])]
+    {
+        let Some(node) = crate::support::clock::start_days_ahead(&cluster, "new", days) else { return };
+        eventually(|| {
+            let status = cluster.ask("new", &words!["status"]).out;
+            let said =
+                ["waits for that folder", "that folder is not there"].map(|words| status.contains(words));
+            if status.contains("verdict") && said == wanted {
+                Ok(())
+            } else {
+                Err(format!("day {days}: {status}"))
+            }
+        });
+        node.kill();
+    }
 }

@@ -78,6 +78,9 @@ fn a_carrier_that_leaves_before_it_is_unloaded_counts_no_longer() {
     archive(&cluster, 1, 2_000_000);
     let carrier = cluster.place("carrier");
     std::fs::create_dir_all(&carrier).expect("made");
+    let mistyped = cluster
+        .ask("studio", &words!["volume", "add", format!("{},media=usb,site=freind", carrier.display())]);
+    assert!(mistyped.err.contains("one of these places: friend"), "{mistyped:#?}");
     cluster
         .ask("studio", &words!["volume", "add", format!("{},media=usb,site=friend", carrier.display())])
         .done();

@@ -21,7 +21,7 @@ mod told;
 use std::sync::Mutex;
 use std::{env, panic, thread};
 
-/// The seeds of every test run. Seed 5 has saves that are joined, thinned out and forgotten. Seed 3 has a bucket.
+/// The seeds of every test run. Seed 5 has saves that are joined, thinned out and forgotten, and a carried drive. Seed 3 has a bucket.
 const KEPT_SEEDS: &str = "5,3";
 
 /// Release b70e840 fails these: by a refusal in the inbox, by a move on a studio that was away, and by a split while a card waits.

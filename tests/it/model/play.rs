@@ -18,7 +18,7 @@ use crate::buckets::server::Server;
 use crate::hours::another_hour;
 use crate::support::photos::{noise, write};
 use crate::support::process::{Job, PATIENCE};
-use crate::support::{Cluster, Reply, eventually, tree};
+use crate::support::{Cluster, Reply, eventually, tree, warns};
 use crate::words;
 
 const SETTINGS: [(&str, &str); 4] =
@@ -45,6 +45,9 @@ pub fn play(seed: u64) -> usize {
     let mut most = 0;
     for (number, (day, steps)) in story.days.iter().enumerate() {
         player.morning(*day);
+        if seed.is_multiple_of(5) {
+            player.carry();
+        }
         for step in steps {
             player.step(step, if number == 0 { PATIENCE } else { WATCHING });
         }
@@ -102,6 +105,8 @@ struct Player {
     cluster: Cluster,
     /// In every third story the computer in the cloud also looks after a bucket at its place.
     bucket: Option<Server>,
+    /// In every fifth story a drive goes back and forth between studio and friend. It burns with the place where it is.
+    carrier_at: Option<Node>,
     address: Ipv4Addr,
     day: Day,
     told: Told,
@@ -115,8 +120,18 @@ impl Player {
         let (waiting, told, diary) = Default::default();
         let bucket = seed.is_multiple_of(3).then(Server::start).flatten();
         let bucket = bucket.filter(|bucket| bucket.rclone(&cluster.place("download")).is_some());
-        let mut player =
-            Self { seed, waiting, cluster, bucket, address, day: Day::Together, told, begun, diary };
+        let mut player = Self {
+            seed,
+            waiting,
+            cluster,
+            bucket,
+            carrier_at: None,
+            address,
+            day: Day::Together,
+            told,
+            begun,
+            diary,
+        };
         for node in NODES {
             let cluster = &player.cluster;
             match node {
@@ -173,6 +188,27 @@ impl Player {
         if day == Day::NoCopying {
             self.configure("limit.hours", &another_hour());
         }
+    }
+
+    /// Takes the carrier from the studio to the friend. It comes back only once it is unloaded, as `status` advises.
+    fn carry(&mut self) {
+        let (drive, from) = (self.cluster.place("carrier"), self.carrier_at);
+        let to = if from == Some("studio") { "friend" } else { "studio" };
+        if !self.day.has("studio")
+            || !self.day.has("friend")
+            || (from == Some("friend") && !warns(&self.cluster.status("friend"), "has been unloaded"))
+        {
+            return;
+        }
+        match from {
+            Some(from) => drop(self.cluster.ask(from, &words!["volume", "eject", drive]).json()),
+            None => std::fs::create_dir(&drive).expect("made"),
+        }
+        let added = self
+            .cluster
+            .ask(to, &words!["volume", "add", format!("{},media=usb,site=friend", drive.display())]);
+        self.note(format!("the carrier is added at {to}: exit code {:?}", added.code));
+        self.carrier_at = Some(to);
     }
 
     fn step(&mut self, Step { at, act, power_cut }: &Step, watching: Duration) {
@@ -300,6 +336,9 @@ impl Player {
             for node in NODES.into_iter().filter(|node| *node != lost) {
                 salvage.extend(media(node).iter().map(|medium| self.cluster.volume(node, medium).into()));
             }
+            salvage.extend(
+                self.carrier_at.filter(|at| *at != lost).map(|_| self.cluster.place("carrier").into()),
+            );
             let (bucket, download) =
                 (self.bucket.as_ref().filter(|_| lost != "cloud"), self.cluster.place("download"));
             salvage.extend(bucket.map(|_| download.clone().into()));

@@ -5,12 +5,11 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::{contents, recorded, thin_all, work_in};
-use crate::skip::skip;
 use crate::support::camera::{jpeg, shoot};
+use crate::support::clock::start_days_ahead;
 use crate::support::http::Http;
 use crate::support::moments::{fire, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::process::{Job, command};
 use crate::support::{Cluster, assert_same, eventually, tree};
 use crate::web::forms::send;
 use crate::{photos, words};
@@ -250,23 +249,13 @@ fn a_save_straight_after_going_back_is_no_edit_of_the_work_that_was_undone() {
 
 #[test]
 fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
-    let shim =
-        PathBuf::from(format!("/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1", std::env::consts::ARCH));
-    if !shim.exists() {
-        return skip(&[], "faketime is not installed");
-    }
     let mut cluster = Cluster::easily_safe();
     for edit in ["as shot", "second", "third", "latest"] {
         write(&cluster.place("job"), "IMG_1.xmp", edit.as_bytes());
         cluster.ingest("studio", &cluster.place("job"), "Job");
     }
     cluster.stop("studio");
-    let mut run = command(
-        Some(&cluster.home("studio")),
-        &["run", "--listen", "127.0.0.1:0", "--dashboard", "127.0.0.1:0"],
-    );
-    run.env("LD_PRELOAD", shim).env("FAKETIME", "+400d").env("DONT_FAKE_MONOTONIC", "1");
-    let _node = Job::spawn(&cluster.place("logs"), run);
+    let Some(_node) = start_days_ahead(&cluster, "studio", 400) else { return };
     let due = |span: &str| {
         eventually(|| {
             let reply =

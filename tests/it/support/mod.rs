@@ -2,6 +2,9 @@
 
 pub mod camera;
 
+#[cfg(target_os = "linux")]
+pub mod clock;
+
 pub mod cluster;
 
 pub mod disk;

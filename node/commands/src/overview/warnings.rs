@@ -216,7 +216,8 @@ pub fn clocks(node: &Node, now: u64) -> Vec<Notice> {
 /// While a shoot is at risk, also the drives that were known to be full, so that no shard was planned for them.
 pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict) -> Vec<Notice> {
     let sentence = |(id, waits): (VolumeId, TurnedAway)| {
-        let (host, info) = node.manifest().volume(&id)?;
+        // A full carrier is ready for its trip, and says so.
+        let (host, info) = node.manifest().volume(&id).filter(|(_, info)| info.carried_to.is_none())?;
         let (name, bytes) = (node.name_of(&host), units::bytes(waits.bytes));
         let shards = units::counted(waits.shards, "piece", "pieces");
         if let Some(bucket) = &info.bucket {
@@ -246,7 +247,10 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
         ))
     };
     let turned_away = node.turned_away();
-    let named: Vec<String> = turned_away.keys().map(ToString::to_string).collect();
+    let carriers = node.manifest().each_volume().filter(|(_, info)| info.carried_to.is_some());
+    let named = Vec::from_iter(
+        turned_away.keys().chain(carriers.map(|(_, info)| &info.volume)).map(ToString::to_string),
+    );
     let passed_over = volumes
         .iter()
         .filter(|drive| verdict >= Verdict::AtRisk && drive.state == VolumeState::Full)

@@ -8,7 +8,7 @@ use safelight_common::notice::public;
 use safelight_common::progress::{Estimate, line};
 use safelight_common::units::{about, bytes, counted, plain};
 use safelight_common::{
-    DEFAULT_TIMEOUT, Failure, Notice, Report, Reporter, Step, blocking, notice, wall_millis,
+    DEFAULT_TIMEOUT, Failure, Notice, Report, Reporter, Reports, Step, blocking, notice, wall_millis,
 };
 use safelight_core::node::Node;
 use safelight_engine::Engine;
@@ -170,11 +170,7 @@ impl Job {
 
     /// Restores while the folder is there and no other job has begun. Returns nothing if it has stopped for that.
     async fn attempt(&self, app: &App) -> Option<Result<RestoreDoc, Failure>> {
-        let (reporter, reports) = Reporter::new(DEFAULT_TIMEOUT);
-        let (reporter, mut estimate) = (
-            reporter.outlasting_outages(self.begun_ms.saturating_sub(UNSAVED_ANSWERS_MS)),
-            Estimate::default(),
-        );
+        let ((reporter, reports), mut estimate) = (unattended(self.begun_ms), Estimate::default());
         let mut restoring = Box::pin(self.request.clone().run(&app.engine, &reporter));
         while Self::of(&app.engine).as_ref() == Some(self) && self.has_its_folder().await {
             if let Ok(done) = tokio::time::timeout(LOOK, &mut restoring).await {
@@ -192,13 +188,7 @@ impl Job {
     }
 
     fn show(&self, app: &App, state: &str) {
-        let text = notice!(
-            "recovery-goes-on",
-            "The recovery into {} goes on by itself: {}",
-            self.shown_folder(),
-            state.to_owned()
-        );
-        *app.recovery.lock() = Some(text);
+        show(app, &self.request.folder(), state);
     }
 
     fn result(&self, done: Result<&RestoreDoc, &Failure>) -> Notice {
@@ -226,6 +216,23 @@ impl Job {
             Step::RestoreAll
         )
     }
+}
+
+/// The reporter of a job that goes on by itself.
+pub(crate) fn unattended(begun_ms: u64) -> (Reporter, Reports) {
+    let (reporter, reports) = Reporter::new(DEFAULT_TIMEOUT);
+    (reporter.outlasting_outages(begun_ms.saturating_sub(UNSAVED_ANSWERS_MS)), reports)
+}
+
+/// Has `status` tell how far such a job is.
+pub(crate) fn show(app: &App, folder: &Path, state: &str) {
+    let folder = plain(&folder.display().to_string());
+    *app.recovery.lock() = Some(notice!(
+        "recovery-goes-on",
+        "The recovery into {} goes on by itself: {}",
+        folder,
+        state.to_owned()
+    ));
 }
 
 /// Returns the task that goes on with a job which was interrupted.

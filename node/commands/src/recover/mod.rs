@@ -52,6 +52,7 @@ use self::bucket::Opened;
 use self::error::RecoverError;
 use self::home::NewHome;
 use self::job::Request;
+pub(crate) use self::remainder::is_recovered;
 use self::survivor::{knock, survivors};
 pub use self::theft::much_deleted;
 use self::theft::{after_a_thief, before_the_theft, bring_back};

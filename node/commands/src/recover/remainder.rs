@@ -29,7 +29,7 @@ pub(super) async fn finish(engine: &Engine) {
 }
 
 /// Whether a recovery has made this home.
-pub(super) fn is_recovered(store: &Store) -> bool {
+pub(crate) fn is_recovered(store: &Store) -> bool {
     store.document::<Option<LastRecovery>>(KEY).is_some()
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::units::plain;
 use safelight_common::{Failure, Outcome, Progress, Reporter, blocking};
 use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
@@ -64,17 +65,7 @@ impl Action for VolumeAdd {
                 made.id()
             }
         };
-        let (marked, site) = (arg.clone(), arg.site.clone());
-        let has_computer = app
-            .engine
-            .core
-            .ask(move |node| {
-                node.manifest()
-                    .members()
-                    .iter()
-                    .any(|(id, _)| node.is_off_site(id) && node.manifest().stands_at(id) == site)
-            })
-            .await?;
+        let (marked, has_computer) = (arg.clone(), has_computer(&app.engine, &arg, reporter).await?);
         blocking(move || mark(&marked, has_computer)).await.map_err(failed)?;
         arg.limit().into_iter().for_each(|limit| reporter.notice(limit));
         if let Some(open) = app.engine.volumes.get(&id) {
@@ -107,6 +98,25 @@ impl Action for VolumeAdd {
         strays::tell(&app.library, reporter).await;
         chosen(app, &BTreeSet::from([id])).await
     }
+}
+
+/// Whether the drive is meant for another place at which a computer stands. A new name may be a mistyped one, so it is told.
+async fn has_computer(engine: &Engine, arg: &VolumeArg, reporter: &Reporter) -> Result<bool, Failure> {
+    let Some(site) = &arg.site else { return Ok(false) };
+    let sites = engine.core.ask(|node| {
+        let others = node.manifest().members().iter().filter(|(id, _)| node.is_off_site(id));
+        (node.sites(), BTreeSet::from_iter(others.filter_map(|(id, _)| node.manifest().stands_at(id))))
+    });
+    let (known, with_computers) = sites.await?;
+    if !known.contains(site) && !with_computers.contains(site) && !with_computers.is_empty() {
+        reporter.notice(format!(
+            "{} is a new place without a computer, like a bank box. To carry this drive to a computer instead, \
+             add it again for one of these places: {}.",
+            plain(site.name()),
+            Vec::from_iter(with_computers.iter().map(|site| plain(site.name()))).join(", ")
+        ));
+    }
+    Ok(with_computers.contains(site))
 }
 
 /// A studio that is being retired stays once it is given a drive. Its other drives go on leaving.

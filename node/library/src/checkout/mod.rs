@@ -54,6 +54,8 @@ pub enum Manner {
     Background,
     /// An earlier version stands in for a file that cannot be read.
     Asked,
+    /// It was asked for earlier. Nothing stands in, since nobody is there to be told.
+    Resumed,
     /// Nothing is changed, and what would leave is rebuilt.
     Rehearsal,
     /// Nothing is changed, and it goes by the records.

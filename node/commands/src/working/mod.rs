@@ -1,5 +1,7 @@
 //! `working`: how the working folder stands, and what becomes of files that are missing there.
 
+pub(crate) mod resume;
+
 use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -145,6 +147,7 @@ impl Action for Working {
             let _in_use = (app.engine.scrubs.busy(), app.engine.volumes.begin("a restore"));
             match step {
                 WorkingStep::ForgetMissing => {
+                    resume::call_off(app, &folder).await;
                     // What it takes over from a lost computer is meant, too. One that is away can be answered for all the same.
                     let _ = Checkout::begin(&folder, Manner::Preview, reporter).await;
                     forget(&folder, false).await?
@@ -157,11 +160,11 @@ impl Action for Working {
                     (wants_all, done) = (false, restore_shoot(&folder, &text, reporter).await?)
                 }
                 WorkingStep::RestoreMissing => {
-                    done = WorkingRestore::default().run(&folder, reporter).await?
+                    done = resume::restore(app, &folder, &WorkingRestore::default(), reporter).await?
                 }
                 WorkingStep::Restore(restore) => {
                     wants_all = !restore.dry_run && restore.only.is_empty();
-                    done = restore.run(&folder, reporter).await?;
+                    done = resume::restore(app, &folder, &restore, reporter).await?;
                     changes = restore.dry_run.then(|| done.changes.clone());
                 }
             }
@@ -171,8 +174,7 @@ impl Action for Working {
         let changes = changes.or(Some(made)
             .filter(|made| made.moment.is_some() || !made.set_aside.is_empty() || !made.replaced.is_empty()));
         let Totals { files, bytes, missing } = folder.with(count).await?;
-        let target =
-            if folder.is_working() { WatchTarget::Working } else { WatchTarget::Folder(folder.path.clone()) };
+        let target = target(&folder);
         let WatchState { problem, tally, unplugged_since_ms, .. } =
             WatchState::of_folder(&library.watches, &library.backlog, &target);
         library.watches.note_missing(target, missing);
@@ -205,10 +207,13 @@ impl Action for Working {
     }
 }
 
+fn target(folder: &Folder) -> WatchTarget {
+    if folder.is_working() { WatchTarget::Working } else { WatchTarget::Folder(folder.path.clone()) }
+}
+
 impl WorkingRestore {
-    async fn run(&self, folder: &Folder, reporter: &Reporter) -> Result<Refilled, Failure> {
-        let (engine, manner) =
-            (&folder.library.engine, if self.dry_run { Manner::Preview } else { Manner::Asked });
+    async fn run(&self, folder: &Folder, manner: Manner, reporter: &Reporter) -> Result<Refilled, Failure> {
+        let engine = &folder.library.engine;
         let mut first = Vec::new();
         for text in &self.first {
             first.push(members(&folder.library, &guess_shoot(&list_shoots(engine).await?, text)?).await?);

@@ -1,0 +1,127 @@
+//! Filling a folder on a recovered computer can take weeks. It is written down first, so the node goes on with it after an outage or a restart.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use safelight_common::progress::{Estimate, line};
+
+use safelight_common::{DEFAULT_TIMEOUT, Failure, RawPath, Report, Reporter, wall_millis};
+use safelight_library::checkout::folder::Folder;
+use safelight_library::checkout::{Checkout, Manner};
+use safelight_library::folders::back::Refilled;
+use safelight_library::folders::refill::count;
+use safelight_library::store::with_store;
+use serde::{Deserialize, Serialize};
+
+use super::WorkingRestore;
+use crate::app::App;
+use crate::recover::is_recovered;
+use crate::recover::job::{show, unattended};
+use crate::watch::all_folders;
+use crate::withdrawn::change_document;
+
+const KEY: &str = "recovery-folders";
+const LOOK: Duration = Duration::from_secs(1);
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+struct Job {
+    folder: RawPath,
+    request: WorkingRestore,
+    begun_ms: u64,
+}
+
+/// Does what is asked. If that is to put all missing files back after a recovery, the node goes on with what is left.
+pub(super) async fn restore(
+    app: &Arc<App>,
+    folder: &Folder,
+    request: &WorkingRestore,
+    reporter: &Reporter,
+) -> Result<Refilled, Failure> {
+    let restoring =
+        request.run(folder, if request.dry_run { Manner::Preview } else { Manner::Asked }, reporter);
+    if request.dry_run || !request.only.is_empty() || !is_recovered(&app.engine.store) {
+        return restoring.await;
+    }
+    call_off(app, folder).await;
+    if request.as_of.is_some() || request.from.is_some() {
+        return restoring.await;
+    }
+    let job = Job { folder: folder.path.clone().into(), request: request.clone(), begun_ms: wall_millis() };
+    let new = job.clone();
+    change(app, |jobs| jobs.push(new)).await;
+    let done = restoring.await;
+    if done.is_ok() && !reporter.is_cancelled() && folder.with(count).await?.missing > 0 {
+        reporter.notice("Safelight tries the missing files again by itself, and waits for places that have just stopped answering.");
+        tokio::spawn(reporter.node_stop.clone().run_until_cancelled_owned(job.finish(Arc::clone(app))));
+    } else if !reporter.node_stop.is_cancelled() {
+        job.forget(app).await;
+    }
+    done
+}
+
+/// The owner wants something else for this folder now.
+pub(super) async fn call_off(app: &App, folder: &Folder) {
+    let path = folder.path.clone();
+    change(app, move |jobs| jobs.retain(|job| job.folder.as_path() != path)).await;
+}
+
+/// Returns the task that goes on with the jobs which were interrupted.
+pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>> {
+    let jobs = Vec::from_iter(Job::all(app).into_iter().map(|job| job.finish(Arc::clone(app))));
+    (!jobs.is_empty()).then_some(async move { drop(futures::future::join_all(jobs).await) })
+}
+
+/// Photos come back even where the data folder is full.
+async fn change(app: &App, change: impl FnOnce(&mut Vec<Job>) + Send + 'static) {
+    if let Err(failure) = with_store(&app.engine, |store| change_document(store, KEY, change)).await {
+        tracing::warn!(%failure, "it is not written down which folders are being filled");
+    }
+}
+
+impl Job {
+    fn all(app: &App) -> Vec<Self> {
+        app.engine.store.document(KEY)
+    }
+
+    async fn forget(self, app: &App) {
+        change(app, move |jobs| jobs.retain(|job| *job != self)).await;
+    }
+
+    /// Its folder, for as long as the job stands.
+    fn folder(&self, app: &App) -> Option<Folder> {
+        let folder =
+            all_folders(&app.library).into_iter().find(|folder| folder.path == self.folder.as_path());
+        folder.filter(|_| Self::all(app).contains(self))
+    }
+
+    /// Waits for the folder, and fills it. `status` goes on asking about any file that is missing after that.
+    async fn finish(self, app: Arc<App>) {
+        while let Some(folder) = self.folder(&app) {
+            let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
+            if Checkout::begin(&folder, Manner::Preview, &reporter).await.is_ok() {
+                // Only the owner can say that another drive of this name is to be filled.
+                if folder.with(|folder| Ok(folder.state()?.displaced.is_none())).await.unwrap_or(false) {
+                    self.fill(&app, &folder).await;
+                }
+                break;
+            }
+            tokio::time::sleep(5 * LOOK).await;
+        }
+        self.forget(&app).await;
+    }
+
+    async fn fill(&self, app: &App, folder: &Folder) {
+        let ((reporter, reports), mut estimate) = (unattended(self.begun_ms), Estimate::default());
+        let _busy = app.engine.scrubs.busy();
+        let mut filling = Box::pin(self.request.run(folder, Manner::Resumed, &reporter));
+        while tokio::time::timeout(LOOK, &mut filling).await.is_err() && self.folder(app).is_some() {
+            if let Some(Report::Progress(progress)) = reports.take().pop() {
+                show(app, &folder.now_at(), &line(&progress, estimate.time_left(&progress)));
+            }
+        }
+        *app.recovery.lock() = None;
+        if let Ok(totals) = folder.with(count).await {
+            app.library.watches.note_missing(super::target(folder), totals.missing);
+        }
+    }
+}
