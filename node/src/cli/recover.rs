@@ -127,7 +127,7 @@ pub(super) fn page(document: &RecoverDoc) -> String {
     text.extend(document.takeover.as_ref().map(takeover::page));
     if !document.silent.is_empty() {
         text.push_str(&format!("\nThese computers did not answer:\n{}", nodes_table(&document.silent)));
-        if !document.restored.files_failed.is_empty() {
+        if document.restored.lacks_pieces() {
             text.push_str(&format!("\n{MISSING_PIECES}"));
         }
         text.push_str("\nOnce Safelight runs here, say of each that is gone for good:\n");

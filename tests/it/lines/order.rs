@@ -3,7 +3,7 @@
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::cluster::shoot_of;
 use crate::support::photos::one;
-use crate::support::{eventually, warns};
+use crate::support::{Cluster, eventually, warns};
 use crate::web::access::signed_in;
 use crate::web::forms::send;
 use crate::words;
@@ -92,4 +92,36 @@ fn a_drive_is_offered_once_the_hours_stretch_the_upload_beyond_a_week() {
     assert!(!warns(&status, "Carrying a drive"), "{status:#}");
     set(&cluster, "studio", "limit.hours", "03:00-03:01");
     cluster.until("studio", "a drive is offered", |status| warns(status, "Carrying a drive"));
+}
+
+/// A paused studio with a card, whose second drive has gone with pieces that wait for a vault.
+fn after_a_drive_went() -> (Cluster, String) {
+    let cluster = Cluster::three_sites();
+    set(&cluster, "studio", "pause", "on");
+    archive(&cluster, 1, 2_000_000);
+    let ejected = cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "hdd")]).done();
+    (cluster, ejected["volume"]["id"].as_str().expect("an id").to_owned())
+}
+
+fn until_off_site(cluster: &Cluster) {
+    cluster.until("studio", "it survives a fire", |status| {
+        status["shoots"][0]["sites"]
+            .as_array()
+            .is_some_and(|all| all.iter().all(|site| site["survives"] == true))
+    });
+    cluster.restore_all("studio", "back", &["--without", "studio"]);
+}
+
+#[test]
+fn the_upload_does_not_wait_for_an_unplugged_drive() {
+    let (cluster, _) = after_a_drive_went();
+    set(&cluster, "studio", "pause", "off");
+    until_off_site(&cluster);
+}
+
+#[test]
+fn photos_that_are_down_to_one_drive_do_not_wait_for_a_pause() {
+    let (cluster, drive) = after_a_drive_went();
+    cluster.ask("studio", &words!["volume", "lost", drive]).done();
+    until_off_site(&cluster);
 }

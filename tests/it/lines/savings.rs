@@ -3,7 +3,7 @@
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::cluster::shoot_of;
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, column, eventually, warns};
+use crate::support::{Cluster, assert_same, column, disk, eventually, warns};
 use crate::words;
 
 #[test]
@@ -71,8 +71,7 @@ fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
     assert_same(&went, &cluster.place("back"));
 }
 
-#[test]
-fn a_carrier_that_leaves_before_it_is_unloaded_counts_no_longer() {
+fn with_a_carrier_on_its_way() -> (Cluster, std::path::PathBuf) {
     let cluster = two_places();
     set(&cluster, "studio", "pause", "30d");
     archive(&cluster, 1, 2_000_000);
@@ -87,6 +86,12 @@ fn a_carrier_that_leaves_before_it_is_unloaded_counts_no_longer() {
     cluster
         .until("studio", "it is full", |status| warns(status, "is ready with") && large_shards(&carrier) > 0);
     cluster.ask("studio", &words!["volume", "eject", carrier]).done();
+    (cluster, carrier)
+}
+
+#[test]
+fn a_carrier_that_leaves_before_it_is_unloaded_counts_no_longer() {
+    let (cluster, carrier) = with_a_carrier_on_its_way();
     cluster.ask("friend", &words!["volume", "eject", cluster.volume("friend", "nas")]).done();
     cluster.ask("friend", &words!["volume", "add", carrier]).done();
     cluster.until_safe("studio", "Job 0");
@@ -109,4 +114,17 @@ fn a_whole_copy_is_made_on_the_only_drive_that_has_room_for_it() {
     one(&cluster.place("card"), "A.CR3", 2, 25_000_000);
     cluster.ingest("friend", &cluster.place("card"), "Smith");
     cluster.until_safe("studio", "Smith");
+}
+
+#[test]
+fn a_carrier_on_its_way_is_named_after_a_fire_and_so_is_its_damage() {
+    let (mut cluster, carrier) = with_a_carrier_on_its_way();
+    cluster.until("friend", "it knows the drive", |status| {
+        column(&status["volumes"], "media").contains(&"usb".into())
+    });
+    cluster.burn("studio");
+    cluster.until("friend", "it asks for the drive", |status| warns(status, "If you have it"));
+    disk::shards(&carrier).iter().for_each(|shard| disk::flip(shard));
+    let added = cluster.ask("friend", &words!["volume", "add", carrier]);
+    assert!(added.err.contains("may be failing"), "{added:#?}");
 }

@@ -15,7 +15,7 @@ use safelight_library::timetable::Timetable;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
-use super::transfers::{carriers, offers, pauses, transfers};
+use super::transfers::{carriers, carriers_under_way, offers, pauses, transfers};
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
@@ -74,7 +74,9 @@ pub fn status(
         rolls.extend(own);
     }
     let transfers = transfers(node, &local.sent, &timetable, rolls);
-    let about_the_line = [offers(node, &transfers, &timetable), carriers(node), pauses(node)].concat();
+    let under_way = if verdict >= Verdict::AtRisk { carriers_under_way(node) } else { Vec::new() };
+    let about_the_line =
+        [offers(node, &transfers, &timetable), carriers(node), under_way, pauses(node)].concat();
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {

@@ -95,6 +95,21 @@ pub fn carriers(node: &Node) -> Vec<Notice> {
     own.filter_map(|(_, info)| Some(next_step(node, info)?.coded("carried-drive"))).collect()
 }
 
+/// Names the carriers that were last with a computer that does not answer. After a fire one may have the only copy.
+pub fn carriers_under_way(node: &Node) -> Vec<Notice> {
+    let under_way = |(host, info): (NodeId, &VolumeInfo)| {
+        let site =
+            info.carried_to.as_ref().filter(|_| !node.is_near(&host) && !node.is_leaving(&info.volume))?;
+        Some(notice!(
+            "carried-drive",
+            "{} filled a drive to be carried to {}. If you have it, add it to the computer there: it may have what is missing",
+            public(&plain(&node.name_of(&host))),
+            public(&plain(site.name()))
+        ))
+    };
+    node.manifest().each_volume().filter_map(under_way).collect()
+}
+
 fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
     let (volume, id) = (&info.volume, info.volume.short());
     let drive = public(&format!("The drive {id} for {}", plain(info.carried_to.as_ref()?.name())));
@@ -131,7 +146,12 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
             )
         }
         (None, true) => {
-            notice!("{} has been unloaded. To take it away again: {}", drive, Step::RetireCarrier { id })
+            notice!(
+                "{} has been unloaded. To take it away again: `{}`, then `{}`",
+                drive,
+                Step::RetireCarrier { id: id.clone() },
+                Step::EjectCarrier { id }
+            )
         }
         (None, false) => notice!(
             "{} has arrived, and still holds {}. It can go once `{}` says that it is retired",

@@ -37,6 +37,8 @@ const AWAITED_FOR_MS: u64 = 90 * 86_400_000;
 const LOOK: Duration = Duration::from_secs(1);
 /// Nothing is measured before the first download, so the time is told for a line of 100 Mbit/s.
 const USUAL_BYTES_PER_SECOND: u64 = 12_500_000;
+pub(crate) const LOOKING: &str = "looking at what is there";
+pub(crate) const WAITS_FOR_FOLDER: &str = "it waits for that folder. Plug in its drive";
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Request {
@@ -83,6 +85,12 @@ impl Request {
             return Err(Failure::new(away).next("plug it in and try again, or name another folder"));
         }
         announce(engine, disk, reporter).await?;
+        if matches!(self, Self::Shoots { .. }) {
+            reporter.notice(notice!(
+                "This makes a plain copy, shoot by shoot, and edits in it are not backed up. For your folders and catalogs \
+                 as they were, choose another, empty folder afterwards with `{}`, and fill it with `{}`.",
+Step::WorkingFolder, Step::RestoreWorking));
+        }
         let job =
             Job { request: self.clone(), begun_ms: wall_millis(), disk_bytes: disk.map(|disk| disk.total) };
         keep(engine, Some(job.clone()), None).await;
@@ -238,7 +246,7 @@ pub(crate) fn show(app: &App, folder: &Path, state: &str) {
 /// Returns the task that goes on with a job which was interrupted.
 pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>> {
     let (job, app) = (Job::of(&app.engine)?, Arc::clone(app));
-    job.show(&app, "looking at what is there");
+    job.show(&app, LOOKING);
     Some(async move {
         while Job::of(&app.engine).as_ref() == Some(&job) {
             if let Some(done) = job.attempt(&app).await {
@@ -252,7 +260,7 @@ pub(crate) fn resume(app: &Arc<App>) -> Option<impl Future<Output = ()> + use<>>
                     .await;
                 break;
             }
-            job.show(&app, "it waits for that folder. Plug in its drive");
+            job.show(&app, WAITS_FOR_FOLDER);
             tokio::time::sleep(5 * LOOK).await;
         }
         *app.recovery.lock() = None;

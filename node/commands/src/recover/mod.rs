@@ -288,7 +288,7 @@ async fn restore_and_tell(
             let restored = request.begin(engine, reporter).await?;
             let deleted = much_deleted(engine).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
-            if !complete {
+            if deleted.is_some() || restored.lacks_pieces() {
                 reporter.notice(after_a_thief(deleted));
             }
             (restored, complete)

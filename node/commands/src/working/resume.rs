@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::WorkingRestore;
 use crate::app::App;
 use crate::recover::is_recovered;
-use crate::recover::job::{show, unattended};
+use crate::recover::job::{LOOKING, WAITS_FOR_FOLDER, show, unattended};
 use crate::watch::all_folders;
 use crate::withdrawn::change_document;
 
@@ -105,13 +105,16 @@ impl Job {
                 }
                 break;
             }
+            show(&app, &folder.now_at(), WAITS_FOR_FOLDER);
             tokio::time::sleep(5 * LOOK).await;
         }
+        *app.recovery.lock() = None;
         self.forget(&app).await;
     }
 
     async fn fill(&self, app: &App, folder: &Folder) {
         let ((reporter, reports), mut estimate) = (unattended(self.begun_ms), Estimate::default());
+        show(app, &folder.now_at(), LOOKING);
         let _busy = app.engine.scrubs.busy();
         let mut filling = Box::pin(self.request.run(folder, Manner::Resumed, &reporter));
         while tokio::time::timeout(LOOK, &mut filling).await.is_err() && self.folder(app).is_some() {
@@ -119,7 +122,6 @@ impl Job {
                 show(app, &folder.now_at(), &line(&progress, estimate.time_left(&progress)));
             }
         }
-        *app.recovery.lock() = None;
         if let Ok(totals) = folder.with(count).await {
             app.library.watches.note_missing(super::target(folder), totals.missing);
         }

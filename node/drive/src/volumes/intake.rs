@@ -34,6 +34,8 @@ struct Plan {
     course: IntakeProgress,
     /// People who wait for it: then it does not stand back.
     awaited: usize,
+    /// Shards that were damaged, of which nobody has been told.
+    damaged: u64,
 }
 
 impl Intake {
@@ -67,6 +69,14 @@ impl Intake {
         let mut plan = self.plan.lock();
         plan.course.shards_done += 1;
         plan.course.bytes_done += bytes;
+    }
+
+    pub fn note_damaged(&self) {
+        self.plan.lock().damaged += 1;
+    }
+
+    pub fn take_damaged(&self) -> u64 {
+        std::mem::take(&mut self.plan.lock().damaged)
     }
 
     /// Clears the progress.

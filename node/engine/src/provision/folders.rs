@@ -191,8 +191,11 @@ fn check_writable(path: &Path) -> Result<(), Failure> {
         false => Ok(()),
         true => {
             let (free, total) = (bytes(space.free), bytes(space.total));
-            Err(refused(format!("the drive of {} is full: {free} of {total} are free", path.display()))
-                .next("make room there, or name a folder on another drive"))
+            Err(refused(format!(
+                "the drive of {} is full or too small: {free} of {total} are free",
+                path.display()
+            ))
+            .next("make room there, or name a folder on another drive"))
         }
     }
 }

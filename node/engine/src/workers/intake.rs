@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::units::counted;
 use safelight_common::{Progress, Reporter};
 use safelight_core::event::{Event, Shard};
 use safelight_core::node::Node;
@@ -66,6 +67,9 @@ async fn verify(engine: &Engine, volume: &FsVolume, shard: Shard) -> bool {
         Err(DriveError::Unavailable(_)) => false,
         Err(error) => {
             tracing::warn!(hash = %shard.hash, "a shard that a volume brought along does not count: {error}");
+            if matches!(error, DriveError::ReadBack { .. } | DriveError::Damaged(_)) {
+                engine.volumes.intake(&volume.id()).inspect(|intake| intake.note_damaged());
+            }
             true
         }
     }
@@ -107,7 +111,10 @@ pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Repor
     loop {
         tokio::select! {
             // Only a runtime that ends cancels it.
-            ended = &mut reading => return ended.map_err(|_| Stopped),
+            ended = &mut reading => {
+                tell_of_damage(intake.take_damaged(), reporter);
+                return ended.map_err(|_| Stopped);
+            }
             () = reporter.cancelled() => return Ok(()),
             () = tokio::time::sleep(LOOK) => {}
         }
@@ -121,5 +128,14 @@ pub async fn take_in_shards(engine: &Arc<Engine>, id: VolumeId, reporter: &Repor
                 ..Progress::default()
             });
         }
+    }
+}
+
+fn tell_of_damage(shards: u64, reporter: &Reporter) {
+    if shards > 0 {
+        reporter.notice(format!(
+            "This drive may be failing: {} damaged, and left out.",
+            counted(shards, "piece on it is", "pieces on it are")
+        ));
     }
 }

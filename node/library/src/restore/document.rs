@@ -43,6 +43,16 @@ pub struct RestoreDoc {
     pub working_copy: Option<String>,
 }
 
+impl RestoreDoc {
+    /// Whether files are missing for another reason than a full disk.
+    pub fn lacks_pieces(&self) -> bool {
+        self.files_failed.iter().any(|file| !file.error.to_string().starts_with(TARGET_FULL))
+    }
+}
+
+/// How the error of a file begins that found no room.
+pub(super) const TARGET_FULL: &str = "the disk of the target folder is full";
+
 /// A file that could not be dealt with.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FailedFileDoc {

@@ -137,7 +137,8 @@ impl State {
         volumes
     }
 
-    /// Indexes that the layout wants and of which nobody who counts has the shard.
+    /// Indexes that the layout wants and of which nobody who counts has the shard. One that waits on an unplugged drive for another
+    /// volume is made again, too, if the other drives have enough for that.
     pub(crate) fn unmade(&self, roll: &RollId, pool: &Pool) -> Vec<(u8, VolumeId)> {
         let Some((layout, coding)) = self.wished(roll) else { return vec![] };
         let holdings = self.manifest().holdings(roll);
@@ -145,17 +146,28 @@ impl State {
         // What lies here lies here, whatever others have found.
         let there =
             |volume: &VolumeId| self.shards().is_open(volume) || !self.manifest().is_disproved(roll, volume);
-        let mut is_somewhere = [false; 256];
+        let is_plugged_in =
+            |volume: &VolumeId| self.manifest().volume(volume).is_none_or(|(_, info)| info.absent == 0);
+        let (mut is_somewhere, mut is_at_hand) = ([false; 256], [false; 256]);
         for (volume, indexes) in held.into_iter().flatten() {
             if self.volume_counts(volume) && !pool.is_gone(volume) && there(volume) {
-                indexes.iter().for_each(|index| is_somewhere[usize::from(*index)] = true);
+                for index in indexes.iter().copied().map(usize::from) {
+                    is_somewhere[index] = true;
+                    is_at_hand[index] |= is_plugged_in(volume);
+                }
             }
         }
+        let is_stranded = |index: u8, to: &VolumeId| {
+            !is_at_hand[usize::from(index)]
+                && is_plugged_in(to)
+                && is_at_hand.iter().filter(|is| **is).count() >= usize::from(coding.k)
+        };
         let made = usize::from(u8::MAX).min(coding.shards.len());
         let wanted = (0u8..).zip(layout.volumes.iter().copied()).take(made);
         wanted
             .filter(|(index, volume)| {
-                !is_somewhere[usize::from(*index)] && pool.all().volume(*volume).is_some()
+                (!is_somewhere[usize::from(*index)] || is_stranded(*index, volume))
+                    && pool.all().volume(*volume).is_some()
             })
             .collect()
     }

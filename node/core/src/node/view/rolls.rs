@@ -191,7 +191,11 @@ impl State {
 
     /// Whether `roll` has lost a volume that held some of it, and would not survive the loss of one more drive.
     pub fn is_endangered(&self, roll: &RollId) -> bool {
-        self.has_lost(roll, |volume| !self.volume_counts(volume)) && self.is_last_line(roll, &self.topology())
+        // Giving a drive up withdraws its claims. A carrier is meant to go away.
+        let has_lost = self
+            .has_lost(roll, |volume| !self.volume_counts(volume) && self.carried_to(volume).is_none())
+            || self.manifest().claims_to(roll).any(|claim| self.is_given_up(&claim.volume));
+        has_lost && self.is_last_line(roll, &self.topology())
     }
 
     /// Whether shards of `roll` may go between nodes now.
