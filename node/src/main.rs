@@ -23,7 +23,7 @@ fn main() -> std::process::ExitCode {
     if std::env::args_os().nth(1).is_some_and(|word| word == media::CHILD) {
         return u8::from(safelight_media::serve().is_err()).into();
     }
-    memory::limit_arenas();
+    memory::tune_allocator();
     let mut args: Vec<_> = std::env::args_os().collect();
     if args.len() == 1 && desktop::is_opened_as_app() {
         args.extend(["tray".into(), "--open".into()]);

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Buf, Bytes};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::mpsc;
 
@@ -23,11 +23,10 @@ pub fn pieces(mut stream: impl AsyncRead + Unpin, mut bytes: u64) -> (Pieces, im
     let pump = async move {
         while bytes > 0 {
             let wanted = bytes.min(PIECE as u64) as usize;
-            let mut piece = BytesMut::with_capacity(wanted);
-            let filled = fill(&mut stream, &mut piece, wanted).await;
+            let (piece, filled) = read_piece(&mut stream, wanted).await;
             bytes -= piece.len() as u64;
             // What came before a cut is passed on.
-            if sender.send(Ok(piece.freeze())).await.is_err() {
+            if sender.send(Ok(piece.into())).await.is_err() {
                 return;
             }
             if let Err(error) = filled {
@@ -39,14 +38,17 @@ pub fn pieces(mut stream: impl AsyncRead + Unpin, mut bytes: u64) -> (Pieces, im
     (Pieces { waiting, piece: Bytes::new() }, pump)
 }
 
-async fn fill(stream: impl AsyncRead + Unpin, piece: &mut BytesMut, bytes: usize) -> io::Result<()> {
-    let mut rest = stream.take(bytes as u64);
-    while rest.limit() > 0 {
-        if rest.read_buf(piece).await? == 0 {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+/// Gives what has come, and why that is less than `bytes`. `read_buf` would zero the rest of the piece again at each read.
+async fn read_piece(mut stream: impl AsyncRead + Unpin, bytes: usize) -> (Vec<u8>, io::Result<()>) {
+    let (mut piece, mut len, mut outcome) = (vec![0; bytes], 0, Ok(()));
+    while len < bytes && outcome.is_ok() {
+        match stream.read(&mut piece[len..]).await {
+            Ok(0) => outcome = Err(io::ErrorKind::UnexpectedEof.into()),
+            read => outcome = read.map(|read| len += read),
         }
     }
-    Ok(())
+    piece.truncate(len);
+    (piece, outcome)
 }
 
 impl Read for Pieces {

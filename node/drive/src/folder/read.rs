@@ -1,12 +1,12 @@
-//! Verified reading of held shards, for restores: every group is checked against the outboard before a byte
-//! is handed out.
+//! Reading of held shards. Every group is checked against the outboard first, unless the caller checks its seal.
 
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use safelight_platform::fs::direct::forget;
+use bytes::Bytes;
+use safelight_platform::fs::direct::{forget, read_block};
 use safelight_platform::fs::file::PositionedIo;
 use safelight_proto::id::Hash;
 use safelight_proto::shard::{BLOCK, ShardId};
@@ -64,6 +64,15 @@ impl ShardReader {
         }
         self.volume.suspect();
         Err(Damage { hash: self.hash, bad }.into())
+    }
+
+    /// Reads a byte range for a caller that authenticates it by its seal. Where the drive fails, [`Self::read`] finds out more.
+    pub fn read_unverified(&self, bytes: Range<u64>) -> Result<Bytes> {
+        self.volume.goes_on()?;
+        match read_block(&self.data, bytes.clone()) {
+            Ok(block) => Ok(Bytes::from_owner(block).slice(..(bytes.end - bytes.start) as usize)),
+            Err(_) => self.read(bytes).map(Bytes::from),
+        }
     }
 
     /// The groups that are not right, all of them read; nothing when `step` did not let it go on. What was read leaves

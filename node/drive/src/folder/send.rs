@@ -21,9 +21,9 @@ use crate::error::{DriveError, Result};
 use crate::groups::Groups;
 
 /// Bytes handed to the network at a time.
-const PIECE: usize = 64 * 1024;
+const PIECE: usize = 256 * 1024;
 /// Pieces that wait between the disk and the network.
-const WAITING: usize = 16;
+const WAITING: usize = 4;
 
 impl FsVolume {
     /// Writes the stream of `groups`, and returns its length. Every group is verified before it is written,

@@ -1,10 +1,11 @@
-//! The units of one shard, verified, in order, read ahead a little: from a volume here or from another node.
+//! The units of one shard, in order, read ahead a little: from a volume here or from another node.
 
 use std::io;
 use std::ops::Range;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use safelight_drive::{DriveError, GROUP, Groups, ShardReader, pieces, stream_len, verify_stream};
 use safelight_net::limits::PROGRESS_TIMEOUT;
 use safelight_proto::id::Hash;
@@ -56,7 +57,16 @@ impl From<DriveError> for Fault {
     }
 }
 
-type Batch = Result<(u64, Vec<u8>), Fault>;
+/// What proves the units of a shard on a volume here. Those from other nodes are always hashed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Proof {
+    /// The shard's hash, which also tells where damage is.
+    Hash,
+    /// The seals that the caller opens. They find the same damage at no extra cost, but not which shard has it.
+    Seal,
+}
+
+type Batch = Result<(u64, Bytes), Fault>;
 
 /// A stream of one shard's units. Dropping it stops the read.
 pub struct Feed {
@@ -65,7 +75,7 @@ pub struct Feed {
     unit: u64,
     batches: Receiver<Batch>,
     /// The batch in use and the number of its first unit.
-    batch: (u64, Vec<u8>),
+    batch: (u64, Bytes),
     /// Bytes that were made use of.
     pub taken: u64,
     /// How long to wait for the next batch.
@@ -106,11 +116,15 @@ impl Spans {
 
 impl Feed {
     /// Reads a shard on a volume here.
-    pub fn local(index: u8, reader: ShardReader, spans: Spans) -> Self {
+    pub fn local(index: u8, reader: ShardReader, spans: Spans, proof: Proof) -> Self {
         Self::start(index, spans.geometry.unit, move |sender, stop| {
             for units in spans.batches() {
                 let unit = spans.geometry.unit;
-                let bytes = reader.read(unit_offset(units.start, unit)..unit_offset(units.end, unit));
+                let range = unit_offset(units.start, unit)..unit_offset(units.end, unit);
+                let bytes = match proof {
+                    Proof::Hash => reader.read(range).map(Bytes::from),
+                    Proof::Seal => reader.read_unverified(range),
+                };
                 let batch = bytes.map(|bytes| (units.start, bytes)).map_err(Fault::from);
                 let failed = batch.is_err();
                 if stop.is_cancelled() || sender.send(batch).is_err() || failed {
@@ -145,7 +159,7 @@ impl Feed {
                 bytes.extend_from_slice(group);
                 if bytes.len() == length {
                     let full = std::mem::take(&mut bytes);
-                    sender.send(Ok((units.start, full))).map_err(|_| gone())?;
+                    sender.send(Ok((units.start, full.into()))).map_err(|_| gone())?;
                     wanted = batches.next();
                 }
                 Ok(())
@@ -167,7 +181,7 @@ impl Feed {
         let stop = CancellationToken::new();
         let token = stop.clone();
         drop(tokio::task::spawn_blocking(move || work(sender, token)));
-        let (batch, patience, _stop) = ((0, Vec::new()), STALLED, stop.drop_guard());
+        let (batch, patience, _stop) = ((0, Bytes::new()), STALLED, stop.drop_guard());
         Self { index, unit: unit.into(), batches, batch, taken: 0, patience, _stop }
     }
 

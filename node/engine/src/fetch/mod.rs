@@ -5,7 +5,7 @@ mod open;
 mod sources;
 mod trouble;
 
-pub use self::feed::{Fault, Feed, Spans};
+pub use self::feed::{Fault, Feed, Proof, Spans};
 pub use self::open::{ReadPriority, open};
 pub use self::sources::{Order, RollSources, Source, roll_sources};
 pub use self::trouble::{Obstacle, RETRIES, SourceFailures};

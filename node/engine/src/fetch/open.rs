@@ -6,7 +6,7 @@ use safelight_common::Flow;
 use safelight_proto::message::ShardRequest;
 use tokio::runtime::Handle;
 
-use super::feed::{Fault, Feed, Spans};
+use super::feed::{Fault, Feed, Proof, Spans};
 use super::sources::Source;
 use crate::context::Engine;
 use crate::transfer::{CarryError, open_shard};
@@ -27,6 +27,7 @@ pub async fn open(
     spans: Spans,
     bytes: u64,
     manners: ReadPriority,
+    proof: Proof,
 ) -> Result<Feed, Fault> {
     if !source.here || source.is_bucket {
         let groups = spans.groups().ranges().to_vec();
@@ -47,7 +48,7 @@ pub async fn open(
     let volume = volume.ok_or_else(|| Fault::Passing("the drive is not there".into()))?;
     let reader = volume.reader(source.hash).await?;
     match reader.len() == bytes {
-        true => Ok(Feed::local(source.index, reader, spans)),
+        true => Ok(Feed::local(source.index, reader, spans, proof)),
         false => Err(Fault::Damaged),
     }
 }

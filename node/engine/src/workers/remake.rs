@@ -24,7 +24,7 @@ use safelight_proto::shard::Geometry;
 
 use super::bucket::Parts;
 use crate::context::Engine;
-use crate::fetch::{Fault, Feed, ReadPriority, RollSources, Source, Spans, open, roll_sources};
+use crate::fetch::{Fault, Feed, Proof, ReadPriority, RollSources, Source, Spans, open, roll_sources};
 use crate::transfer::{CarryError, set_aside};
 use crate::writer::{Draft, Drafts, make_durable, remove_shards};
 
@@ -131,10 +131,11 @@ impl<'a> Remaking<'a> {
         let spans = Spans::new(geometry, job.rebuilder.wants().map(|next| next..geometry.stripes()));
         let (engine, priority, sources) =
             (self.engine, self.priority, Vec::from_iter(chosen.into_iter().cloned()));
-        let opened = join_all(
-            sources.iter().map(|source| open(engine, source, spans.clone(), geometry.shard_len(), priority)),
-        )
-        .await;
+        let opened =
+            join_all(sources.iter().map(|source| {
+                open(engine, source, spans.clone(), geometry.shard_len(), priority, Proof::Hash)
+            }))
+            .await;
         self.reads = sources
             .into_iter()
             .zip(&opened)

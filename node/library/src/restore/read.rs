@@ -8,7 +8,7 @@ use safelight_common::{Failure, NodeError, blocking, notice};
 use safelight_core::restore::{ReadPlan, RollReader};
 use safelight_core::seal::{Opener, WrappedKey};
 use safelight_engine::fetch::{
-    Fault, Feed, Obstacle, Order, ReadPriority, Source, Spans, open, roll_sources,
+    Fault, Feed, Obstacle, Order, Proof, ReadPriority, Source, Spans, open, roll_sources,
 };
 use safelight_proto::id::RollId;
 use safelight_proto::record::Roll;
@@ -71,7 +71,13 @@ impl Work<'_> {
         let indexes: Vec<u8> = chosen.iter().map(|source| source.index).collect();
         let readings = chosen.iter().map(reading).filter(|reading| !reading.spans.groups().is_empty());
         let readings: Vec<Reading> = readings.collect();
-        let (feeds, mut faults) = self.open_all(&readings, geometry).await;
+        // Drills and freeing write no files, and want to know of any damage.
+        let proof = if self.target.dir().is_none() || self.suspect_codings.contains(&coding) {
+            Proof::Hash
+        } else {
+            Proof::Seal
+        };
+        let (feeds, mut faults) = self.open_all(&readings, geometry, proof).await;
         if faults.is_empty() {
             let (ended, feeds) = self.stretch(reader, runs, feeds, direct, sink).await?;
             let taken: Vec<u64> = feeds.iter().map(|feed| feed.taken).collect();
@@ -91,6 +97,7 @@ impl Work<'_> {
                 Ended::Feed(number, fault) => {
                     faults.push((number, ReadFailure { fault, begun: true, bad: false }))
                 }
+                Ended::Coding(_) if proof == Proof::Seal => _ = self.suspect_codings.insert(coding),
                 Ended::Coding(error) => {
                     tracing::error!(roll = %roll.short(), %error, "the coding of a roll is wrong");
                     self.wrong_codings.insert(coding);
@@ -133,10 +140,11 @@ impl Work<'_> {
         &self,
         readings: &[Reading],
         geometry: Geometry,
+        proof: Proof,
     ) -> (Vec<Feed>, Vec<(usize, ReadFailure)>) {
         let manners = self.manners();
         let opened = readings.iter().map(|reading| {
-            open(self.engine, &reading.source, reading.spans.clone(), geometry.shard_len(), manners)
+            open(self.engine, &reading.source, reading.spans.clone(), geometry.shard_len(), manners, proof)
         });
         let (mut feeds, mut faults) = (Vec::with_capacity(readings.len()), Vec::new());
         for (number, feed) in join_all(opened).await.into_iter().enumerate() {

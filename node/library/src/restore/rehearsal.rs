@@ -8,7 +8,7 @@ use safelight_common::notice::public;
 use safelight_common::{Failure, Notice, blocking, notice};
 use safelight_core::event::Shard;
 use safelight_core::node::Node;
-use safelight_engine::fetch::{Fault, Order, Source, open, roll_sources};
+use safelight_engine::fetch::{Fault, Order, Proof, Source, open, roll_sources};
 use safelight_engine::workers::scrub::{Finding, examine};
 use safelight_proto::id::{CodingId, Hash, RollId, VolumeId};
 
@@ -209,8 +209,15 @@ impl Work<'_> {
 
     /// Reads the same units of a shard once more.
     async fn try_again(&self, reading: &Reading) -> Result<Result<(), ReadFailure>, Failure> {
-        let opened =
-            open(self.engine, &reading.source, reading.spans.clone(), reading.bytes, self.manners()).await;
+        let opened = open(
+            self.engine,
+            &reading.source,
+            reading.spans.clone(),
+            reading.bytes,
+            self.manners(),
+            Proof::Hash,
+        )
+        .await;
         let mishap = |begun| move |fault| ReadFailure { fault, begun, bad: false };
         let (mut feed, spans, reporter) = match opened {
             Ok(feed) => (feed, reading.spans.clone(), self.reporter.clone()),

@@ -12,7 +12,7 @@ pub enum Ended {
     Done,
     /// One of the feeds failed.
     Feed(usize, Fault),
-    /// Every shard is what its hash says, and what they decode to is not the roll: the coding itself is wrong.
+    /// The units do not decode to the roll. If they were hashed, the coding itself is wrong.
     Coding(RestoreError),
     /// The caller went away, or nobody takes the plaintext.
     Stopped,

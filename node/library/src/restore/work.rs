@@ -54,6 +54,8 @@ pub struct Work<'a> {
     pub(crate) unreadable: HashSet<Hash>,
     pub(super) taken: BTreeMap<String, u64>,
     pub(super) wrong_codings: BTreeSet<CodingId>,
+    /// A seal has failed, so their shards are hashed to find the damaged one.
+    pub(super) suspect_codings: BTreeSet<CodingId>,
     /// Rolls may be kept on this computer's drives, and which were.
     pub(super) may_inherit: bool,
     pub(super) inherited: BTreeSet<RollId>,
@@ -90,6 +92,7 @@ impl<'a> Work<'a> {
             unreadable: HashSet::new(),
             taken: BTreeMap::new(),
             wrong_codings: BTreeSet::new(),
+            suspect_codings: BTreeSet::new(),
             polite: false,
             urgent: true,
             rehearsal: None,
@@ -288,7 +291,7 @@ impl<'a> Work<'a> {
         if writer.is_full() {
             for job in jobs.iter_mut().filter(|job| !job.over) {
                 job.over = true;
-                self.fail(&job.file.shown, "the disk of the target folder is full");
+                self.fail(&job.file.shown, super::document::TARGET_FULL);
             }
         }
         Ok(())

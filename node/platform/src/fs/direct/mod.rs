@@ -54,6 +54,12 @@ impl Deref for Block {
     }
 }
 
+impl AsRef<[u8]> for Block {
+    fn as_ref(&self) -> &[u8] {
+        self
+    }
+}
+
 impl DerefMut for Block {
     fn deref_mut(&mut self) -> &mut [u8] {
         &mut self.bytes[self.start..self.start + self.len]
@@ -218,6 +224,13 @@ impl<'a> Reader<'a> {
         self.held = at..at + len as u64;
         Ok(())
     }
+}
+
+/// A block that begins with the bytes of `range`, which is no longer than one.
+pub fn read_block(file: &File, range: Range<u64>) -> io::Result<Block> {
+    let mut reader = Reader::new(file, range.end - range.start);
+    reader.read(range.clone(), range.end)?;
+    Ok(reader.block)
 }
 
 /// Whether the medium itself could not give or take the bytes. Anything else, such as too many open files, a drive that was
