@@ -49,6 +49,8 @@ pub struct Rate {
     clear: u32,
     /// The rate to go on with once the router has caught up.
     resumed: Option<f64>,
+    /// What the line last carried with nothing waiting. It is tried once more after a delay, since Wi-Fi and TCP stall for moments.
+    proven: Option<f64>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -69,6 +71,7 @@ impl Default for Rate {
             settled_at: 0.0,
             clear: u32::MAX,
             resumed: None,
+            proven: None,
         }
     }
 }
@@ -123,10 +126,16 @@ impl Rate {
         let quicker = f64::from(self.clear.saturating_sub(SLOW_ECHOES).min(1000)) / 1000.0;
         // The longer the way, the later a change shows.
         let growth = (GROWTH_SLOW + quicker).min(GROWTH_MOST) * (0.1 / idle.max(0.1));
-        self.bytes_a_second = self.resumed.take().unwrap_or(0.0).max(self.bytes_a_second * (1.0 + growth));
+        let resumed = self.resumed.take().map(|rate| rate.max(self.proven.take().unwrap_or(0.0) * BACK));
+        self.bytes_a_second = resumed.unwrap_or(0.0).max(self.bytes_a_second * (1.0 + growth));
         // Where there was less to send than the line takes, nothing is known of what it takes.
-        if let Some(carried) = carried.filter(|_| self.echoes.len() == MEASURED) {
+        if let Some(carried) =
+            carried.filter(|_| self.echoes.len() == MEASURED && self.clear as usize >= MEASURED)
+        {
             self.bytes_a_second = self.bytes_a_second.min((2.0 * carried).max(FIRST));
+            if self.echoes.back().is_some_and(|echo| echo.took < idle + TOLERATED) {
+                self.proven = Some(carried);
+            }
         }
     }
 
@@ -203,7 +212,9 @@ mod tests {
                     let mut draw = || f64::from(dice.next_u32()) / f64::from(u32::MAX);
                     let late = draw() * self.varies
                         + if draw() < self.resent { draw().powi(3) * 4.0 * self.idle } else { 0.0 };
-                    let arrives = now + queue / takes + self.idle + late;
+                    let mut moments = (step..).map(|step| f64::from(step) * STEP);
+                    let moves = moments.find(|at| others(*at) < self.bytes_a_second).expect("a stall ends");
+                    let arrives = moves + queue / (self.bytes_a_second - others(moves)) + self.idle + late;
                     let arrives = signals.back().map_or(arrives, |(before, ..)| arrives.max(*before));
                     signals.push_back((arrives, now, sent));
                     rate.waits(now, now - signals[0].1);
@@ -242,6 +253,13 @@ mod tests {
     fn nor_is_one_that_loses_packets() {
         let outcome = Line { bytes_a_second: 2.5e6, idle: 0.03, varies: 0.003, resent: 0.3 }.send(|_| 0.0);
         assert!(outcome.used >= 0.93 && outcome.wait < 0.06, "{outcome:?}");
+    }
+
+    #[test]
+    fn nor_one_that_stalls_for_a_moment() {
+        let stalls = |now| if now % 10.0 > 9.75 { 2.5e6 } else { 0.0 };
+        let outcome = Line { bytes_a_second: 2.5e6, idle: 0.03, varies: 0.003, resent: 0.0 }.send(stalls);
+        assert!(outcome.used >= 0.96, "{outcome:?}");
     }
 
     #[test]
