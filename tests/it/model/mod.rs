@@ -11,6 +11,7 @@
 //! `SAFELIGHT_TEST_PROGRAM` names another program to play them, such as a release. A seed fixes the story but not the
 //! timing, so a fault may take several runs to show again.
 
+mod cards;
 mod folder;
 mod months;
 mod pictures;

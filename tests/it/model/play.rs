@@ -4,21 +4,20 @@
 
 use std::ffi::OsString;
 use std::net::Ipv4Addr;
-use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use std::{process, thread};
 
 use serde_json::Value;
 
+use super::cards::{files_in, name, prefix, write_card};
 use super::story::{Act, Day, NODES, Node, STUDIOS, Step, draw};
-use super::told::SAVED;
-use super::told::{Files, Told};
+use super::told::{SAVED, Told};
 use crate::buckets::server::Server;
 use crate::hours::another_hour;
-use crate::support::photos::{noise, write};
+use crate::support::photos::write;
 use crate::support::process::{Job, PATIENCE};
-use crate::support::{Cluster, Reply, eventually, tree, warns};
+use crate::support::{Cluster, Reply, eventually, warns};
 use crate::words;
 
 const SETTINGS: [(&str, &str); 4] =
@@ -75,27 +74,6 @@ fn own_address() -> Ipv4Addr {
     static STORIES: AtomicU32 = AtomicU32::new(0);
     let [.., high, low] = process::id().to_be_bytes();
     Ipv4Addr::new(127, high, low, (2 + STORIES.fetch_add(1, Ordering::Relaxed) % 250) as u8)
-}
-
-fn name(shoot: &usize) -> String {
-    format!("Job {shoot:02}")
-}
-
-/// How the names of a card's files begin.
-fn prefix(card: &usize) -> String {
-    format!("card{card}_")
-}
-
-fn write_card(folder: &Path, card: &usize) {
-    let files = ["keep1.CR3", "keep1.xmp", "keep2.CR3", "reject1.CR3", "reject2.CR3", "reject3.CR3"];
-    for (number, file) in files.into_iter().enumerate() {
-        write(folder, &(prefix(card) + file), &noise(*card as u64, number as u64, 30_000));
-    }
-}
-
-fn files_in(folder: &Path) -> Files {
-    let name = |path: &Path| path.file_name().expect("a file").to_string_lossy().into_owned();
-    tree(folder).into_iter().map(|(path, (_, content))| (content, name(&path))).collect()
 }
 
 struct Player {
