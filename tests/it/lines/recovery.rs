@@ -91,9 +91,13 @@ fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
     cluster.until("new", "it waits", |status| warns(status, "goes on by itself"));
     cluster.kill("new");
     assert!(!new.join("Smith/A.CR3").exists());
+    let away = cluster.place("away");
+    std::fs::rename(&new, &away).expect("unplugged");
     cluster.start("friend");
     cluster.start("new");
     cluster.introduce("new", "friend");
+    cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
+    std::fs::rename(&away, &new).expect("plugged in");
     let back = eventually(|| std::fs::read(new.join("Smith/A.CR3")).map_err(|error| error.to_string()));
     assert!(back == photos::noise(44, 0, 1_500_000));
     cluster.until("new", "it is done", |status| !warns(status, "goes on by itself"));

@@ -128,3 +128,26 @@ fn a_carrier_on_its_way_is_named_after_a_fire_and_so_is_its_damage() {
     let added = cluster.ask("friend", &words!["volume", "add", carrier]);
     assert!(added.err.contains("may be failing"), "{added:#?}");
 }
+
+#[test]
+fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
+    let (mut cluster, carrier) = with_a_carrier_on_its_way();
+    cluster.kill("friend");
+    one(&cluster.place("card"), "A.CR3", 3, 1_000_000);
+    cluster.ingest("studio", &cluster.place("card"), "Hotel");
+    cluster.ask("studio", &words!["volume", "add", carrier]).done();
+    cluster.until("studio", "it has both", |status| {
+        warns(status, "is ready with") && large_shards(&carrier) == 2
+    });
+    cluster.kill("studio");
+    cluster.start("friend");
+    let there = cluster.place("carrier there");
+    std::fs::rename(&carrier, &there).expect("carried");
+    cluster.ask("friend", &words!["volume", "add", there]).done();
+    let status = cluster.until("friend", "it warns", |status| warns(status, "may be its only copy"));
+    assert!(status["has_unknown_cargo"] == true && !warns(&status, "unloaded"), "{status:#}");
+    cluster.start("studio");
+    cluster.introduce("studio", "friend");
+    cluster.until_safe("studio", "Hotel");
+    cluster.until("friend", "it is known now", |status| warns(status, "has been unloaded"));
+}

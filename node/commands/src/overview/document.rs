@@ -44,6 +44,9 @@ pub struct StatusDoc {
     /// The storage buckets among them.
     #[serde(default)]
     pub buckets: Vec<BucketDoc>,
+    /// A carried drive holds work that the library does not have.
+    #[serde(default)]
+    pub has_unknown_cargo: bool,
     /// What moves now.
     pub transfers: Vec<TransferDoc>,
     /// What care has to do, on its way or not: what goes where, and why.

@@ -15,7 +15,7 @@ use safelight_library::timetable::Timetable;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
-use super::transfers::{carriers, carriers_under_way, offers, pauses, transfers};
+use super::transfers::{carriers, carriers_under_way, offers, pauses, transfers, unknown_cargo};
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
@@ -60,7 +60,14 @@ pub fn status(
     let mut documents = board.documents(node, &sight, &chosen);
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
-    let verdict = documents.iter().map(|shoot| shoot.verdict).max().unwrap_or(Verdict::Safe);
+    let unknown = unknown_cargo(node);
+    let has_unknown_cargo = !unknown.is_empty();
+    let verdict = documents
+        .iter()
+        .map(|shoot| shoot.verdict)
+        .chain(has_unknown_cargo.then_some(Verdict::AtRisk))
+        .max()
+        .unwrap_or(Verdict::Safe);
     // `nodes` and `volumes` ask for no shoot, and show nothing of this.
     let work = if chosen.is_empty() { Default::default() } else { node.work() };
     let (timetable, mut rolls) = (Timetable::new(engine, node, &work), Vec::new());
@@ -76,13 +83,14 @@ pub fn status(
     let transfers = transfers(node, &local.sent, &timetable, rolls);
     let under_way = if verdict >= Verdict::AtRisk { carriers_under_way(node) } else { Vec::new() };
     let about_the_line =
-        [offers(node, &transfers, &timetable), carriers(node), under_way, pauses(node)].concat();
+        [offers(node, &transfers, &timetable), carriers(node), under_way, unknown, pauses(node)].concat();
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {
         library: node.manifest().library().to_string(),
         rule: node.manifest().rule(None).to_string(),
         verdict,
+        has_unknown_cargo,
         transfers,
         paused: engine.gate.pause().map(|pause| PauseDoc {
             until: (pause != Pause::UNTIL_RESUMED).then(|| pause.setting()),

@@ -13,7 +13,7 @@ use safelight_library::timetable::Timetable;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::VolumeInfo;
-use safelight_proto::vocabulary::Media;
+use safelight_proto::vocabulary::{Media, Role};
 
 use super::document::TransferDoc;
 
@@ -91,7 +91,7 @@ pub fn carriers(node: &Node) -> Vec<Notice> {
     let own = node
         .manifest()
         .each_volume()
-        .filter(|(host, info)| *host == node.id() && !node.is_leaving(&info.volume));
+        .filter(|(host, info)| *host == node.id() && !node.is_leaving(&info.volume) && !info.has_strays);
     own.filter_map(|(_, info)| Some(next_step(node, info)?.coded("carried-drive"))).collect()
 }
 
@@ -108,6 +108,26 @@ pub fn carriers_under_way(node: &Node) -> Vec<Notice> {
         ))
     };
     node.manifest().each_volume().filter_map(under_way).collect()
+}
+
+/// Warns of each carrier that has brought a vault pieces which no record names. A studio has such work in its backlog.
+pub fn unknown_cargo(node: &Node) -> Vec<Notice> {
+    let carriers = node.manifest().each_volume().filter(|(host, info)| {
+        info.carried_to.is_some()
+            && info.has_strays
+            && node.manifest().members().get(host).is_some_and(|member| member.role == Role::Vault)
+            && !node.is_given_up(&info.volume)
+    });
+    let warning = |(host, info): (NodeId, &VolumeInfo)| {
+        notice!(
+            "carried-unknown-work",
+            "The carried drive {} at {} holds work that your library has not heard of, and may be its only copy. Keep that \
+             drive. Turn on the computer that filled it; if that is gone, add the drive on your new studio",
+            public(&info.volume.short()),
+            public(&plain(&node.name_of(&host)))
+        )
+    };
+    carriers.map(warning).collect()
 }
 
 fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
@@ -153,6 +173,11 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
                 Step::EjectCarrier { id }
             )
         }
+        (None, false) if node.connected().is_empty() => notice!(
+            "{} has arrived with {}. That counts once another of your computers is on and has checked it, so leave it here until then",
+            drive,
+            size
+        ),
         (None, false) => notice!(
             "{} has arrived, and still holds {}. It can go once `{}` says that it is retired",
             drive,

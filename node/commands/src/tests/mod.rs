@@ -145,6 +145,7 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        has_unknown_cargo: false,
         buckets: vec![],
         damaged_folders: Vec::new(),
         unreadable: Vec::new(),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use safelight_common::progress::{Estimate, line};
 
-use safelight_common::{DEFAULT_TIMEOUT, Failure, RawPath, Report, Reporter, wall_millis};
+use safelight_common::{DEFAULT_TIMEOUT, Failure, Notice, RawPath, Report, Reporter, notice, wall_millis};
 use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back::Refilled;
@@ -61,6 +61,7 @@ pub(super) async fn restore(
 
 /// The owner wants something else for this folder now.
 pub(super) async fn call_off(app: &App, folder: &Folder) {
+    *app.recovery.lock() = None;
     let path = folder.path.clone();
     change(app, move |jobs| jobs.retain(|job| job.folder.as_path() != path)).await;
 }
@@ -96,34 +97,45 @@ impl Job {
 
     /// Waits for the folder, and fills it. `status` goes on asking about any file that is missing after that.
     async fn finish(self, app: Arc<App>) {
+        let mut problem = None;
         while let Some(folder) = self.folder(&app) {
             let (reporter, _reports) = Reporter::new(DEFAULT_TIMEOUT);
             if Checkout::begin(&folder, Manner::Preview, &reporter).await.is_ok() {
                 // Only the owner can say that another drive of this name is to be filled.
                 if folder.with(|folder| Ok(folder.state()?.displaced.is_none())).await.unwrap_or(false) {
-                    self.fill(&app, &folder).await;
+                    problem = self.fill(&app, &folder).await;
                 }
                 break;
             }
             show(&app, &folder.now_at(), WAITS_FOR_FOLDER);
             tokio::time::sleep(5 * LOOK).await;
         }
-        *app.recovery.lock() = None;
+        *app.recovery.lock() = problem
+            .map(|why| notice!("recovery-incomplete", "Putting your folder back has stopped: {}", why));
         self.forget(&app).await;
     }
 
-    async fn fill(&self, app: &App, folder: &Folder) {
+    /// Returns what has kept it from finishing.
+    async fn fill(&self, app: &App, folder: &Folder) -> Option<Notice> {
         let ((reporter, reports), mut estimate) = (unattended(self.begun_ms), Estimate::default());
         show(app, &folder.now_at(), LOOKING);
         let _busy = app.engine.scrubs.busy();
         let mut filling = Box::pin(self.request.run(folder, Manner::Resumed, &reporter));
-        while tokio::time::timeout(LOOK, &mut filling).await.is_err() && self.folder(app).is_some() {
+        let done = loop {
+            if let Ok(done) = tokio::time::timeout(LOOK, &mut filling).await {
+                break done;
+            }
+            self.folder(app)?;
             if let Some(Report::Progress(progress)) = reports.take().pop() {
                 show(app, &folder.now_at(), &line(&progress, estimate.time_left(&progress)));
             }
-        }
+        };
         if let Ok(totals) = folder.with(count).await {
             app.library.watches.note_missing(super::target(folder), totals.missing);
         }
+        done.map_or_else(
+            |failure| Some(failure.message),
+            |done| done.copied.into_iter().find_map(|copy| copy.problem),
+        )
     }
 }

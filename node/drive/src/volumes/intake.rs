@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use safelight_proto::id::RollId;
 
 /// The first look for more comes so long after the volume was opened.
 const FIRST_GAP: Duration = Duration::from_secs(4);
@@ -26,6 +27,8 @@ pub struct Intake {
     /// Held during a scan.
     pub turn: tokio::sync::Mutex<()>,
     plan: Mutex<Plan>,
+    /// The rolls of its shards that no record names, once somebody has looked.
+    pub unknown_rolls: Mutex<Option<Vec<RollId>>>,
 }
 
 #[derive(Debug, Default)]
@@ -42,6 +45,7 @@ impl Intake {
     /// Makes the next scan due now: the volume was just opened, or a shard on it is missing.
     pub fn look_soon(&self) {
         self.plan.lock().next = None;
+        *self.unknown_rolls.lock() = None;
     }
 
     /// Whether a scan is due. The interval doubles, so a pool's late disk is found within twice its delay.

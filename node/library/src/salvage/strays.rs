@@ -14,7 +14,7 @@ use safelight_core::restore::salvage::Salvage;
 use safelight_drive::FsVolume;
 use safelight_engine::Engine;
 use safelight_engine::tasks::{Job, Next, Worker};
-use safelight_engine::workers::drives::strays::{Stray, Strays};
+use safelight_engine::workers::drives::strays::{Stray, Strays, is_known};
 use safelight_proto::catalog::{Entry, Identity};
 use safelight_proto::id::{Hash, RollId};
 use safelight_proto::journal::is_journal;
@@ -154,8 +154,7 @@ async fn unknown_on(
         strays.retain(|stray| !before.settled.contains(&stray.roll));
     }
     let unknown = engine.core.ask(move |node| {
-        let is_known = |roll| node.manifest().body(&roll).is_some() || node.manifest().is_entombed(&roll);
-        strays.retain(|stray| !is_known(RollId(stray.roll)));
+        strays.retain(|stray| !is_known(node, &RollId(stray.roll)));
         strays
     });
     Ok(unknown.await?)

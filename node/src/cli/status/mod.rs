@@ -94,6 +94,9 @@ fn sentence(document: &StatusDoc) -> String {
         (_, 0, 0) if document.has_unknown_work() => {
             "AT RISK: a bucket holds work that your library does not have.".into()
         }
+        (_, 0, 0) if document.has_unknown_cargo => {
+            "AT RISK: a carried drive holds work that your library does not have.".into()
+        }
         (_, 0, 0) if !document.unreadable.is_empty() => format!(
             "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
         ),

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use safelight_core::node::Node;
+use safelight_drive::FsVolume;
 use safelight_proto::id::{RollId, VolumeId};
 use safelight_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Engine;
+use crate::driver::Stopped;
 
 /// What is known of the strays on one drive.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +52,37 @@ impl Strays {
     pub(super) fn note_unread(store: &Store, id: VolumeId) -> Result<(), StoreError> {
         Self { is_unread: true, ..store.document(&key(id)) }.keep(store, id)
     }
+}
+
+/// Whether a carrier at a vault has strays. A studio may have filled it while it was out of touch.
+pub(super) async fn has_unknown_cargo(engine: &Engine, volume: &FsVolume) -> Result<bool, Stopped> {
+    let Some(intake) = engine.volumes.intake(&volume.id()).filter(|_| !engine.has_reading_key()) else {
+        return Ok(false);
+    };
+    let before = intake.unknown_rolls.lock().clone();
+    let mut rolls = match before.clone() {
+        Some(rolls) => rolls,
+        None => match volume.uncounted().await {
+            Ok(files) => files.iter().map(|file| file.id.roll).collect(),
+            Err(_) => return Ok(true),
+        },
+    };
+    let unknown = engine
+        .core
+        .ask(move |node| {
+            rolls.retain(|roll| !is_known(node, roll));
+            rolls
+        })
+        .await?;
+    if before.is_some_and(|before| before != unknown) {
+        intake.look_soon();
+    }
+    Ok(!intake.unknown_rolls.lock().insert(unknown).is_empty())
+}
+
+/// Whether the library has `roll`, or has erased it.
+pub fn is_known(node: &Node, roll: &RollId) -> bool {
+    node.manifest().body(roll).is_some() || node.manifest().is_entombed(roll)
 }
 
 fn key(id: VolumeId) -> String {

@@ -12,7 +12,7 @@ use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, VolumeInfo};
 
-use super::strays::Strays;
+use super::strays::{Strays, has_unknown_cargo};
 use crate::context::Engine;
 use crate::driver::Stopped;
 use crate::settings::inbox;
@@ -48,6 +48,8 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         read.ok().flatten().map(|marker| (marker.site, marker.carried_to, marker.drive)).unwrap_or_default();
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
+    let has_strays = Strays::on(engine, marker.volume).may_hold_work()
+        || carried_to.is_some() && has_unknown_cargo(engine, volume).await?;
     let capacity = volume.capacity().unwrap_or(used + usage.room);
     let info = VolumeInfo {
         volume: marker.volume,
@@ -64,7 +66,7 @@ pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Resu
         refuses: 0,
         inbox: 0,
         waits: 0,
-        has_strays: Strays::on(engine, marker.volume).may_hold_work(),
+        has_strays,
         bucket: None,
     };
     publish(engine, info, volume.capacity().is_some()).await

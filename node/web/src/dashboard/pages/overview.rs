@@ -136,6 +136,15 @@ fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
         let about = "Keep the bucket, and see below how to bring that work back.".into();
         return Sentence { tone: Tone::Risk, lead: "Some work is".into(), answer: "only in a bucket", about };
     }
+    if status.has_unknown_cargo && sentence.tone != Tone::Risk {
+        let about = "Keep that drive, and see below how to bring the work back.".into();
+        return Sentence {
+            tone: Tone::Risk,
+            lead: "Some work is".into(),
+            answer: "only on a carried drive",
+            about,
+        };
+    }
     let backlog = &status.not_backed_up;
     if backlog.files == 0 || sentence.tone == Tone::Risk {
         return sentence;
