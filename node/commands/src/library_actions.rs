@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::{Exit, Failure, Outcome, Reporter, Verdict, blocking};
+use safelight_common::{Exit, Failure, Outcome, Reporter, blocking};
 use safelight_engine::resolve::sites;
 use safelight_engine::settings;
 use safelight_library::drill::document::DrillDoc;
@@ -19,8 +19,8 @@ use safelight_library::restore::{Restore, Selection, restore};
 
 use crate::action::Action;
 use crate::app::App;
-use crate::overview::buckets;
 use crate::recover::job::{Request, forget_result};
+use crate::status::with_other_risks;
 use crate::trash::doubles;
 
 const DELETED_ELSEWHERE: &str = "some of these files were deleted on another computer, and are in the trash. To keep them, take them in again";
@@ -106,9 +106,7 @@ impl Action for Drill {
         let without = sites(&[self.without])?.remove(0);
         let terms = DrillOptions { without, extent: self.extent, most_bytes: None, polite: false };
         let mut document = rehearse(&app.engine, terms, reporter).await?;
-        if buckets::all(&app.engine).await?.iter().any(|bucket| bucket.unknown_bytes > 0) {
-            document.verdict = document.verdict.max(Verdict::AtRisk);
-        }
+        document.verdict = with_other_risks(app, document.verdict).await?;
         Ok(Outcome::judged(document.passed, document))
     }
 }

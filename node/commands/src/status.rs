@@ -62,6 +62,12 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
     Ok(StatusDoc { not_backed_up_elsewhere: others, ..document })
 }
 
+/// The verdict of the shoots, unless work that is in none of them is at risk.
+pub(crate) async fn with_other_risks(app: &Arc<App>, of_shoots: Verdict) -> Result<Verdict, Failure> {
+    let whole = snapshot(app, Shoots::All).await?.verdict;
+    Ok(if whole >= Verdict::AtRisk { whole.max(of_shoots) } else { of_shoots })
+}
+
 pub fn with_backlog(stored: StatusDoc, not_backed_up: BacklogDoc) -> StatusDoc {
     StatusDoc { verdict: stored.verdict.max(not_backed_up.verdict()), not_backed_up, ..stored }
 }

@@ -29,6 +29,7 @@ use self::document::{BadShardDoc, UnverifiedDoc, VerifyDoc};
 use self::error::VerifyError;
 use crate::action::Action;
 use crate::app::App;
+use crate::status::with_other_risks;
 use crate::volumes;
 
 /// Reads and verifies every shard on this node's volumes, or on one of them.
@@ -54,7 +55,8 @@ impl Action for Verify {
             bad.extend(found.bad.iter().map(|shard| (plan.volume, *shard)));
         }
         await_repairs(engine, &bad, reporter).await?;
-        let document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
+        let mut document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
+        document.verdict = with_other_risks(app, document.verdict).await?;
         Ok(Outcome::judged(document.bad.is_empty() && document.unverified.is_empty(), document))
     }
 }

@@ -195,3 +195,20 @@ fn the_keyboard_is_enough_and_nothing_moves_for_those_who_ask() {
     browser.click("Overview").see("1 shoot is being copied").look("overview-copying");
     browser.click("Adding photos to Film").click("Stop").see("This did not finish");
 }
+
+#[test]
+#[ignore = "needs Chromium"]
+fn an_upload_is_paused_and_resumed() {
+    let cluster = Cluster::three_sites();
+    add_person(&cluster, "owner");
+    crate::lines::set(&cluster, "studio", "limit.up", "20kB");
+    crate::lines::archive(&cluster, 2, 4_000_000);
+    let browser = Browser::start(&cluster, PHONE, true);
+    browser
+        .go(&Http::of(&cluster, "studio").base)
+        .fill("Name", "owner")
+        .fill("Password", PASSWORD)
+        .click("Sign in");
+    browser.see("Pause for an hour").look("uploading").click("Pause for an hour");
+    browser.see("Copying is paused").look("paused").click("Resume").see("Pause for a day");
+}
