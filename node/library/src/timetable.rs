@@ -11,7 +11,7 @@ use crate::pending::sent_in_part;
 
 pub struct Timetable<'a> {
     engine: &'a Engine,
-    /// The bytes that go up until a roll is through, or all for a node is. `None` where a receiver does not answer.
+    /// The bytes that go up until a roll is through, or all for a node is. `None` where a receiver does not answer, or is paused.
     rolls: BTreeMap<RollId, Option<u64>>,
     nodes: BTreeMap<NodeId, u64>,
 }
@@ -21,7 +21,7 @@ impl<'a> Timetable<'a> {
         let mut begun = sent_in_part(node, &engine.meter.read());
         let (mut table, mut total) = (Self { engine, rolls: BTreeMap::new(), nodes: BTreeMap::new() }, 0u64);
         for Queued { roll, to, bytes } in node.queue(work) {
-            if node.is_near(&to) {
+            if node.is_near(&to) && (!node.is_paused(&to) || node.is_paused(&node.id())) {
                 total = total.saturating_add(bytes.saturating_sub(begun.remove(&(to, roll)).unwrap_or(0)));
                 table.nodes.insert(to, total);
                 table.rolls.entry(roll).or_insert(Some(0)).iter_mut().for_each(|until| *until = total);

@@ -125,3 +125,13 @@ fn photos_that_are_down_to_one_drive_do_not_wait_for_a_pause() {
     cluster.ask("studio", &words!["volume", "lost", drive]).done();
     until_off_site(&cluster);
 }
+
+#[test]
+fn a_card_does_not_wait_for_another_computer_that_is_paused() {
+    let cluster = Cluster::three_sites();
+    set(&cluster, "friend", "pause", "on");
+    one(&cluster.place("card"), "DCIM/A.CR3", 5, 2_000_000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    cluster.until_safe("studio", "Smith");
+    assert_eq!(large_shards(&cluster.volume("friend", "nas")), 0);
+}

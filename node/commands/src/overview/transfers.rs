@@ -95,14 +95,14 @@ pub fn carriers(node: &Node) -> Vec<Notice> {
     own.filter_map(|(_, info)| Some(next_step(node, info)?.coded("carried-drive"))).collect()
 }
 
-/// Names the carriers that were last with a computer that does not answer. After a fire one may have the only copy.
+/// Names the carriers of other computers that are out of reach. After a fire one may have the only copy.
 pub fn carriers_under_way(node: &Node) -> Vec<Notice> {
     let under_way = |(host, info): (NodeId, &VolumeInfo)| {
-        let site =
-            info.carried_to.as_ref().filter(|_| !node.is_near(&host) && !node.is_leaving(&info.volume))?;
+        let is_away = host != node.id() && (info.absent != 0 || !node.is_near(&host));
+        let site = info.carried_to.as_ref().filter(|_| is_away && !node.is_leaving(&info.volume))?;
         Some(notice!(
             "carried-drive",
-            "{} filled a drive to be carried to {}. If you have it, add it to the computer there: it may have what is missing",
+            "{} last had a drive that carries photos to {}. If you have it, add it to the computer there: it may have what is missing",
             public(&plain(&node.name_of(&host))),
             public(&plain(site.name()))
         ))
@@ -146,7 +146,8 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
         ));
     };
     let size = public(&bytes(cargo.values().map(|shard| shard.bytes).sum()));
-    let is_loading = node.refuses(volume) == 0 && node.wants().any(|want| want.volume == *volume);
+    let wants_more = node.wants().any(|want| want.volume == *volume);
+    let is_loading = wants_more && node.refuses(volume) == 0;
     Some(match (node.bound_for(volume), cargo.is_empty()) {
         _ if is_loading => {
             notice!(
@@ -158,9 +159,10 @@ fn next_step(node: &Node, info: &VolumeInfo) -> Option<Notice> {
         (Some(_), true) => notice!("{} is empty: nothing that fits on it waits for that place", drive),
         (Some(_), false) => {
             notice!(
-                "{} is ready with {}. Eject it with `{}`, take it along, and {}",
+                "{} is ready with {}{}. Eject it with `{}`, take it along, and {}",
                 drive,
                 size,
+                public(&if wants_more { ", which is only a part: the rest does not fit" } else { "" }),
                 Step::EjectCarrier { id },
                 there
             )

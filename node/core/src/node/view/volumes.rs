@@ -247,7 +247,7 @@ impl State {
         self.trouble().failing().iter().map(|(volume, rolls)| (*volume, rolls.len()))
     }
 
-    /// The volumes of `topology` whose nodes have been out of reach for a while.
+    /// The volumes of `topology` whose nodes have been out of reach for a while, or take nothing for now.
     pub(crate) fn silent_volumes(&self, topology: &Topology) -> BTreeSet<VolumeId> {
         topology.volumes().iter().filter(|view| self.is_silent(&view.node)).map(|view| view.id).collect()
     }
@@ -259,8 +259,18 @@ impl State {
                 || self.presence().away_for(node, self.now()) >= self.care_grace().node)
     }
 
+    /// Whether the owner of `node` has paused it.
+    pub fn is_paused(&self, node: &NodeId) -> bool {
+        self.manifest().node(node).is_some_and(|info| info.paused_until > self.now().wall)
+    }
+
     fn is_silent(&self, node: &NodeId) -> bool {
-        !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
+        // A studio's cards wait no more for a paused computer than for one that is off.
+        let holds_up = self.is_paused(node)
+            && self.computer_of(*node) != self.id()
+            && self.settings().within_hours
+            && self.am_studio();
+        holds_up || !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
     }
 
     /// Must cover all that [`Self::new_pool`] reads: the pool is kept for as long as this stays the same.
