@@ -37,6 +37,8 @@ struct State {
     classes: [Class; Urgency::COUNT],
     /// Bytes that went and the seconds that they took, both fading.
     carried: (f64, f64),
+    /// The same bytes without fading, so that a speed which is known stays so.
+    measured_bytes: f64,
 }
 
 #[derive(Debug, Default)]
@@ -66,7 +68,8 @@ impl Uplink {
 
     /// Forgets the speed, as when a limit has changed.
     pub fn measure_anew(&self) {
-        self.0.lock().carried = (0.0, 0.0);
+        let mut state = self.0.lock();
+        (state.carried, state.measured_bytes) = ((0.0, 0.0), 0.0);
     }
 }
 
@@ -109,7 +112,7 @@ impl State {
 
     fn speed(&self) -> Option<f64> {
         let (bytes, seconds) = self.carried;
-        (bytes >= MEASURED_BYTES && seconds > 0.0).then(|| bytes / seconds)
+        (self.measured_bytes >= MEASURED_BYTES && seconds > 0.0).then(|| bytes / seconds)
     }
 
     /// The bytes a second of a transfer that has to yield.
@@ -144,6 +147,7 @@ impl State {
         // A line that is only filled up on purpose shows nothing of its speed.
         let rate: f64 = self.classes.iter().map(|class| class.rate(now)).sum();
         if open < 2 || self.speed().is_none_or(|speed| (rate / speed - FILLED_SHARE).abs() > 0.1) {
+            self.measured_bytes += bytes;
             let fade = (-gap / SPEED_SECONDS).exp();
             self.carried = (self.carried.0 * fade + bytes, self.carried.1 * fade + gap);
         }
@@ -181,6 +185,15 @@ mod tests {
     fn a_card_takes_the_line_and_the_archive_still_moves() {
         let ([card, archive], speed) = share(LINE);
         assert!(card > 0.9 && archive > 0.04 && (0.95..1.05).contains(&speed), "{card} {archive} {speed}");
+    }
+
+    #[test]
+    fn a_speed_that_is_known_stays_so() {
+        let (mut state, now) = (State::default(), Instant::now());
+        state.begin(Urgency::Archive, now);
+        state.pass(Urgency::Archive, MEASURED_BYTES as u64, now + Duration::from_secs(1));
+        state.pass(Urgency::Archive, 0, now + Duration::from_secs(2));
+        assert!(state.speed().is_some());
     }
 
     #[test]
