@@ -45,6 +45,13 @@ fn a_node_takes_nothing_outside_of_its_hours() {
     let asked = cluster.status("studio");
     let shoot = shoot_of(&asked, "Portraits").expect("the shoot");
     assert_eq!((&shoot["verdict"], used(&asked, "friend")), (&"catching-up".into(), 0), "{asked:#}");
+    assert!(asked["warnings"].to_string().contains("Copying to friend waits for its hours"), "{asked:#}");
+    assert!(shoot["eta_seconds"].as_u64().is_none_or(|seconds| seconds > 11 * 3600), "{asked:#}");
+    let (from, to) = hours.split_once('-').expect("a span");
+    cluster.ask("studio", &words!["config", "limit.hours", format!("{to}-{from}")]).done();
+    cluster.until("studio", "it says that the hours never meet", |status| {
+        status["warnings"].to_string().contains("Nothing can be copied to friend")
+    });
     cluster.ask("friend", &words!["config", "limit.hours", "none"]).done();
     cluster.until_safe("studio", "Portraits");
     cluster.ask("friend", &words!["config", "limit.hours", "at night"]).failed(2);

@@ -244,7 +244,7 @@ async fn set(
             app.engine.core.settle(Event::Say(vec![Body::Grace(grace)])).await?;
         }
     }
-    if matches!(setting.kind, Kind::Pause | Kind::Shoot) {
+    if matches!(setting.kind, Kind::Pause | Kind::Hours | Kind::Shoot) {
         publish_node_record(&app.engine).await?;
     }
     if web::has(key) {

@@ -35,6 +35,35 @@ impl Hours {
         })
     }
 
+    /// As other nodes are told of them.
+    pub fn to_utc(&self) -> String {
+        self.shifted(-minutes_from_utc()).to_string()
+    }
+
+    /// Those that another node has told of, by the clock here.
+    pub fn from_utc(text: &str) -> Option<Self> {
+        Some(text.parse::<Self>().ok()?.shifted(minutes_from_utc()))
+    }
+
+    fn shifted(&self, minutes: i32) -> Self {
+        let shift = |minute: u16| (i32::from(minute) + minutes).rem_euclid(DAY.into()) as u16;
+        Self(self.0.iter().map(|(from, to)| (shift(*from), shift(*to))).collect())
+    }
+
+    /// The hours that both have, if there are any.
+    pub fn shared_with(&self, other: &Self) -> Option<Self> {
+        let minutes: Vec<u16> =
+            (0..DAY).filter(|minute| self.contains(*minute) && other.contains(*minute)).collect();
+        let spans = minutes.chunk_by(|a, b| a + 1 == *b).map(|run| (run[0], run[0] + run.len() as u16));
+        (!minutes.is_empty()).then(|| Self(spans.collect()))
+    }
+
+    /// When they begin, as `22:00`; nothing within them.
+    pub fn opens_at(&self) -> Option<String> {
+        let minute = minute_now();
+        (!self.contains(minute)).then(|| self.next_begin(minute))
+    }
+
     /// When they begin next after `minute` of the day, as a clock shows it.
     fn next_begin(&self, minute: u16) -> String {
         let wait = |from: &u16| (from + DAY - minute) % DAY;
@@ -98,6 +127,10 @@ fn minute_now() -> u16 {
     (now.hour() * 60 + now.minute()) as u16
 }
 
+fn minutes_from_utc() -> i32 {
+    Local::now().offset().local_minus_utc() / 60
+}
+
 /// Whether shards may go now.
 #[derive(Debug)]
 pub struct Gate {
@@ -144,8 +177,7 @@ impl Gate {
 
     /// When the hours begin, as `22:00`; nothing within them.
     pub fn opens_at(&self) -> Option<String> {
-        let minute = minute_now();
-        self.hours().filter(|hours| !hours.contains(minute)).map(|hours| hours.next_begin(minute))
+        self.hours()?.opens_at()
     }
 
     /// When shards may go again, as `after 22:00`; nothing while they may.
@@ -153,11 +185,15 @@ impl Gate {
         self.pause().map(|_| "the pause".into()).or_else(|| self.opens_at()).map(|end| format!("after {end}"))
     }
 
-    /// How long it takes from now until it has been open for `busy`; nothing while it is paused without an end.
-    pub fn time_for(&self, busy: Duration) -> Option<Duration> {
+    /// How long it takes from now until it has been open for `busy` within the hours of the `receiver`; nothing if that time never comes.
+    pub fn time_for(&self, busy: Duration, receiver: Option<&Hours>) -> Option<Duration> {
+        let hours = match (self.hours(), receiver) {
+            (Some(own), Some(theirs)) => Some(own.shared_with(theirs)?),
+            (own, theirs) => own.or(theirs.cloned()),
+        };
         let paused = self.pause.lock().left(wall_millis())?;
         let minute = ((u64::from(minute_now()) + paused.as_secs() / 60) % u64::from(DAY)) as u16;
-        paused.checked_add(self.hours().map_or(busy, |hours| hours.time_for(minute, busy)))
+        paused.checked_add(hours.map_or(busy, |hours| hours.time_for(minute, busy)))
     }
 
     /// Returns when shards may not go any more.
@@ -170,6 +206,16 @@ impl Gate {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hours_are_compared_across_zones_and_midnight() {
+        assert_eq!(hours("22:00-24:00,00:30-07:00").shifted(-90), hours("20:30-22:30,23:00-05:30"));
+        assert_eq!(
+            hours("22:00-07:00").shared_with(&hours("06:00-23:00")),
+            Some(hours("06:00-07:00,22:00-23:00"))
+        );
+        assert_eq!(hours("22:00-07:00").shared_with(&hours("07:00-22:00")), None);
+    }
 
     fn hours(text: &str) -> Hours {
         text.parse().expect("hours")
@@ -242,7 +288,7 @@ mod tests {
                 Pause::default()
             )
         );
-        assert!(!gate.set(None, Pause::UNTIL_RESUMED) && gate.time_for(Duration::ZERO).is_none());
+        assert!(!gate.set(None, Pause::UNTIL_RESUMED) && gate.time_for(Duration::ZERO, None).is_none());
         assert!(gate.set(None, Pause { until_ms: 1 }) && gate.delay().is_none());
     }
 }

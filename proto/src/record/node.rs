@@ -1,11 +1,71 @@
-//! What a node says of itself, on the wire.
+//! What a node says of itself.
 
 use super::convert::within;
-use super::{Hlc, NodeInfo, Process, RecordError, Told, Way};
+use super::{Hlc, RecordError};
 use crate::id::{NodeId, ShootId};
 use crate::{limit, schema};
 
 type Result<T> = std::result::Result<T, RecordError>;
+
+/// A node's own words about itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct NodeInfo {
+    /// What people call it.
+    pub name: String,
+    /// Multiaddresses where it listens.
+    pub addresses: Vec<String>,
+    /// Which run of its program says so; nothing where an earlier version does.
+    pub process: Option<Process>,
+    /// In which ways it sends messages to people.
+    pub ways: Vec<Way>,
+    /// When its people last proved to have the recovery phrase, milliseconds since 1970; zero where that is not known.
+    pub phrase_checked: u64,
+    /// It may have files that the library lacks. A studio says so until it is being retired and has found none.
+    pub may_have_backlog: bool,
+    /// Its files that the library lacks. Only studios tell.
+    pub backlog: BacklogCounts,
+    /// The studios whose place it has taken, each with since when, milliseconds since 1970.
+    pub predecessors: Vec<(NodeId, u64)>,
+    /// The ids of the shoot that this studio wants sent before all others.
+    pub first: Vec<ShootId>,
+    /// The end of its pause, milliseconds since 1970.
+    pub paused_until: u64,
+    /// The hours in which it copies, by UTC, as `21:00-06:00`; empty for all day.
+    pub hours: String,
+}
+
+/// A way in which a node sends messages to people.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Way {
+    /// Fingerprint of who gets them: the same on each node that has this way.
+    pub target: u32,
+    /// The last word on each event.
+    pub told: Vec<Told>,
+}
+
+/// The last word on one event that went out by a way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Told {
+    /// Fingerprint of what happened.
+    pub event: u64,
+    /// When, milliseconds since 1970.
+    pub at: u64,
+    /// So many messages said that it lasts; zero where the last one said that it is over.
+    pub times: u32,
+}
+
+/// One run of a node's program, so that two with one key find out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Process {
+    /// Drawn anew by each; never zero.
+    pub number: u64,
+    /// The hybrid time of its first word.
+    pub began: Hlc,
+    /// The number of another with the same key, the last that it has heard of; zero for none.
+    pub beside: u64,
+    /// When another with this key was last certain to run, milliseconds since 1970; zero for never.
+    pub twin_seen: u64,
+}
 
 /// How many files were handed to a studio and are not in the library.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -41,6 +101,7 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         ways: b.ways.iter().map(way).collect(),
         phrase_checked: b.phrase_checked,
         paused_until: b.paused_until,
+        hours: b.hours.clone(),
         may_have_backlog: b.may_have_backlog,
         backlog_files: b.backlog.files,
         backlog_under_way: b.backlog.under_way,
@@ -82,6 +143,7 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
         ways,
         phrase_checked: b.phrase_checked,
         paused_until: b.paused_until,
+        hours: b.hours,
         may_have_backlog: b.may_have_backlog,
         backlog: BacklogCounts { files: b.backlog_files, under_way: b.backlog_under_way },
         predecessors: b.predecessors.iter().filter_map(predecessor).take(limit::PREDECESSORS).collect(),

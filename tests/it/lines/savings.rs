@@ -151,3 +151,15 @@ fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
     cluster.until_safe("studio", "Hotel");
     cluster.until("friend", "it is known now", |status| warns(status, "has been unloaded"));
 }
+
+#[test]
+fn a_shoot_that_is_deleted_during_the_trip_can_be_taken_back_from_the_carrier() {
+    let (cluster, carrier) = with_a_carrier_on_its_way();
+    cluster.ask("studio", &words!["delete", "Job 0"]).done();
+    cluster.until("friend", "it has heard of that", |status| column(&status["shoots"], "id").is_empty());
+    cluster.ask("friend", &words!["volume", "add", carrier]).done();
+    let status = cluster.until("friend", "it has read the drive", |status| warns(status, "The drive"));
+    assert!(!warns(&status, "unloaded"), "{status:#}");
+    cluster.ask("studio", &words!["undelete", "Job 0"]).done();
+    cluster.until_safe("studio", "Job 0");
+}

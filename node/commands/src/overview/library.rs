@@ -15,7 +15,9 @@ use safelight_library::timetable::Timetable;
 use super::document::{HoursDoc, PauseDoc, StatusDoc};
 use super::local::Local;
 use super::nodes::nodes;
-use super::transfers::{carriers, carriers_under_way, offers, pauses, transfers, unknown_cargo};
+use super::transfers::{
+    carriers, carriers_under_way, closed_hours, offers, pauses, transfers, unknown_cargo,
+};
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
 use super::{certificates, links, silence, versions};
@@ -82,8 +84,15 @@ pub fn status(
     }
     let transfers = transfers(node, &local.sent, &timetable, rolls);
     let under_way = if verdict >= Verdict::AtRisk { carriers_under_way(node) } else { Vec::new() };
-    let about_the_line =
-        [offers(node, &transfers, &timetable), carriers(node), under_way, unknown, pauses(node)].concat();
+    let about_the_line = [
+        offers(node, &transfers, &timetable),
+        carriers(node),
+        under_way,
+        unknown,
+        pauses(node),
+        closed_hours(node, &transfers),
+    ]
+    .concat();
     let (nodes, volumes) = (nodes(node, local), volumes(node, local, &board.used()));
     let behind = versions::behind(&nodes);
     Ok(StatusDoc {

@@ -9,7 +9,7 @@ use safelight_common::{Notice, Pause, Step, notice, wall_millis};
 use safelight_core::node::Node;
 use safelight_core::shown::quoted;
 use safelight_library::pending::pending_bytes;
-use safelight_library::timetable::Timetable;
+use safelight_library::timetable::{Timetable, hours_of};
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, RollId};
 use safelight_proto::record::VolumeInfo;
@@ -33,7 +33,8 @@ pub fn transfers(
         .map(|(peer, left)| {
             let (done, rate) = sent.get(&peer).map_or((0, 0.0), |sent| (sent.bytes, sent.rate));
             let at_this_pace =
-                (rate > 0.0 && node.settings().within_hours).then(|| (left as f64 / rate).ceil() as u64);
+                (rate > 0.0 && node.settings().within_hours && hours_of(node, &peer).is_none())
+                    .then(|| (left as f64 / rate).ceil() as u64);
             let eta_seconds = timetable.of_node(&peer).map(|time| time.as_secs()).or(at_this_pace);
             TransferDoc { peer: peer.to_string(), bytes_done: done, bytes_total: done + left, eta_seconds }
         })
@@ -84,6 +85,32 @@ pub fn pauses(node: &Node) -> Vec<Notice> {
         ))
     };
     node.connected().iter().filter_map(paused).collect()
+}
+
+/// Names the computers whose hours hold up a transfer.
+pub fn closed_hours(node: &Node, transfers: &[TransferDoc]) -> Vec<Notice> {
+    let own = hours_of(node, &node.id());
+    let closed = |transfer: &TransferDoc| {
+        let peer = transfer.peer.parse().ok()?;
+        let (theirs, name) = (hours_of(node, &peer)?, public(&plain(&node.name_of(&peer))));
+        Some(match own.as_ref().filter(|own| own.shared_with(&theirs).is_none()) {
+            Some(own) => notice!(
+                "hours-apart",
+                "Nothing can be copied to {}: it copies at {} by your clock, and this computer at {}. Change the hours on one of them: {}",
+                name,
+                public(&theirs),
+                public(own),
+                Step::Setting { key: "limit.hours".into() }
+            ),
+            None => notice!(
+                "hours-elsewhere",
+                "Copying to {} waits for its hours, which begin at {}",
+                name,
+                public(&theirs.opens_at()?)
+            ),
+        })
+    };
+    transfers.iter().filter_map(closed).collect()
 }
 
 /// The next step for each drive of this computer that carries shards.

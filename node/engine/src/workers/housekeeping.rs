@@ -28,6 +28,8 @@ impl Worker for Ticker {
         let engine = &self.0;
         if engine.gate.look() {
             settings::apply(engine).await;
+            // Summer time moves the hours.
+            publish_node_record(engine).await?;
         }
         engine.core.tell(Event::Tick).await;
         Ok(Next::Within(engine.period(timing().tick)))
@@ -45,6 +47,7 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
     let (ways, phrase_checked) = ((engine.alert_channels)(), phrase_quiz::checked_here(&engine.store));
     let may_have_backlog = may_have_backlog(engine).await?;
     let StudioReport { backlog, predecessors } = studio_report(engine).await?;
+    let gate = engine.tended.is_none().then_some(&engine.gate);
     let info = NodeInfo {
         name: engine.name.clone(),
         addresses,
@@ -54,11 +57,8 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         backlog,
         predecessors,
         first: settings::first_shoot(&engine.store),
-        paused_until: engine
-            .gate
-            .pause()
-            .filter(|_| engine.tended.is_none())
-            .map_or(0, |pause| pause.until_ms),
+        paused_until: gate.and_then(|gate| gate.pause()).map_or(0, |pause| pause.until_ms),
+        hours: gate.and_then(|gate| gate.hours()).map(|hours| hours.to_utc()).unwrap_or_default(),
         process: None,
     };
     let body = Body::from(info.clone());

@@ -20,7 +20,7 @@ const REST_MOST: Duration = Duration::from_secs(60);
 /// Between two words to whoever waits.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Looks for shards on an open volume that are not counted, and takes in those of rolls that stand.
+/// Looks for shards on an open volume that are not counted, and takes in those of rolls that are kept.
 pub async fn take_in(engine: Arc<Engine>, id: VolumeId) {
     let Some(intake) = engine.volumes.intake(&id) else { return };
     let _turn = intake.turn.lock().await;
@@ -75,7 +75,7 @@ async fn verify(engine: &Engine, volume: &FsVolume, shard: Shard) -> bool {
     }
 }
 
-/// The shards that are on the volume, belong to rolls that stand, and are not counted: first those of rolls that cannot be
+/// The shards that are on the volume, belong to rolls that are kept, and are not counted: first those of rolls that cannot be
 /// read without them.
 async fn find(engine: &Engine, id: VolumeId) -> Result<Vec<Shard>, DriveError> {
     let Some(volume) = engine.volumes.get(&id) else { return Ok(Vec::new()) };
@@ -93,7 +93,9 @@ fn choose(node: &Node, found: &[Uncounted]) -> Vec<Shard> {
         let Uncounted { hash, bytes, ref id } = *file;
         let (roll, _) = node.manifest().roll(&id.roll)?;
         let coding = node.manifest().coding(&id.roll, &id.coding)?;
-        let is_it = coding.shards.get(usize::from(id.index)) == Some(&hash) && !node.is_dead(&id.roll);
+        // What is in the trash may be taken back, and then need this shard.
+        let is_it =
+            coding.shards.get(usize::from(id.index)) == Some(&hash) && node.time_left(&id.roll) != Some(0);
         let readable = evaluate_roll(&topology, &node.rule_of(roll), &node.roll_view(roll)).readable;
         let shard = Shard { hash, bytes, roll: id.roll, coding: id.coding, index: id.index, staged: false };
         is_it.then_some((readable, shard))
