@@ -155,7 +155,7 @@ impl fmt::Debug for Site {
     }
 }
 
-/// The protection asked for, written `C-M-S` with an optional `full`.
+/// The protection asked for, written `C-M-S` with an optional `full` and `originals`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rule {
     /// C: survive the loss of any C-1 volumes. 1 to [`Rule::MAX`].
@@ -168,21 +168,43 @@ pub struct Rule {
     pub full: bool,
     /// Most storage that may be spent, in percent of the data (200 is 2.0x); nothing means the cheapest that meets the rule.
     pub spend: Option<u32>,
+    /// The files in the owner's folders are one more copy. The text counts it and [`Self::copies`] does not: `3-2-1 originals`
+    /// asks 2-2-1 of the shards.
+    pub originals: bool,
 }
 
 /// A text that is no rule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is no rule; write copies-media-offsite, such as 3-2-1 or '3-2-1 full', each at most 5")]
+#[error(
+    "'{0}' is no rule; write copies-media-offsite, such as 3-2-1, '3-2-1 full' or '3-2-1 originals', each at most 5"
+)]
 pub struct NotARule(String);
 
 impl Rule {
     /// Largest number in any place of a rule.
     pub const MAX: u8 = 5;
 
+    /// The same rule, met by shards alone.
+    pub fn whole(self) -> Self {
+        Self { copies: (self.copies + u8::from(self.originals)).min(Self::MAX), originals: false, ..self }
+    }
+
+    /// The same rule with the originals as one copy, if the shards alone then survive any drive and any site.
+    pub fn with_originals(self) -> Option<Self> {
+        let whole = self.whole();
+        (whole.copies > whole.media.max(whole.offsite + 1) && whole.offsite > 0).then(|| Self {
+            copies: whole.copies - 1,
+            originals: true,
+            ..whole
+        })
+    }
+
     /// What asks for as much as both.
     pub fn stricter(self, other: Self) -> Self {
+        let copies = self.copies.max(other.copies);
         Self {
-            copies: self.copies.max(other.copies),
+            copies,
+            originals: self.whole().copies.max(other.whole().copies) > copies,
             media: self.media.max(other.media),
             offsite: self.offsite.max(other.offsite),
             full: self.full || other.full,
@@ -193,7 +215,7 @@ impl Rule {
 
 impl Default for Rule {
     fn default() -> Self {
-        Self { copies: 3, media: 2, offsite: 1, full: false, spend: None }
+        Self { copies: 3, media: 2, offsite: 1, full: false, spend: None, originals: false }
     }
 }
 
@@ -201,7 +223,7 @@ impl FromStr for Rule {
     type Err = NotARule;
     fn from_str(text: &str) -> Result<Self, NotARule> {
         let error = || NotARule(text.to_owned());
-        let mut words = text.split_whitespace();
+        let mut words = text.split_whitespace().peekable();
         let numbers = words
             .next()
             .ok_or_else(error)?
@@ -209,14 +231,11 @@ impl FromStr for Rule {
             .map(|n| n.parse::<u8>().ok().filter(|n| *n <= Self::MAX))
             .collect::<Option<Vec<_>>>()
             .ok_or_else(error)?;
-        let full = match words.next() {
-            None => false,
-            Some("full") => true,
-            Some(_) => return Err(error()),
-        };
+        let [full, originals] = ["full", "originals"].map(|word| words.next_if_eq(&word).is_some());
         match (numbers.as_slice(), words.next()) {
             (&[copies, media, offsite], None) if copies > 0 && media > 0 => {
-                Ok(Self { copies, media, offsite, full, spend: None })
+                let rule = Self { copies, media, offsite, full, ..Self::default() };
+                if originals { rule.with_originals().ok_or_else(error) } else { Ok(rule) }
             }
             _ => Err(error()),
         }
@@ -225,9 +244,12 @@ impl FromStr for Rule {
 
 impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}-{}", self.copies, self.media, self.offsite)?;
+        write!(f, "{}-{}-{}", self.whole().copies, self.media, self.offsite)?;
         if self.full {
             f.write_str(" full")?;
+        }
+        if self.originals {
+            f.write_str(" originals")?;
         }
         Ok(())
     }

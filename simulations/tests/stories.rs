@@ -63,6 +63,21 @@ fn the_short_stories_end_well() {
     assert!(failed.is_empty(), "{}", failed.join("\n"));
 }
 
+#[test]
+fn where_originals_count_the_shards_alone_survive_a_fire() {
+    for (name, text) in [
+        ("bucket", include_str!("../scenarios/bucket.toml")),
+        ("fire", include_str!("../scenarios/fire.toml")),
+    ] {
+        let scenario =
+            parse(&format!("{text}\n[[act]]\nat = '30m'\nwhat = 'rule'\nrule = '3-2-1 originals'"));
+        for seed in 1..=3 {
+            let violations = play(&scenario.story(seed), None, false).violations;
+            assert!(violations.is_empty(), "{name}, seed {seed}: {violations:?}");
+        }
+    }
+}
+
 /// The first checker that finds something in `bucket-thief.toml` with these changes to its text.
 fn bucket_thief_with(changes: &[(&str, &str)]) -> Option<&'static str> {
     let mut text = include_str!("../scenarios/bucket-thief.toml").to_owned();

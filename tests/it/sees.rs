@@ -53,7 +53,7 @@ const ROWS: [(&str, &str); 13] = [
     ),
     (
         "care",
-        "Rule.shoot Rule.copies Rule.media Rule.offsite Rule.full Rule.spend Rule.grace_node Rule.grace_site \
+        "Rule.shoot Rule.copies Rule.media Rule.offsite Rule.full Rule.originals Rule.spend Rule.grace_node Rule.grace_site \
          Audit.volume Audit.passed Scrubbed.volume Scrubbed.shards Scrubbed.bad Drill.without Drill.passed Drill.all \
          Drill.files Drill.bytes Drill.failed",
     ),

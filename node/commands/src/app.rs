@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use safelight_common::Notice;
 use safelight_core::files::arrivals::Arrivals;
 use safelight_engine::Engine;
+use safelight_engine::hosting::Hosting;
 use safelight_engine::tending::Tending;
 use safelight_library::Library;
 use safelight_library::landing::Landing;
@@ -24,6 +25,9 @@ pub struct App {
     pub(crate) engine: Arc<Engine>,
     pub(crate) library: Arc<Library>,
     pub(crate) tending: Arc<Tending>,
+    pub(crate) hosting: Arc<Hosting>,
+    /// The next steps of a move to a new computer.
+    pub(crate) moving: Mutex<Vec<Notice>>,
     pub(crate) notifier: Arc<Notifier>,
     pub(crate) people: People,
     /// The verdicts of all shoots.

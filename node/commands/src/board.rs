@@ -8,9 +8,11 @@ use safelight_common::Notice;
 use safelight_core::manifest::Standing;
 use safelight_core::node::{Finding, Node, VisibleDrives};
 use safelight_core::place::{Exposure, Risks, Verdict};
+use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::browse::index;
-use safelight_library::remedy::advise;
+use safelight_library::originals::verdict::{Judge, names_of};
+use safelight_library::remedy::cheapest;
 use safelight_library::risk::{self, RiskDoc};
 use safelight_library::shoots::{ShootDoc, ShootView, all_shoots, shoots_among};
 use safelight_proto::id::{RollId, ShootId, VolumeId};
@@ -190,20 +192,28 @@ impl Board {
     }
 
     /// Finds what helps the shoots that lack room: one drive for all of them, rather than one for each.
-    pub fn find_remedies(&mut self, node: &Node, sight: &VisibleDrives) {
+    pub fn find_remedies(&mut self, node: &Node, engine: &Engine, sight: &VisibleDrives) {
         let lacking = || self.rows.values().filter(|row| row.lacks_room());
         for rule in lacking().map(|row| row.rule).collect::<BTreeSet<_>>() {
             let alike = lacking().filter(|row| row.rule == rule);
-            self.remedies.entry(rule).or_insert_with(|| remedy(node, sight, rule, alike));
+            self.remedies.entry(rule).or_insert_with(|| remedy(node, engine, sight, rule, alike));
         }
     }
 
     /// The documents of some rows, without risks. They are shared, since a page asks for thousands. One row alone is told what
     /// helps it alone.
-    pub fn documents(&self, node: &Node, sight: &VisibleDrives, rows: &[&Row]) -> Vec<Arc<ShootDoc>> {
+    pub fn documents(
+        &self,
+        node: &Node,
+        engine: &Engine,
+        sight: &VisibleDrives,
+        rows: &[&Row],
+    ) -> Vec<Arc<ShootDoc>> {
         let document = |row: &&Row| {
             let remedy = match row.lacks_room() {
-                true if rows.len() < self.rows.len() => remedy(node, sight, row.rule, [*row].into_iter()),
+                true if rows.len() < self.rows.len() => {
+                    remedy(node, engine, sight, row.rule, [*row].into_iter())
+                }
                 true => self.remedies.get(&row.rule).cloned().flatten(),
                 false => return Arc::clone(&row.document),
             };
@@ -235,12 +245,13 @@ impl Board {
 
 fn remedy<'a>(
     node: &Node,
+    engine: &Engine,
     sight: &VisibleDrives,
     rule: Rule,
     rows: impl Iterator<Item = &'a Row>,
 ) -> Option<Notice> {
     let rolls = rows.flat_map(|row| node.rolls_with_references(&row.ids.iter().copied().collect()));
-    node.remedy_for(sight, &rule, rolls).as_ref().map(advise)
+    cheapest(node, engine, sight, &rule, rolls)
 }
 
 impl Row {
@@ -272,6 +283,34 @@ impl Row {
 
     fn lacks_room(&self) -> bool {
         matches!(self.holds, Holds::UntilRoomChanges | Holds::Never { lacks_room: true })
+    }
+
+    /// Folders change without a record, so their part of the verdict is not kept.
+    pub fn add_originals(
+        &self,
+        node: &Node,
+        names: &Names,
+        originals: &Judge<'_>,
+        document: &mut Arc<ShootDoc>,
+    ) {
+        let is_whole = document.rule.copies.survives_volumes >= self.rule.copies.into();
+        if !self.rule.originals || is_whole || !node.can_read() || document.verdict != Verdict::Safe.into() {
+            return;
+        }
+        let shoot = Arc::make_mut(document);
+        let names = names_of(names, self.ids.iter().copied(), shoot.name.as_deref());
+        match originals
+            .count(&names, &self.rule, || node.rolls_with_references(&self.ids.iter().copied().collect()))
+        {
+            Ok(files) => shoot.files_without_original = Some(shoot.files.saturating_sub(files)),
+            Err(lack) => {
+                shoot.remedy = (shoot.pending_bytes == 0).then_some(lack.remedy);
+                shoot.verdict =
+                    if shoot.remedy.is_some() { Verdict::AtRisk } else { Verdict::CatchingUp }.into();
+                (shoot.reason, shoot.rule.copies.met, shoot.safe_without_silent) =
+                    (Some(lack.reason), false, false);
+            }
+        }
     }
 
     /// Its own rolls, if anything of them is on its way.

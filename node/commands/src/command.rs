@@ -17,9 +17,10 @@ use crate::action::Action;
 use crate::app::App;
 use crate::thin;
 use crate::{
-    archive, bucket, cards, config, doctor, eject, files, find, history, inbox, invite, kit, landing, links,
-    lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove, retire,
-    rule, shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch, working,
+    archive, bucket, cards, config, doctor, eject, files, find, guests, history, inbox, invite, kit, landing,
+    links, lockout, lost, moved, naming, nodes, notify, open, people, phrase_check, plan, previews, remove,
+    retire, rule, shoot, shoots, status, support_bundle, takeover, trash, verify, volume, volumes, watch,
+    working,
 };
 
 /// The one list of commands.
@@ -152,6 +153,9 @@ commands! {
     PhraseQuestion(phrase_check::PhraseQuestion),
     PhraseCheck(phrase_check::PhraseCheck),
     KitMade(kit::KitMade),
+    GuestAdd(guests::GuestAdd),
+    Guests(guests::Guests),
+    FoldersBack(working::all_back::FoldersBack),
 }
 
 /// `VolumeAdd` as requests name it: `volume-add`.

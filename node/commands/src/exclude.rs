@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter};
 use safelight_folders::exclude::{Exclusions, fixed_list, literal};
+use safelight_library::checkout::folder::Folder;
 use safelight_library::watches::{Excluded, WatchSettings};
 use safelight_platform::path::portable;
 use schemars::JsonSchema;
@@ -12,8 +13,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
-
-use crate::watch::all_folders;
 
 const MAX_PATTERNS: usize = 1000;
 
@@ -41,7 +40,7 @@ impl Action for WatchExclude {
     const MEMBERS_ONLY: bool = false;
 
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<ExcludedDoc>, Failure> {
-        let folders = all_folders(&app.library);
+        let folders = Folder::all(&app.library);
         let meant = |typed: &String| {
             let inside = folders.iter().filter_map(|folder| {
                 Some((&folder.path, Path::new(typed).strip_prefix(folder.now_at()).ok()?))

@@ -180,7 +180,11 @@ pub const ONLY_LOCAL: &str = "(only in its own home or office)";
 
 /// The addresses of `node` as people type them, each with whether it is local only. Those that work anywhere come first.
 pub fn addresses(node: &NodeDoc) -> Vec<(String, bool)> {
-    let mut typed: Vec<_> = node.addresses.iter().filter_map(|address| typable_address(address)).collect();
+    typable_addresses(&node.addresses)
+}
+
+pub fn typable_addresses(all: &[String]) -> Vec<(String, bool)> {
+    let mut typed: Vec<_> = all.iter().filter_map(|address| typable_address(address)).collect();
     typed.sort_by_key(|(_, is_local)| *is_local);
     let mut seen = BTreeSet::new();
     typed.retain(|(address, _)| seen.insert(address.clone()));

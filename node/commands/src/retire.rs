@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use safelight_common::notice::public;
-use safelight_common::units::counted;
+use safelight_common::units::{counted, plain, sample};
 use safelight_common::{Failure, Outcome, Reporter, Step, notice};
 use safelight_engine::Engine;
 use safelight_engine::resolve::node_named;
 use safelight_engine::rights::RightsError;
 use safelight_engine::settings::web::WebSettings;
+use safelight_library::journal::lineage;
+use safelight_library::store::with_store;
+use safelight_library::watches::WatchSettings;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
@@ -21,6 +24,8 @@ use crate::bucket;
 use crate::departure::say_retired;
 use crate::links;
 use crate::status::{Shoots, snapshot};
+use crate::takeover::folders::FormerFolder;
+use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
 use crate::volumes::VolumesDoc;
 
@@ -40,12 +45,15 @@ impl Action for Retire {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
         bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
-        say_retired(&app.engine, Leaver::Node(id), true).await?;
+        if id != app.engine.me || !hand_over(&app.engine, reporter).await? {
+            say_retired(&app.engine, Leaver::Node(id), true).await?;
+        }
         if app.engine.has_reading_key()
-            && let Err(failure) = tell_links(&app.engine, id, reporter).await
+            && let Err(failure) =
+                tell_links(&app.engine, id, reporter).await.and(tell_folders(&app.engine, id, reporter).await)
         {
             reporter.notice(notice!(
-                "Client links may need that computer. That could not be checked: {}",
+                "Client links or folders may need that computer. That could not be checked: {}",
                 failure.message
             ));
         }
@@ -55,6 +63,41 @@ impl Action for Retire {
         });
         chosen(app, &own.await?).await
     }
+}
+
+/// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then that one retires it.
+async fn hand_over(engine: &Arc<Engine>, reporter: &Reporter) -> Result<bool, Failure> {
+    let asked = engine
+        .core
+        .ask(|node| heir(node).map(|(id, _)| (id, node.name_of(&id), !movable(node, node.id()).is_empty())));
+    let Some((heir, name, has_any)) = asked.await? else { return Ok(false) };
+    with_store(engine, move |store| store.keep_document(handover::KEY, &heir.0)).await?;
+    reporter.notice(format!(
+        "{} gets this computer's backup drives, and the keys of its buckets. It tells you the next steps.",
+        plain(&name)
+    ));
+    Ok(has_any)
+}
+
+/// Names the folders that nothing backs up once `leaver` has gone.
+async fn tell_folders(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+    let folders: Vec<String> = match Other::all(engine).await?.iter().find(|other| other.studio == leaver) {
+        Some(other) if !lineage(&engine.store, engine.me).contains(&leaver) => {
+            FormerFolder::in_setup(&other.parts).into_iter().map(|one| one.path).collect()
+        }
+        None if leaver == engine.me && Handover::of(engine).is_none() => {
+            WatchSettings::protected(&engine.store).iter().map(|path| path.display().to_string()).collect()
+        }
+        _ => Vec::new(),
+    };
+    if !folders.is_empty() {
+        reporter.notice(notice!(
+            "New work in {} is no longer backed up. To go on with it, use `{}` on a computer that stays.",
+            sample(&folders),
+            Step::Takeover
+        ));
+    }
+    Ok(())
 }
 
 /// Counts the client links that stop working without `leaver`.

@@ -53,6 +53,14 @@ impl Action for RuleSet {
     async fn perform(self, app: &Arc<App>, _reporter: &Reporter) -> Result<Outcome<RuleDoc>, Failure> {
         let rule = Rule { spend: self.spend_percent, ..self.rule };
         studio_only(&app.engine, "change the rule")?;
+        if rule.originals
+            && self.shoot.is_some()
+            && !app.engine.core.ask(|node| node.manifest().rule(None).originals).await?
+        {
+            return Err(Failure::usage(
+                "originals count for a shoot only if they count for the library; nothing was changed",
+            ));
+        }
         let ids: Vec<_> = match self.shoot.clone() {
             Some(text) => shoot_of(&app.engine, text).await?.ids.into_iter().map(Some).collect(),
             None => vec![None],

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use safelight_common::blocking;
 use safelight_engine::Engine;
+use safelight_engine::hosting::{GuestNodes, Hosting};
 use safelight_engine::startup::{End, Loaded, Running, StartError};
 use safelight_engine::tasks::Job;
 use safelight_engine::tending::{BucketNodes, Tending};
@@ -16,8 +17,9 @@ use crate::accounts::People;
 use crate::alerts::event::Marker;
 use crate::alerts::notifier::Notifier;
 use crate::app::App;
+use crate::serving::setup::Protection;
 use crate::web_server::WebServer;
-use crate::{alerting, backlog_report, departure, lockout, recover, takeover, thin, trash, working};
+use crate::{alerting, backlog_report, departure, lockout, moving, recover, takeover, thin, trash, working};
 
 /// A node that runs, with all its layers.
 pub struct RunningApp {
@@ -38,7 +40,8 @@ impl RunningApp {
         let marker = Marker::new(&loaded.identity.library, loaded.identity.reading_key.as_ref());
         let notifier = Arc::new(blocking(move || Notifier::open(&dir, marker)).await);
         let sender = Arc::clone(&notifier);
-        let mut running = Running::start(loaded, listen, name, Box::new(move || sender.said())).await?;
+        let mut running =
+            Running::start(loaded, listen.clone(), name, Box::new(move || sender.said())).await?;
         let (sender, store) = (Arc::clone(&notifier), Arc::clone(&running.engine.store));
         let on_card_stored = move |card| alerting::expect_card(&sender, &store, card);
         let library = Library::open(&running.engine, home, on_card_stored).await?;
@@ -47,11 +50,15 @@ impl RunningApp {
         let people = People::new(Arc::clone(&library.engine.store));
         let tending = Tending::start(&running.engine, home).await;
         running.tasks.start(BucketNodes(Arc::clone(&tending)));
+        let hosting = Hosting::new(&running.engine, home, listen);
+        running.tasks.start(GuestNodes(Arc::clone(&hosting)));
         let arrivals = thin::ages::load(&library.engine.store).into();
         let app = Arc::new(App {
             engine: Arc::clone(&running.engine),
             library,
             tending,
+            hosting,
+            moving: Default::default(),
             notifier,
             people,
             board: Default::default(),
@@ -60,6 +67,9 @@ impl RunningApp {
             recovery: Default::default(),
             web: web.clone(),
         });
+        if let Err(failure) = Protection::set_rule(&app.engine).await {
+            tracing::warn!(%failure, "the rule is set at the next start");
+        }
         workers::spawn(&mut running.tasks, &app.library);
         let tasks = &mut running.tasks;
         tasks.start(alerting::Alerts::new(&app));
@@ -71,6 +81,7 @@ impl RunningApp {
             tasks.start(thin::Thinner::new(&app));
             tasks.start(trash::doubles::Doubles::new(&app));
             tasks.start(takeover::copy::SetupBackup::new(&app));
+            tasks.start(moving::Mover::new(&app));
             tasks.start(lockout::Withdrawals::new(&app));
             if let Some(recovery) = recover::job::resume(&app) {
                 tasks.spawn(Job { name: "recovery", activity: "bringing your photos back" }, recovery);
@@ -89,7 +100,9 @@ impl RunningApp {
 
     pub async fn stop(self) {
         self.app.tending.stop().await;
+        let hosting = Arc::clone(&self.app.hosting);
         // Else what was told in the last moment would be told again after the next start.
         self.running.stop(move || drop(self.app.notifier.keep_notes())).await;
+        hosting.stop().await;
     }
 }

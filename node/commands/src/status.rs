@@ -9,6 +9,7 @@ use safelight_engine::phrase_quiz::{self, PhraseDoc};
 use safelight_engine::workers::drives::{origin, unable_to_report};
 use safelight_library::backlog::BacklogDoc;
 use safelight_library::catalogs;
+use safelight_library::originals::verdict::Originals;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,13 +17,17 @@ use serde::{Deserialize, Serialize};
 use crate::action::Action;
 use crate::app::App;
 use crate::bucket::orphans;
+use crate::guests::document::GuestsDoc;
 use crate::overview::document::StatusDoc;
 pub use crate::overview::library::Shoots;
-use crate::overview::local::local_state;
+use crate::overview::local::{Local, local_state};
 use crate::overview::nodes::NodeState;
 use crate::overview::{buckets, elsewhere, home, journal, library, warnings};
 use crate::takeover::TakeoverDoc;
 use crate::{links, recover, thin, trash, unreadable};
+
+/// The code of the notice that the old computer is needed no longer.
+pub const MAY_WIPE: &str = "may-wipe";
 
 /// Says whether every shoot is safe, or one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -59,6 +64,13 @@ pub async fn snapshot(app: &Arc<App>, shoots: Shoots) -> Result<StatusDoc, Failu
         document.verdict = document.verdict.max(other.verdict());
         document.warnings.push(other.warning());
     }
+    let mut moving = app.moving.lock().clone();
+    for step in moving.iter_mut().filter(|step| step.code() == MAY_WIPE && document.verdict != Verdict::Safe)
+    {
+        *step = notice!("moving", "Do not wipe your old computer until everything is safe here");
+    }
+    document.warnings.extend(moving);
+    document.warnings.extend(GuestsDoc::of(&app.hosting).await.warnings());
     Ok(StatusDoc { not_backed_up_elsewhere: others, ..document })
 }
 
@@ -78,7 +90,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     let unread = origin::unread(&app.engine);
     catalogs::measure_deleted(&app.engine).await?;
     let worker = Arc::clone(app);
-    let local = local_state(&app.engine);
+    let local = Local { originals: Originals::of(&app.library).await?, ..local_state(&app.engine) };
     let asked = app.engine.core.ask(move |node| {
         let home = worker.engine.home.look(worker.engine.core.is_held_up());
         library::status(node, &worker.engine, &mut worker.board.lock(), &local, shoots)

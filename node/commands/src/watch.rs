@@ -6,6 +6,7 @@ use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::refill::forget;
 use safelight_library::listing::as_of::AsOf;
 use safelight_proto::journal::{FileItem, Item, Presence};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -83,19 +84,10 @@ fn prepare(folder: &Folder, shoot: Option<String>) -> Result<(), Failure> {
     folder.record(&files(&others).map(|(path, file)| (path.clone(), Some(unlabelled(file)))).collect())
 }
 
-/// The working folder and the watched ones.
-pub(crate) fn all_folders(library: &Arc<Library>) -> Vec<Folder> {
-    let watched = WatchSettings::of(&library.engine.store)
-        .folders
-        .into_iter()
-        .map(|one| Folder::at(library, one.path.as_path()));
-    Folder::working(library).into_iter().chain(watched.filter(|folder| !folder.is_working())).collect()
-}
-
-/// One of those, by its path or its last name. A path means what lies there now.
+/// The working folder or a watched one, by its path or its last name. A path means what lies there now.
 pub(crate) fn folder_named(library: &Arc<Library>, typed: &str) -> Result<Folder, Failure> {
     let (here, others): (Vec<_>, Vec<_>) =
-        all_folders(library).into_iter().partition(|folder| folder.now_at().ends_with(typed));
+        Folder::all(library).into_iter().partition(|folder| folder.now_at().ends_with(typed));
     let named = if here.is_empty() {
         others.into_iter().filter(|folder| folder.path.ends_with(typed)).collect()
     } else {
@@ -163,7 +155,12 @@ impl Action for WatchAccept {
             return Ok(Outcome::done(AcceptedDoc { folders: Vec::new(), unreadable }));
         }
         let all = Alarm::all(&app.engine.store).into_iter().map(|alarm| alarm.folder);
+        let rotten = Folder::all(&app.library)
+            .into_iter()
+            .filter(|folder| self.folder.is_some() && folder.holds_damage());
+        let all = BTreeSet::from_iter(all.chain(rotten.map(|folder| folder.path.display().to_string())));
         let folders: Vec<String> = all
+            .into_iter()
             .filter(|path| self.folder.as_ref().is_none_or(|meant| Path::new(path) == Path::new(meant)))
             .collect();
         for path in &folders {

@@ -50,6 +50,8 @@ pub struct Engine {
     /// Addresses of peers, beside those that they announce.
     pub hints: Hints,
     pub volumes: Volumes,
+    /// The free bytes that each of them has beyond its limit.
+    pub headroom: Mutex<BTreeMap<VolumeId, u64>>,
     /// The sealed catalog of every roll.
     pub catalogs: Catalogs,
     /// Decrypted shoot names and exact sizes.

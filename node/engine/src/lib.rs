@@ -14,6 +14,7 @@ pub mod fetch;
 mod hints;
 mod holder;
 pub mod home_disk;
+pub mod hosting;
 pub mod names;
 pub mod phrase_quiz;
 mod probes;

@@ -124,6 +124,7 @@ impl Running {
             doubts: Default::default(),
             studio_report: None.into(),
             has_backlog: None.into(),
+            headroom: Default::default(),
             alert_channels,
             tended: loaded.tended.take(),
             bucket_nodes: Default::default(),

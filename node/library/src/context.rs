@@ -25,6 +25,7 @@ pub struct Library {
     pub cache: Cache,
     /// The state of each watched folder.
     pub watches: Watches,
+
     /// Files that were handed over and are not in the library.
     pub backlog: Arc<Backlog>,
     /// Files from phones and browsers that wait for their ingest.

@@ -1,17 +1,85 @@
 //! The core's remedies as advice for people.
 
 use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
 
 use safelight_common::notice::public;
+use safelight_common::units::about;
 use safelight_common::{Notice, Step, notice};
-use safelight_core::place::{Addition, Journey, Remedy, list};
+use safelight_core::node::{Node, VisibleDrives};
+use safelight_core::place::{Addition, Journey, Remedy, RollView, list};
+use safelight_engine::Engine;
+use safelight_proto::vocabulary::Rule;
+
+/// The cheapest way to make `rolls` meet `rule`, with this computer's drives by the names that their owner knows.
+pub fn cheapest(
+    node: &Node,
+    engine: &Engine,
+    sight: &VisibleDrives,
+    rule: &Rule,
+    rolls: impl IntoIterator<Item = RollView>,
+) -> Option<Notice> {
+    let headroom = engine.headroom.lock().clone();
+    let mut remedy = node.remedy_for(sight, rule, rolls, &headroom)?;
+    let own = engine.volumes.all();
+    match &mut remedy {
+        Remedy::Reconnect { drives, .. } => {
+            for (id, (folder, _)) in own {
+                drives.entry(id).and_modify(|name| *name = format!("the drive {}", drive_label(&folder)));
+            }
+        }
+        Remedy::Raise { volume, limit, .. } if own.contains_key(volume) => {
+            let (folder, limit) = (&own[volume].0, gigabytes(*limit));
+            let step =
+                Step::SetLimit { drive: format!("{},capacity={}", folder.display(), limit.replace(' ', "")) };
+            return Some(notice!(
+                "raise the limit of the drive {} to {}: {}",
+                public(&drive_label(folder)),
+                public(&limit),
+                step
+            ));
+        }
+        _ => {}
+    }
+    Some(advise(&remedy))
+}
+
+/// What people call the drive with a volume's folder: its label where pages chose that folder, else the whole path.
+pub fn drive_label(folder: &Path) -> String {
+    let drive = folder.parent().filter(|_| folder.ends_with("Safelight")).and_then(Path::file_name);
+    drive.unwrap_or(folder.as_os_str()).display().to_string()
+}
 
 /// Words a remedy, with the steps that carry it out.
 pub fn advise(remedy: &Remedy) -> Notice {
     match remedy {
-        Remedy::Free { name, bytes, .. } => {
-            notice!("free {} on {}", public(&gigabytes(*bytes)), public(&name)).offering(Step::Volumes)
+        Remedy::Reconnect { drives, remote } => {
+            let plug = (!drives.is_empty())
+                .then(|| format!("plug in {}", list(drives.values().map(String::as_str))));
+            let reach = (!remote.is_empty())
+                .then(|| format!("go online, so that {} can be reached", named(remote, "")));
+            notice!(
+                "to finish the backup, {}",
+                public(&Vec::from_iter(plug.into_iter().chain(reach)).join(", and "))
+            )
         }
+        Remedy::Wait { millis } => notice!(
+            "leave your computers on: the trash frees enough room in {}",
+            public(&about(Duration::from_millis(*millis)))
+        ),
+        Remedy::Raise { name, limit, .. } => notice!(
+            "raise the limit of the bucket {} to {}: {}",
+            public(name),
+            public(&gigabytes(*limit)),
+            Step::GrowBucket { bucket: name.clone() }
+        ),
+        Remedy::Free { name, bytes, .. } => notice!(
+            "free {} on {}, or raise its limit by that much",
+            public(&gigabytes(*bytes)),
+            public(&name)
+        )
+        .offering(Step::Volumes),
         Remedy::Add(additions) => {
             let needs_site = additions.iter().any(|addition| addition.site.is_none());
             let step = if needs_site { Step::Invite } else { Step::Nodes };

@@ -50,6 +50,9 @@ pub struct ShootDoc {
     /// Time until this computer has sent it, by the order on its line; left out while that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eta_seconds: Option<u64>,
+    /// Where the rule counts originals: its files that have none on this computer, and so one copy less.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files_without_original: Option<u64>,
     /// Why it is not safe, with a counterexample; null when it is.
     pub reason: Option<String>,
     /// The cheapest remedy; null when none is needed.
@@ -289,6 +292,7 @@ impl ShootView {
                 })
                 .collect(),
             eta_seconds: None,
+            files_without_original: None,
             pending_bytes: node.pending(rolls.iter().map(|roll| roll.roll)).values().sum(),
             reason: Some(judgement.reason.clone()).filter(|reason| !reason.is_empty()),
             remedy: judgement.remedy.as_ref().map(advise),

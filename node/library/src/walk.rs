@@ -245,6 +245,7 @@ pub(crate) fn is_of_home(home: &Home, path: &Path) -> bool {
         || path == home.landing()
         || path == home.scratch()
         || path == home.gathered()
+        || path == home.guests()
         || path == home.dir().join(place::FOLDER)
         || path.as_os_str().as_encoded_bytes().starts_with(database.as_os_str().as_encoded_bytes())
 }

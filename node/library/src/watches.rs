@@ -66,6 +66,18 @@ pub struct WatchedFolder {
     pub shoot_per_folder: bool,
 }
 
+impl WatchedFolder {
+    /// Each job in it is a shoot.
+    pub fn of_jobs(path: &Path) -> Self {
+        Self {
+            shoot: safelight_platform::device::label(path),
+            path: path.to_owned().into(),
+            name_template: None,
+            shoot_per_folder: true,
+        }
+    }
+}
+
 /// Memory cards are taken in when they are plugged in.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardWatch {
@@ -76,6 +88,13 @@ pub struct CardWatch {
 impl WatchSettings {
     pub fn of(store: &Store) -> Self {
         store.document(KEY)
+    }
+
+    /// The working folder and the watched ones, as they were added.
+    pub fn protected(store: &Store) -> Vec<PathBuf> {
+        let working = safelight_engine::settings::working_folder(store);
+        let watched = Self::of(store).folders.into_iter().map(|one| one.path.as_path().to_owned());
+        working.clone().into_iter().chain(watched.filter(|path| Some(path) != working.as_ref())).collect()
     }
 
     pub fn patterns_of(self, folder: &Path) -> Vec<String> {
@@ -176,6 +195,17 @@ pub struct Watches {
     pub(crate) unreadable_saves: Mutex<BTreeSet<PathBuf>>,
 }
 
+/// The recorded files of a folder, by the names of their shoots.
+pub type Census = BTreeMap<String, Share>;
+
+/// One shoot's files in one folder.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Share {
+    pub files: u64,
+    pub bytes: u64,
+    pub missing: u64,
+}
+
 /// What the watcher of a folder and commands share.
 #[derive(Default)]
 pub struct Shared {
@@ -196,6 +226,10 @@ pub struct Shared {
     pub(crate) coming: Mutex<BTreeSet<Vec<u8>>>,
     /// The folders in it whose records have changed since the last scan.
     pub(crate) touched: Mutex<BTreeSet<Vec<u8>>>,
+    /// Kept until the records change.
+    pub(crate) census: Mutex<Option<Arc<Census>>>,
+    /// Held while its originals are read and compared.
+    pub(crate) checking: tokio::sync::Mutex<()>,
     pub(crate) wake: Notify,
     /// Counts the requests for a whole scan.
     pub(crate) asked: AtomicU64,

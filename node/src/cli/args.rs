@@ -11,7 +11,7 @@ use safelight_common::Failure;
 
 use super::output::Shown;
 use super::{
-    bucket, config, demo, doctor, drill, eject, files, find, history, inbox, ingest, init, invite,
+    bucket, config, demo, doctor, drill, eject, files, find, guests, history, inbox, ingest, init, invite,
     invite_answer, join, kit, landing, links, lost, manual, naming, nodes, notify, open, people,
     phrase_check, plan, previews, recover, rekey, remove, restore, retire, rule, run, salvage, service,
     setup, shoot, shoots, status, support_bundle, takeover, thin, trash, tray, values, verify, volume,
@@ -170,6 +170,8 @@ pub enum Verb {
     Rekey(rekey::RekeyArgs),
     /// Take over the set-up and the working folder of a studio that is gone
     Takeover(takeover::TakeoverArgs),
+    /// List the others whose backups this computer keeps
+    Guests(guests::GuestsArgs),
     /// End the client links and sign-ins of all studios, if somebody else may have a studio's data
     Lockout,
     /// Say that a computer which was filled elsewhere has arrived at its place
@@ -227,6 +229,7 @@ impl Verb {
             Self::Versions(args) => files::versions(args, global),
             Self::History(args) => history::history(args, global),
             Self::Takeover(args) => takeover::takeover(args, global),
+            Self::Guests(args) => guests::guests(args, global),
             Self::Lockout => takeover::lockout(global),
             Self::Find(args) => find::find(args, global),
             Self::Previews(args) => previews::previews(args, global),

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("Every day", "open ingest eject status shoots files find send restore working delete undelete"),
     ("Setting up", "demo setup init run service invite invite-answer join joining-id kit"),
     ("More about photos", "shoot versions history thin previews links trash inbox watch landing naming"),
-    ("Computers and drives", "nodes volumes volume bucket plan moved retire"),
+    ("Computers and drives", "nodes volumes volume bucket plan moved retire guests"),
     ("Checks", "doctor verify drill phrase support-bundle"),
     ("After a loss or theft", "recover takeover salvage lost remove rekey lockout"),
     ("Settings and help", "config rule notify people completions man help"),

@@ -3,15 +3,19 @@
 use std::time::Duration;
 
 use clap::Args;
+use safelight_commands::guests::{GuestAdd, GuestError};
 use safelight_commands::join::{Compare, Joining, JoiningDoc};
-use safelight_common::Failure;
 use safelight_common::screen::tell;
 use safelight_common::units::plain;
+use safelight_common::{Failure, PhraseText};
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::{MemberDoc, key};
+use safelight_platform::device::label;
+use safelight_store::home::Home;
 
 use super::args::GlobalArgs;
 use super::here::{attend, with_runtime};
+use super::home::absolute_volume;
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
 use super::question::{ask, ask_for};
@@ -23,7 +27,8 @@ const WAIT_FOR_PEOPLE: Duration = Duration::from_secs(600);
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: safelight join SAFELIGHT-... --name toms-nas --site friend --volume /photos/safelight\n\n\
-                        Left out on a terminal, all of it is asked for."
+                        Left out on a terminal, all of it is asked for. Where Safelight runs already, that library becomes a guest: \
+                        give it one folder with a limit, as in /photos/Anna,capacity=2TB."
 )]
 pub struct JoinArgs {
     /// The code that `safelight invite` printed
@@ -37,7 +42,28 @@ pub struct JoinArgs {
 }
 
 pub fn join(args: JoinArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    Ok(Shown::done(enter(args, global)?, page))
+    match &args.code {
+        Some(code) if Home::open(&global.home()?).is_ok_and(|home| home.is_locked().unwrap_or(false)) => {
+            host(code, args.node, global)
+        }
+        _ => Ok(Shown::done(enter(args, global)?, page)),
+    }
+}
+
+/// Where Safelight runs already, the other library becomes a guest. It is called after its folder.
+fn host(code: &str, node: NewNodeArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let [volume] = &node.volumes[..] else { return Err(GuestError::GuestLimitMissing.into()) };
+    let (volume, plan) = (absolute_volume(volume)?, node.plan(global)?);
+    let request = GuestAdd {
+        guest: label(&plan.volumes[0].path),
+        code: PhraseText::new(code),
+        name: plan.name,
+        site: plan.site.name().into(),
+        volume,
+    };
+    global.ask(request, |_| {
+        "This computer keeps that library's backup now, beside its own work.\nNext: safelight guests\n".into()
+    })
 }
 
 /// Asks for the code of an invite.

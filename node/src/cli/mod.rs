@@ -15,6 +15,7 @@ mod drill;
 mod eject;
 mod files;
 mod find;
+mod guests;
 mod help;
 mod here;
 mod history;

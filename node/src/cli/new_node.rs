@@ -26,7 +26,7 @@ pub struct NewNodeArgs {
         value_hint = ValueHint::DirPath,
         value_name = "PATH[,media=ssd][,capacity=4TB][,site=S][,drive=NAME]"
     )]
-    volumes: Vec<String>,
+    pub(super) volumes: Vec<String>,
 }
 
 impl NewNodeArgs {

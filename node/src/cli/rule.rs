@@ -36,6 +36,9 @@ pub struct RuleSetArgs {
     pub rule: Rule,
     /// Whole copies, each complete by itself
     pub full: Option<FullWord>,
+    /// Count the files in your working and watched folders as one of the copies
+    #[arg(long)]
+    pub originals: bool,
     /// Let spare room buy more protection, up to this factor
     #[arg(long, value_name = "FACTOR", value_parser = values::spend_percent)]
     pub spend: Option<u32>,
@@ -54,8 +57,16 @@ pub enum FullWord {
 pub fn rule(verb: RuleVerb, global: &GlobalArgs) -> Result<Shown, Failure> {
     match verb {
         RuleVerb::Show { shoot } => global.ask(RuleShow { shoot }, page),
-        RuleVerb::Set(RuleSetArgs { mut rule, full, spend, shoot }) => {
+        RuleVerb::Set(RuleSetArgs { mut rule, full, originals, spend, shoot }) => {
             rule.full |= full.is_some();
+            if originals {
+                rule = rule.with_originals().ok_or_else(|| {
+                    Failure::usage(format!(
+                        "without originals too little of {rule} is left; nothing was changed"
+                    ))
+                    .next("use 3-2-1, or more copies")
+                })?;
+            }
             global.ask(RuleSet { rule, spend_percent: spend, shoot }, page)
         }
     }

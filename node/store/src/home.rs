@@ -226,6 +226,11 @@ impl Home {
         self.dir.join(TOKEN)
     }
 
+    /// A home for each library that this computer is a vault for, beside its own.
+    pub fn guests(&self) -> PathBuf {
+        self.dir.join("guests")
+    }
+
     /// Deliveries that studios have left at this gateway.
     pub fn deposits(&self) -> PathBuf {
         self.dir.join("deposits")

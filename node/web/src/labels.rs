@@ -42,15 +42,15 @@ const LABELS: &[(&str, &str, &str)] = &[
         "A share of the library deleted within a day, such as 5%. With 0% it never asks.",
     ),
     ("notify.at-risk", "Alert when a shoot is at risk for", "Shorter trouble sends no alert."),
-    ("notify.silent", "Alert when a place or drive is silent for", "Shorter silence sends no alert."),
+    ("notify.silent", "Alert when a place or drive is away for", "Shorter silence sends no alert."),
     ("notify.repeat", "Repeat an alert after", "Further reminders come less and less often."),
-    ("grace.node", "Wait for a silent computer", "After that, its photos are copied again elsewhere."),
-    ("grace.site", "Wait for a silent place", "The same, for a place where no computer answers."),
+    ("grace.node", "Wait for an absent computer", "After that, its photos are copied again elsewhere."),
+    ("grace.site", "Wait for an absent place", "The same, for a place where no computer answers."),
     ("scrub.period", "Check this computer's drives every", "Everything on them is read and checked."),
-    ("audit.period", "Check the vaults every", "They have to prove that they still have your photos."),
+    ("audit.period", "Check your other places every", "They have to prove that they still have your photos."),
     (
         "drill.period",
-        "Run a drill every",
+        "Rehearse a loss every",
         "A studio rehearses the loss of each place with some of the files.",
     ),
     (
@@ -61,7 +61,7 @@ const LABELS: &[(&str, &str, &str)] = &[
     ("volume.age", "Suggest replacing a drive after", "Old drives fail more often."),
     (
         "limit.inbox",
-        "Room for photos added at a vault",
+        "Room for photos added at a friend's",
         "On each drive, until a studio accepts them: a size such as 300GB, quarter, or none.",
     ),
     (

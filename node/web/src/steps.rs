@@ -32,12 +32,15 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         | RetireCarrier { .. }
         | LostVolume { .. }
         | ReplaceVolume { .. }
+        | SetLimit { .. }
         | Verify => ("See your drives", "/places"),
         AddVolume | AddCarrier { .. } | AddFolder { .. } | PlanAdd | PlanDrive { .. } => {
             ("Add a drive", "/places#drive")
         }
         Buckets | CheckBucket | GrowBucket { .. } => ("See your buckets", "/places"),
         AddBucket | TakeBucket { .. } => ("Add the bucket", "/places/bucket"),
+        Guests => ("Room for others", "/places/guests"),
+        AcceptFewerCopies { .. } => ("Make room", "/settings/room"),
         Doctor => ("Check the connections", "/places#connections"),
         Invite | InviteStudio | CallNode => ("Add a place", "/places/add"),
         AnswerInvite | ConfirmInvite { .. } => ("Answer it", "/places/add"),
@@ -46,7 +49,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         ReleaseBrake => ("Confirm it", "/trash"),
         Undelete => ("Take photos back", "/trash"),
         Restore | RestoreAll => ("Bring photos back", "/recover"),
-        Drill { .. } => ("Run a drill", "/recover"),
+        Drill { .. } => ("Rehearse a loss", "/recover"),
         SupportBundle => ("Get a report", "/settings"),
         Links | EndLink => ("See your links", "/links"),
         History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
@@ -88,6 +91,8 @@ pub fn words_of(step: &Step) -> String {
     words.or_else(|| page_of(step).map(|(label, _)| format!("“{label}”"))).unwrap_or_else(|| {
         String::from(match step {
             Run => "Safelight",
+            HandOver { .. } => "“Hand over”",
+            Takeover => "“This replaces …” under Places",
             Open => "opening Safelight from the menu",
             Join | JoinSeeding => "joining with an invite",
             Recover | RecoverFromPeer => "a recovery on a new computer",

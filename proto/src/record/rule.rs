@@ -12,6 +12,7 @@ pub(super) fn to_schema(info: &RuleInfo) -> schema::Rule {
         media: info.rule.media.into(),
         offsite: info.rule.offsite.into(),
         full: info.rule.full,
+        originals: info.rule.originals,
         spend: info.rule.spend.unwrap_or(0),
         ..schema::Rule::default()
     }
@@ -40,6 +41,7 @@ pub(super) fn from_schema(b: schema::Rule) -> Result<Body, RecordError> {
         media: number(b.media)?,
         offsite: number(b.offsite)?,
         full: b.full,
+        originals: b.originals,
         spend: (b.spend > 0).then_some(b.spend),
     };
     if rule.copies == 0 || rule.media == 0 {

@@ -205,7 +205,8 @@ impl Case {
     /// What the layout survives, as a rule (as far as rules go): what it is to be brought back to.
     pub fn reached(&self) -> Rule {
         let (topology, roll) = (self.topology(), roll(self.k, self.assignment().into_iter()));
-        let asking = |offsite| Rule { copies: 1, media: 1, offsite, full: false, spend: None };
+        let asking =
+            |offsite| Rule { copies: 1, media: 1, offsite, full: false, spend: None, originals: false };
         let standing = evaluate_roll(&topology, &asking(0), &roll);
         let offsite =
             (1..=Rule::MAX).take_while(|sites| evaluate_roll(&topology, &asking(*sites), &roll).offsite);

@@ -217,7 +217,10 @@ fn demand(node: &Node, trick: Trick, dice: &mut Dice) -> Body {
     }
     let shoots: Vec<_> = node.manifest().rolls().map(|(roll, _)| roll.shoot).collect();
     let shoot = dice.pick(&shoots).copied().filter(|_| dice.chance(0.3));
-    Body::Rule(RuleInfo { shoot, rule: Rule { copies: 1, media: 1, offsite: 0, full: false, spend: None } })
+    Body::Rule(RuleInfo {
+        shoot,
+        rule: Rule { copies: 1, media: 1, offsite: 0, full: false, spend: None, originals: false },
+    })
 }
 
 /// What he says of the others: of one, or of all.

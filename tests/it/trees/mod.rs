@@ -36,12 +36,16 @@ pub struct Plugged(PathBuf);
 impl Plugged {
     /// `kind` is `ext4` or `exfat`. A new `image` is formatted. Nothing, and a skip, where this machine cannot mount it.
     pub fn at(point: &Path, image: &Path, kind: &str) -> Option<Self> {
-        let script = r#"[ -e "$1" ] || { truncate -s 256M "$1"; "mkfs.$2" "$1"; }; mkdir -p "$0"
+        Self::of_size(point, image, kind, "256M")
+    }
+
+    pub fn of_size(point: &Path, image: &Path, kind: &str, size: &str) -> Option<Self> {
+        let script = r#"[ -e "$1" ] || { truncate -s "$3" "$1"; "mkfs.$2" "$1"; }; mkdir -p "$0"
             if [ "$2" = ext4 ]; then mount -o loop "$1" "$0"; else mount -t exfat-fuse -o loop "$1" "$0"; fi"#;
         let done = Command::new("sh")
             .args(["-ec", script])
             .args([point, image])
-            .arg(kind)
+            .args([kind, size])
             .output()
             .expect("a shell");
         if !done.status.success() {

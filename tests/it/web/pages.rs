@@ -102,7 +102,7 @@ fn every_link_leads_somewhere_names_stay_text_and_a_vault_shows_no_shoot() {
 
     cluster.until("friend", "it knows of the shoot", |status| status["shoots"][0]["id"] == *id);
     let vault = Http::of(&cluster, "friend");
-    until_it_says(&vault, "/", "This vault is healthy");
+    until_it_says(&vault, "/", "This computer is healthy");
     for (path, text) in crawl(&vault) {
         assert!(!["Smith", &id[..8], "/shoots", "<marquee"].iter().any(|word| text.contains(word)), "{path}");
     }

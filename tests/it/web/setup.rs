@@ -21,7 +21,7 @@ fn until_overview(http: &Http, words: &str, is_there: bool) {
 fn the_checklist_stays_until_each_step_is_really_done() {
     let (mut cluster, hook) = (Cluster::easily_safe(), WebServer::start());
     let (http, work, key) = (Http::of(&cluster, "studio"), cluster.place("work"), cluster.place("key"));
-    until_overview(&http, "0 of 5 done", true);
+    until_overview(&http, "0 of 6 done", true);
     assert!(!signed_in(&cluster, "assistant").get("/").text().contains("Finish setting up"));
     http.post("/settings/folders/working", &[("working", work.to_str().unwrap())]);
     http.post("/places/drives", &[("folder", cluster.place("second").to_str().unwrap())]);

@@ -68,6 +68,12 @@ impl Picture<'_> {
             let failed = self.status.drills.iter().filter(|drill| !drill.passed);
             all.extend(failed.map(|drill| one(Kind::DrillFailed, &drill.without)));
             all.extend(self.phrase_is_due.then(|| one(Kind::PhraseUnchecked, "")));
+            all.extend(
+                self.status
+                    .notices_given
+                    .first()
+                    .map(|_| one(Kind::HostGaveNotice, &self.status.notices_given.len().to_string())),
+            );
             let at_risk = self.status.shoots.iter().filter(|shoot| is_at_risk(shoot));
             all.extend(at_risk.map(|shoot| one(Kind::ShootAtRisk, &shoot_name(shoot))));
         }
@@ -152,6 +158,10 @@ impl Picture<'_> {
                 Some(trouble) => (String::new(), sentence(trouble)),
                 None => (String::new(), "The certificate for your clients is in order again.".into()),
             },
+            Kind::HostGaveNotice => {
+                let notices = self.status.notices_given.iter().map(|notice| sentence(notice) + " ");
+                (String::new(), format!("{}{}", String::from_iter(notices), self.photos()))
+            }
             Kind::PhraseUnchecked => (String::new(), of_phrase(due.phase)),
         };
         Line { event: due.id.kind, about, phase: due.phase, text }

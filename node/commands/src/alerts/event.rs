@@ -34,6 +34,8 @@ pub enum Kind {
     CertificateFailing,
     /// A computer cannot read some of its settings, or a part of the history.
     RecordsUnreadable,
+    /// The owner of a vault wants to stop keeping the library's photos.
+    HostGaveNotice,
 }
 
 impl Kind {
@@ -56,7 +58,7 @@ impl Kind {
 
     /// Only studios find out: what a vault says of it is not true.
     pub fn is_for_studios(self) -> bool {
-        matches!(self, Self::ShootAtRisk | Self::DrillFailed | Self::PhraseUnchecked)
+        matches!(self, Self::ShootAtRisk | Self::DrillFailed | Self::PhraseUnchecked | Self::HostGaveNotice)
     }
 
     /// Photos are in danger, or soon may be.

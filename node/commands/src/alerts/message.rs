@@ -107,6 +107,8 @@ fn title(line: &Line) -> &'static str {
         (Kind::FolderDamaged, true) => "your folders are backed up again",
         (Kind::FilesNotBackedUp, false) => "files are not backed up",
         (Kind::FilesNotBackedUp, true) => "no files wait any more",
+        (Kind::HostGaveNotice, false) => "a friend wants to stop keeping your photos",
+        (Kind::HostGaveNotice, true) => "no notice from a friend is open",
         (Kind::CertificateFailing, false) => "the certificate for your clients needs you",
         (Kind::CertificateFailing, true) => "the certificate for your clients is in order",
         (Kind::CardSafe, _) => "a card may be formatted",

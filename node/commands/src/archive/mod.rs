@@ -106,7 +106,7 @@ pub struct NeedDoc {
 }
 
 /// What so many new bytes take on each computer, or what would make room for them.
-fn needs(node: &Node, speeds: &Speeds, bytes: u64) -> (Vec<NeedDoc>, Option<Notice>) {
+pub(crate) fn needs(node: &Node, speeds: &Speeds, bytes: u64) -> (Vec<NeedDoc>, Option<Notice>) {
     let topology = node.staying();
     let used = match room_for(&topology, &node.manifest().rule(None), &LossRates::default(), bytes) {
         Ok(used) => used,

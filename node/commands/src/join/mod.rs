@@ -101,6 +101,11 @@ impl Joining {
         Ok(Self { home, plan, invite, secret, fresh, net, _events, _keep_alive })
     }
 
+    /// Into which library the invite leads, and as what.
+    pub(crate) fn invited(&self) -> (LibraryId, Role) {
+        (self.invite.library, self.invite.role)
+    }
+
     /// Comes to the inviting node's door. A studio is sent back with a short code to compare; a vault need not knock.
     pub async fn knock(&self, reporter: &Reporter) -> Result<Option<Compare>, Failure> {
         if self.invite.role != Role::Studio {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use safelight_common::units::counted;
 use safelight_common::{Notice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
@@ -47,6 +48,9 @@ pub struct StatusDoc {
     /// A carried drive holds work that the library does not have.
     #[serde(default)]
     pub has_unknown_cargo: bool,
+    /// The hosts that want to stop keeping photos of this library. They are among the warnings, too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices_given: Vec<Notice>,
     /// What moves now.
     pub transfers: Vec<TransferDoc>,
     /// What care has to do, on its way or not: what goes where, and why.
@@ -104,6 +108,12 @@ impl StatusDoc {
     /// Whether any computer has files that are not backed up.
     pub fn has_backlog(&self) -> bool {
         self.not_backed_up.files > 0 || !self.not_backed_up_elsewhere.is_empty()
+    }
+
+    /// Where the rule counts originals, says how many files have none.
+    pub fn without_originals<'a>(shoots: impl Iterator<Item = &'a Arc<ShootDoc>>) -> Option<String> {
+        let files = shoots.filter_map(|shoot| shoot.files_without_original).sum();
+        (files > 0).then(|| format!("{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos.", counted(files, "file has", "files have")))
     }
 
     /// Whether a bucket holds work that the library does not have.

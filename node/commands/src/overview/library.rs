@@ -20,7 +20,7 @@ use super::transfers::{
 };
 use super::volumes::volumes;
 use super::warnings::{aged, full, warnings};
-use super::{certificates, links, silence, versions};
+use super::{certificates, links, members, silence, versions};
 
 use crate::board::{Board, Row};
 
@@ -47,7 +47,7 @@ pub fn status(
     #[cfg(debug_assertions)]
     board.assert_current(node, names);
     if !matches!(shoots, Shoots::None) {
-        board.find_remedies(node, &sight);
+        board.find_remedies(node, engine, &sight);
     }
     let has_risks = !matches!(shoots, Shoots::AllWithoutRisks);
     let chosen: Vec<&Row> = match shoots {
@@ -59,7 +59,13 @@ pub fn status(
             board.row(&shoot).into_iter().collect()
         }
     };
-    let mut documents = board.documents(node, &sight, &chosen);
+    let mut documents = board.documents(node, engine, &sight, &chosen);
+    let originals = local.originals.beside(node, &sight.judged);
+    chosen
+        .iter()
+        .zip(&mut documents)
+        .for_each(|(row, document)| row.add_originals(node, names, &originals, document));
+    let notices_given = members::notices_given(node);
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
     let unknown = unknown_cargo(node);
@@ -118,8 +124,10 @@ pub fn status(
             .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))
             .chain(behind)
+            .chain(notices_given.iter().cloned())
             .chain(about_the_line)
             .collect(),
+        notices_given,
         nodes,
         volumes,
         risk,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use safelight_drive::volumes::State;
 use safelight_engine::{Engine, settings};
+use safelight_library::originals::verdict::Originals;
 use safelight_net::Connection;
 use safelight_net::meter::Sent;
 use safelight_proto::id::{NodeId, VolumeId};
@@ -26,6 +27,7 @@ pub struct Local {
     pub opens_at: Option<String>,
     /// Older drives are to be replaced.
     pub volume_age: Duration,
+    pub originals: Originals,
 }
 
 pub fn local_state(engine: &Engine) -> Local {
@@ -36,6 +38,7 @@ pub fn local_state(engine: &Engine) -> Local {
         sent: engine.meter.read(),
         speeds: Speeds::measured(engine),
         opens_at: engine.gate.opens_at(),
+        originals: Originals::default(),
         volume_age: settings::volume_age(&engine.store),
     }
 }

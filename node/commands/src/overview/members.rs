@@ -1,10 +1,12 @@
 //! What people are told of nodes that do not belong to the library any more, and of those whose key two computers have.
 
 use safelight_common::notice::public;
-use safelight_common::units::rfc3339;
-use safelight_common::{Notice, Step, notice};
-use safelight_core::node::Node;
+use safelight_common::units::{moment, plain, rfc3339};
+use safelight_common::{Notice, Step, notice, wall_millis};
+use safelight_core::node::{Condition, Node};
 use safelight_proto::vocabulary::Role;
+
+use crate::guests::document::NOTICE_MS;
 
 /// Nodes that nobody who counts has let in any more: whether they are known is for the owner to say.
 pub fn cut_off(node: &Node) -> impl Iterator<Item = Notice> {
@@ -61,4 +63,25 @@ pub fn twins(node: &Node) -> impl Iterator<Item = Notice> {
             next
         ))
     })
+}
+
+/// The vaults whose owners have given notice, for as long as that runs or the library needs them.
+pub fn notices_given(node: &Node) -> Vec<Notice> {
+    let (manifest, now) = (node.manifest(), wall_millis());
+    let is_bucket = |id| manifest.each_volume().any(|(host, info)| host == id && info.bucket.is_some());
+    let vaults =
+        manifest.members().iter().filter(|(_, member)| member.role == Role::Vault && node.can_read());
+    let told = vaults.filter_map(|(id, _)| {
+        let end = manifest.gave_notice_at(id).filter(|_| node.counts(id) && !is_bucket(*id))?.millis().saturating_add(NOTICE_MS);
+        let name = public(&plain(&node.name_of(id)));
+        match node.condition(id)? {
+            Condition::Retired => (now < end).then(|| notice!("host-gave-notice", "{} has given notice, and your photos no longer need it", name)),
+            _ => Some(notice!(
+                "host-gave-notice",
+                "{} has given notice, and may stop keeping your photos on {}. They move by themselves if your other places are enough. If not, add one now: {}",
+                name, public(&moment(&rfc3339(end))), Step::Invite
+            )),
+        }
+    });
+    told.collect()
 }

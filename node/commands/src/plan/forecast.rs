@@ -9,6 +9,7 @@ use safelight_core::place::{
 };
 use safelight_core::repair::Loss;
 use safelight_engine::names::Names;
+use safelight_library::originals::verdict::{Originals, names_of};
 use safelight_library::remedy::advise;
 use safelight_library::risk::{self, PlanRiskDoc, RiskDoc};
 use safelight_library::shoots::{ShootView, all_shoots};
@@ -19,11 +20,37 @@ use super::document::{LowestDoc, PlanDoc, PlanShootDoc, PlanVolumeDoc, Unhealabl
 use crate::overview::links::{Speeds, days, links};
 
 /// `plan`: what comes of `what`, which is called `event`.
-pub fn plan(node: &Node, names: &Names, speeds: &Speeds, event: &str, what: &WhatIf) -> PlanDoc {
+pub fn plan(
+    node: &Node,
+    names: &Names,
+    speeds: &Speeds,
+    originals: &Originals,
+    event: &str,
+    what: &WhatIf,
+) -> PlanDoc {
     let (now, forecast) = (node.topology(), node.forecast(what));
     let gone = |view: &&VolumeView| what.lost.contains(&view.id) || what.leaving.contains(&view.id);
     let about = now.volumes().iter().filter(gone).chain(&what.added);
-    let (shoots, risk) = shoot_documents(node, &all_shoots(node, names), &now, &forecast);
+    let all = all_shoots(node, names);
+    let (mut shoots, risk) = shoot_documents(node, &all, &now, &forecast);
+    for (drives, is_after) in [(&now, false), (&forecast.topology, true)] {
+        let judge = originals.beside(node, drives);
+        for (shoot, document) in all.iter().zip(&mut shoots).filter(|(shoot, _)| shoot.rule.originals) {
+            let (rolls, names) = (
+                forecast.views(&rolls_of(shoot), is_after),
+                names_of(names, shoot.ids.clone(), shoot.name.as_deref()),
+            );
+            match judge.count(&names, &shoot.rule, || rolls.clone()) {
+                Err(_) if evaluate(drives, &shoot.rule.whole(), &rolls).met() => {}
+                Err(_) if !is_after => document.before = document.before.max(Verdict::AtRisk),
+                Err(lack) if document.after == Verdict::Safe => {
+                    (document.after, document.reason, document.remedy) =
+                        (Verdict::AtRisk, Some(lack.reason), Some(lack.remedy))
+                }
+                _ => {}
+            }
+        }
+    }
     let worst = |of: fn(&PlanShootDoc) -> Verdict| shoots.iter().map(of).max().unwrap_or(Verdict::Safe);
     let links = links(node, &what.added, speeds, &forecast.loads);
     let safe = shoots.iter().all(|shoot| shoot.after == Verdict::Safe);
@@ -50,6 +77,10 @@ pub fn plan(node: &Node, names: &Names, speeds: &Speeds, event: &str, what: &Wha
     }
 }
 
+fn rolls_of(shoot: &ShootView) -> BTreeSet<RollId> {
+    shoot.rolls.iter().flat_map(|roll| roll.references.iter().copied().chain([roll.roll])).collect()
+}
+
 fn volume(node: &Node, view: &VolumeView) -> PlanVolumeDoc {
     let known = node.manifest().volume(&view.id);
     PlanVolumeDoc {
@@ -73,8 +104,7 @@ fn shoot_documents(
     let mut after_all = Side::new(node, &forecast.topology, &forecast.after);
     let sight = node.visible_drives();
     for shoot in shoots {
-        let rolls: BTreeSet<RollId> =
-            shoot.rolls.iter().flat_map(|r| r.references.iter().copied().chain([r.roll])).collect();
+        let rolls = rolls_of(shoot);
         let views = forecast.views(&rolls, false);
         let before = shoot.find(node, &sight).judgement.verdict;
         let risk_before = before_all.of(views);

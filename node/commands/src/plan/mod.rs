@@ -18,6 +18,7 @@ use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::volumes::State;
 use safelight_engine::resolve::{NameError, nodes_named, unknown_node, unknown_place};
+use safelight_library::originals::verdict::Originals;
 use safelight_platform::device::{Device, Space};
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role, Site};
@@ -48,7 +49,7 @@ impl Action for Plan {
             *name = engine.volumes.resolve(name.clone()).await;
         }
         let (worker, here) = (Arc::clone(engine), engine.volumes.all());
-        let speeds = Speeds::measured(engine);
+        let (speeds, originals) = (Speeds::measured(engine), Originals::of(&app.library).await?);
         let wanted: Vec<Newcomer> = match &event {
             Supposed::Add { volumes, .. } => {
                 let volumes = volumes.clone();
@@ -69,7 +70,7 @@ impl Action for Plan {
                 }
             };
             let names = &worker.names;
-            Ok::<_, Failure>(forecast::plan(node, names, &speeds, word, &what))
+            Ok::<_, Failure>(forecast::plan(node, names, &speeds, &originals, word, &what))
         });
         Ok(Outcome::done(answer.await??))
     }

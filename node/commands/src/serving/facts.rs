@@ -11,11 +11,11 @@ use safelight_engine::settings::web::WebSettings;
 use safelight_engine::tasks::Worker;
 use safelight_engine::{Engine, settings};
 use safelight_library::browse::index::{Index, Summary};
-use safelight_library::checkout::origins::Bequest;
+
 use safelight_library::journal;
 use safelight_library::shoots::ShootDoc;
 use safelight_library::store::with_store;
-use safelight_library::watches::WatchTarget;
+
 use safelight_proto::id::{Hash, NodeId, ShootId};
 use safelight_proto::vocabulary::Role;
 
@@ -49,12 +49,6 @@ pub fn first_shoot(engine: &Engine) -> Option<String> {
 
 pub fn working_folder(engine: &Engine) -> Option<PathBuf> {
     settings::working_folder(&engine.store)
-}
-
-/// Whether the working folder has yet to get files back.
-pub fn awaits_refill(library: &safelight_library::Library) -> bool {
-    Bequest::of(&library.engine.store, None).is_some()
-        || library.watches.course(&WatchTarget::Working).missing > 0
 }
 
 pub fn last_takeover(engine: &Engine) -> Option<TakeoverDoc> {

@@ -2,6 +2,7 @@
 
 pub mod deliveries;
 pub mod facts;
+pub mod folders;
 pub mod gateways;
 pub mod secrets;
 pub mod setup;

@@ -13,11 +13,12 @@ use safelight_library::checkout::staging::is_marked;
 use safelight_library::landing::folders::{self, Folder};
 use safelight_library::store::with_store;
 use safelight_library::watches::{self, CardWatch, WatchSettings, WatchedFolder};
-use safelight_library::{Library, naming};
+use safelight_library::{Library, naming, thinning};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::copy::{Parts, WAYS};
+use super::folders::FormerFolder;
 use super::{Heir, TakeoverDoc};
 use crate::alerts::ways::Way;
 
@@ -53,10 +54,32 @@ pub async fn settings(
     if set_unless_set(library, naming::KEY, parts.text(naming::KEY)).await? {
         done.taken.push("your naming rules".into());
     }
+    let former = FormerFolder::in_setup(parts);
+    with_store(&library.engine, |store| former.into_iter().try_for_each(|folder| folder.keep(store))).await?;
     working(library, parts, done).await?;
     watched(library, parts, taken, done).await?;
     landings(library, parts, taken, done).await?;
     pages(library, parts, done).await
+}
+
+/// A thief's choice of what to thin out is not taken over.
+pub async fn thinning(
+    library: &Library,
+    parts: &Parts,
+    taken: &mut Taken,
+    done: &mut TakeoverDoc,
+) -> Result<(), Failure> {
+    let (own, keep) = (thinning::Chosen::of(&library.engine.store), parts.get(thinning::KEY));
+    if keep.is_some()
+        && own.keep.is_none()
+        && taken.admit(("thinning", ""), false, "thinning out old versions".into(), done)
+    {
+        with_store(&library.engine, move |store| {
+            store.keep_document(thinning::KEY, &thinning::Chosen { keep, ..own })
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// Whether the setting has this value now.

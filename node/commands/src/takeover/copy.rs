@@ -12,7 +12,7 @@ use safelight_folders::history::changes;
 use safelight_folders::tree::Tree;
 use safelight_library::journal::{Log, PREDECESSORS};
 use safelight_library::store::with_store;
-use safelight_library::{landing, naming, watches};
+use safelight_library::{landing, naming, thinning, watches};
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Item;
 use safelight_store::db::links::{Link, SentFile};
@@ -22,6 +22,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
+use super::handover::{self, Handover};
 use super::unsent;
 use crate::accounts::Roster;
 use crate::alerts::ways::Way;
@@ -67,6 +68,9 @@ impl Parts {
             .filter(|key| web::has(key) || [WORKING_FOLDER, KEEP_LOCAL].contains(key));
         for key in settings.chain(DOCUMENTS) {
             parts.0.extend(store.setting(key).map(|text| (key.to_owned(), text.into_bytes().into())));
+        }
+        if let Some(keep) = thinning::Chosen::of(store).keep {
+            parts.put(thinning::KEY.into(), &keep);
         }
         if !roster.people.is_empty() {
             parts.put(PEOPLE.into(), roster);
@@ -218,7 +222,13 @@ async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let me = app.engine.me;
     let roster = app.people.now().await.portable();
     let ways = app.notifier.ways();
-    let now = with_store(&app.engine, move |_| Parts::of(&store, me, &roster, &ways)?.seal(&store)).await?;
+    let given = Handover::of(&app.engine);
+    let now = with_store(&app.engine, move |_| {
+        let mut parts = Parts::of(&store, me, &roster, &ways)?;
+        given.iter().for_each(|given| parts.put(handover::KEY.into(), given));
+        parts.seal(&store)
+    })
+    .await?;
     // What cannot be read here stays as the library has it.
     let held = unreadable::keys(app);
     let is_sound = move |key: &[u8]| held.iter().all(|held| held.as_bytes() != key);

@@ -6,6 +6,8 @@ mod access;
 mod apply;
 pub(crate) mod copy;
 pub(crate) mod damage;
+pub mod folders;
+pub(crate) mod handover;
 pub(crate) mod others;
 pub(crate) mod unsent;
 
@@ -27,6 +29,7 @@ use safelight_library::store::with_store;
 use safelight_library::watches::WatchSettings;
 use safelight_proto::id::NodeId;
 use safelight_proto::journal::Subject;
+use safelight_proto::record::Leaver;
 use safelight_store::Store;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,7 +48,7 @@ const KEY: &str = "takeover";
 /// Under which it has what was [`Taken`] of each studio, by its id.
 const TAKEN: &str = "taken-over";
 /// Pages show that for 30 days.
-const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
+pub(crate) const SHOWN_MS: u64 = 30 * 24 * 3600 * 1000;
 
 /// Takes over the set-up of another studio.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -204,6 +207,7 @@ impl Takeover {
         if is_stolen {
             done.to_do.extend(access::after_theft(heir, &parts).await?);
         } else {
+            apply::thinning(heir.library, &parts, &mut taken, done).await?;
             apply::alerts(heir, &parts, is_recorded.then_some(&mut taken), done).await;
             access::take(heir, parts, withdrawn, done).await?;
         }
@@ -256,7 +260,7 @@ impl Takeover {
     }
 }
 
-/// Leaves out removed studios if a silent one went on working after them: then that is the one to replace.
+/// Leaves out removed and retired studios if a silent one went on working after them: then that is the one to replace.
 async fn without_outlived(
     engine: &Engine,
     all: &[History],
@@ -266,10 +270,9 @@ async fn without_outlived(
     let (removed, silent): (BTreeSet<NodeId>, BTreeSet<NodeId>) = engine
         .core
         .ask(move |node| {
-            asked
-                .into_iter()
-                .filter(|id| !node.is_near(id))
-                .partition(|id| node.manifest().members().is_removed(id))
+            asked.into_iter().filter(|id| !node.is_near(id)).partition(|id| {
+                node.manifest().members().is_removed(id) || node.manifest().is_retired(&Leaver::Node(*id))
+            })
         })
         .await?;
     let gone =

@@ -35,6 +35,7 @@ fn same(document: impl Serialize, contract: Value) {
 
 fn shoot() -> ShootDoc {
     ShootDoc {
+        files_without_original: None,
         id: "5a".into(),
         name: None,
         files: 3,
@@ -145,6 +146,7 @@ fn volume_json() -> Value {
 #[test]
 fn status() {
     let document = StatusDoc {
+        notices_given: vec![],
         has_unknown_cargo: false,
         buckets: vec![],
         damaged_folders: Vec::new(),

@@ -6,6 +6,7 @@ use safelight_core::manifest::trash_whole_roll;
 use safelight_folders::tree::parent;
 use safelight_library::checkout::account::text;
 use safelight_library::checkout::contents::lost_to_histories;
+use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::back;
 use safelight_library::folders::free::free;
@@ -32,7 +33,6 @@ use crate::action::Action;
 use crate::app::App;
 use crate::links::{self, recall};
 use crate::takeover::others::recall_deleted;
-use crate::watch::all_folders;
 
 /// Puts a shoot, or some of its files, into the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -147,7 +147,7 @@ async fn deal_with_copies(
     reporter: &Reporter,
 ) -> Result<bool, Failure> {
     let mut checkouts = Vec::new();
-    for folder in all_folders(&app.library) {
+    for folder in Folder::all(&app.library) {
         let chosen = Arc::clone(&copies);
         let found = folder
             .with(move |folder| folder.recorded(|path, item| chosen(path, item)))

@@ -47,6 +47,8 @@ impl Action for Verify {
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<VerifyDoc>, Failure> {
         let engine = &app.engine;
         let (begun, _busy) = (Instant::now(), engine.scrubs.busy());
+        let are_originals_sound = self.volume.is_some()
+            || safelight_library::originals::check::check_now(&app.library, reporter).await?;
         let (plans, unavailable) = plan(engine, self.volume).await?;
         let found = read_all(engine, &plans, reporter).await?;
         let seconds = begun.elapsed().as_secs_f64();
@@ -57,7 +59,10 @@ impl Action for Verify {
         await_repairs(engine, &bad, reporter).await?;
         let mut document = document(engine, &plans, &found, unavailable, bad, seconds).await?;
         document.verdict = with_other_risks(app, document.verdict).await?;
-        Ok(Outcome::judged(document.bad.is_empty() && document.unverified.is_empty(), document))
+        Ok(Outcome::judged(
+            are_originals_sound && document.bad.is_empty() && document.unverified.is_empty(),
+            document,
+        ))
     }
 }
 

@@ -1,42 +1,43 @@
 //! `working`: how the working folder stands, and what becomes of files that are missing there.
 
+pub mod all_back;
+mod free;
 pub(crate) mod resume;
 
 use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use safelight_common::notice::public;
 use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::files::is_litter;
-use safelight_engine::workers::drives;
 
-use safelight_folders::tree::{files, is_within};
+use safelight_folders::tree::{files, is_within, package};
 use safelight_library::checkout::account::{CopiedDoc, text};
-use safelight_library::checkout::error::WorkingError;
+
 use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::job::Part;
 use safelight_library::checkout::origins::history_path;
 use safelight_library::checkout::{Checkout, Manner};
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::back::{ChangesDoc, Chosen, Refilled, go_back};
-use safelight_library::folders::free::{FreedDoc, free};
+use safelight_library::folders::free::FreedDoc;
 use safelight_library::folders::refill::{Totals, ask_for_removed, count, forget, refill};
 use safelight_library::folders::succession::{fill_from_former, tell_of_other_studios};
 use safelight_library::layout::Members;
 use safelight_library::listing::as_of::AsOf;
 use safelight_library::listing::{Listing, shown};
+use safelight_library::moments;
 use safelight_library::naming::Rules;
-use safelight_library::shoots::{ShootView, find_shoot, guess_shoot, list_shoots, title};
+use safelight_library::shoots::{guess_shoot, list_shoots, title};
 use safelight_library::tally::FileTally;
-use safelight_library::watches::{WatchState, WatchTarget};
-use safelight_library::{Library, moments};
+use safelight_library::watches::WatchState;
 use safelight_proto::journal::Presence;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::free::{free_shoots, members};
 use crate::action::Action;
 use crate::app::App;
 use crate::watch::folder_named;
@@ -174,7 +175,7 @@ impl Action for Working {
         let changes = changes.or(Some(made)
             .filter(|made| made.moment.is_some() || !made.set_aside.is_empty() || !made.replaced.is_empty()));
         let Totals { files, bytes, missing } = folder.with(count).await?;
-        let target = target(&folder);
+        let target = folder.target();
         let WatchState { problem, tally, unplugged_since_ms, .. } =
             WatchState::of_folder(&library.watches, &library.backlog, &target);
         library.watches.note_missing(target, missing);
@@ -207,10 +208,6 @@ impl Action for Working {
     }
 }
 
-fn target(folder: &Folder) -> WatchTarget {
-    if folder.is_working() { WatchTarget::Working } else { WatchTarget::Folder(folder.path.clone()) }
-}
-
 impl WorkingRestore {
     async fn run(&self, folder: &Folder, manner: Manner, reporter: &Reporter) -> Result<Refilled, Failure> {
         let engine = &folder.library.engine;
@@ -223,7 +220,9 @@ impl WorkingRestore {
         };
         let only: Vec<Vec<u8>> = self.only.iter().map(below).collect();
         let paths = only.clone();
-        let is_meant = move |path: &[u8]| only.is_empty() || only.iter().any(|meant| is_within(path, meant));
+        let is_meant = move |path: &[u8]| {
+            only.is_empty() || only.iter().any(|meant| is_within(path, meant) || package(path) == Some(meant))
+        };
         if self.as_of.is_some() || self.from.is_some() {
             moments::written(&folder.library).await;
             let choice = FolderChoice { folder: None, from: self.from.clone(), as_of: self.as_of };
@@ -285,64 +284,6 @@ async fn begin_refill(
     let checkout = Checkout::begin(folder, manner, reporter).await.map_err(failed)?;
     folder.shared.catch_up().await;
     Ok(checkout)
-}
-
-async fn members(library: &Library, shoot: &ShootView) -> Result<Members, Failure> {
-    Ok(Members::of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?))
-}
-
-const CATCHING_UP: Duration = Duration::from_secs(10);
-
-/// Frees nothing unless every one of the shoots is safe on drives that answered lately.
-async fn free_shoots(
-    folder: &Folder,
-    shoots: &[String],
-    dry_run: bool,
-    reporter: &Reporter,
-) -> Result<FreedDoc, Failure> {
-    let (engine, mut safe) = (&folder.library.engine, Vec::new());
-    let all = list_shoots(engine).await?;
-    // A computer that has just come back has not told yet what it knows.
-    let patience = Instant::now() + CATCHING_UP;
-    while Instant::now() < patience && engine.core.ask(|node| node.is_behind()).await? {
-        tokio::time::sleep(CATCHING_UP / 50).await;
-    }
-    let unconfirmed = drives::refresh_fully(engine).await.all;
-    for text in shoots {
-        let (shoot, unconfirmed) = (find_shoot(&all, text)?, unconfirmed.clone());
-        let name = title(&shoot);
-        safe.push(members(&folder.library, &shoot).await?);
-        if !engine
-            .core
-            .ask(move |node| {
-                !node.is_behind()
-                    && shoot.find(node, &node.doubting(node.visible_drives(), &unconfirmed)).may_format
-            })
-            .await?
-        {
-            return Err(WorkingError::NotSafeYet { shoot: name }.into());
-        }
-    }
-    let checkout =
-        Checkout::begin(folder, if dry_run { Manner::Rehearsal } else { Manner::Asked }, reporter).await?;
-    let named = safe.clone();
-    let strays = folder
-        .with(move |folder| {
-            folder.recorded(|_, item| {
-                item.file().is_some_and(|file| {
-                    file.presence == Presence::There
-                        && named.iter().any(|shoot| shoot.is_named_by(file) && !shoot.has(file))
-                })
-            })
-        })
-        .await?;
-    let mut freed = free(
-        &checkout,
-        Arc::new(move |_, item| item.file().is_some_and(|file| safe.iter().any(|shoot| shoot.has(file)))),
-    )
-    .await?;
-    freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
-    Ok(freed)
 }
 
 /// First the missing and freed files, to their paths; then what other folders and the shoot have besides.

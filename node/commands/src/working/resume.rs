@@ -17,7 +17,6 @@ use super::WorkingRestore;
 use crate::app::App;
 use crate::recover::is_recovered;
 use crate::recover::job::{LOOKING, WAITS_FOR_FOLDER, show, unattended};
-use crate::watch::all_folders;
 use crate::withdrawn::change_document;
 
 const KEY: &str = "recovery-folders";
@@ -59,6 +58,19 @@ pub(super) async fn restore(
     done
 }
 
+/// Notes a folder whose turn has not come yet, so that a restart does not forget it.
+pub(super) async fn queue(app: &App, folder: &Folder) {
+    if is_recovered(&app.engine.store) {
+        call_off(app, folder).await;
+        let job = Job {
+            folder: folder.path.clone().into(),
+            request: WorkingRestore::default(),
+            begun_ms: wall_millis(),
+        };
+        change(app, |jobs| jobs.push(job)).await;
+    }
+}
+
 /// The owner wants something else for this folder now.
 pub(super) async fn call_off(app: &App, folder: &Folder) {
     *app.recovery.lock() = None;
@@ -91,7 +103,7 @@ impl Job {
     /// Its folder, for as long as the job stands.
     fn folder(&self, app: &App) -> Option<Folder> {
         let folder =
-            all_folders(&app.library).into_iter().find(|folder| folder.path == self.folder.as_path());
+            Folder::all(&app.library).into_iter().find(|folder| folder.path == self.folder.as_path());
         folder.filter(|_| Self::all(app).contains(self))
     }
 
@@ -131,7 +143,7 @@ impl Job {
             }
         };
         if let Ok(totals) = folder.with(count).await {
-            app.library.watches.note_missing(super::target(folder), totals.missing);
+            app.library.watches.note_missing(folder.target(), totals.missing);
         }
         done.map_or_else(
             |failure| Some(failure.message),

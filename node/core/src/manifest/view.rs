@@ -101,6 +101,15 @@ impl Manifest {
 
     /// When that was said.
     pub fn retired_at(&self, what: &Leaver) -> Option<Hlc> {
+        self.retirement(what).map(|entry| entry.hlc)
+    }
+
+    /// When `node` itself said that it leaves, if that is the last word.
+    pub fn gave_notice_at(&self, node: &NodeId) -> Option<Hlc> {
+        self.retirement(&Leaver::Node(*node)).filter(|entry| entry.author == *node).map(|entry| entry.hlc)
+    }
+
+    fn retirement(&self, what: &Leaver) -> Option<&Entry> {
         if !self.index.leavers.contains(what) {
             return None;
         }
@@ -110,7 +119,6 @@ impl Manifest {
         };
         let said = own.and_then(|own| self.latest_entry(by_anybody(|by| Key::Retired(*what, by)), own));
         said.filter(|entry| matches!(&entry.body, Body::Retired(retired) if retired.retired))
-            .map(|entry| entry.hlc)
     }
 
     /// The last scrub of `volume` by the node it hangs on, with its time.

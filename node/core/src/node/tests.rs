@@ -18,6 +18,7 @@ use crate::world::{self, Observer};
 
 mod absent;
 mod admission;
+mod advice;
 mod audits;
 mod buckets;
 mod concurrent;

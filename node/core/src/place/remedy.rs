@@ -21,6 +21,12 @@ const ENDLESS_BYTES: u64 = u64::MAX / 4;
 /// An action of the owner that makes the rule attainable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Remedy {
+    /// Plug in these drives, and reach these computers and buckets. They have the room that is missing.
+    Reconnect { drives: BTreeMap<VolumeId, String>, remote: BTreeSet<String> },
+    /// The trash frees enough within this running time.
+    Wait { millis: u64 },
+    /// Allow so many bytes on an own drive, or in the bucket of this name.
+    Raise { volume: VolumeId, name: String, limit: u64 },
     /// Make room on a volume.
     Free {
         volume: VolumeId,
@@ -149,12 +155,11 @@ impl WhatIf<'_> {
 
     /// The fewest volumes, then the fewest bytes, then known sites first.
     fn adding(&self) -> Option<Remedy> {
-        // Where all drives travel there is no machine to add one to.
+        // Where all drives travel or are rented, there is no machine to add one to.
         let stands = |site: &&Site| {
-            self.topology
-                .volumes()
-                .iter()
-                .any(|volume| volume.site == **site && volume.free + volume.used > 0)
+            self.topology.volumes().iter().any(|volume| {
+                volume.site == **site && volume.media != Media::Cloud && volume.free + volume.used > 0
+            })
         };
         let places = self.topology.places().iter();
         let known: Vec<Where<'_>> =

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_core::files::{is_raw, split};
-use safelight_proto::journal::{FileItem, Presence, Suspicion};
+use safelight_proto::journal::{Doubt, FileItem, Presence, Suspicion};
 
 use super::Context;
 use super::moves::Moves;
 use crate::scan::{DOUBT_MS, Scan};
 use crate::settling::{Reading, Settling};
-use crate::tree::{files, is_frame, is_suspected, last_name, on_disk, package, parent, sound};
+use crate::tree::{files, is_frame, is_suspected, last_name, missing, on_disk, package, parent, sound};
 
 /// So many doubted files are a mishap: half of a folder's photos, within these bounds.
 const FEW_FILES: usize = 5;
@@ -146,6 +146,19 @@ impl<'a> Damage<'a> {
     pub fn is_mishap(&self, kind: Suspicion) -> bool {
         if kind == Suspicion::Damaged { self.is_alarm } else { self.is_rollback }
     }
+}
+
+/// The record of a file whose bytes have changed although nobody saved it. Snapshots then hold what lies at its path.
+pub fn rotten(file: &FileItem, now_ms: u64) -> FileItem {
+    FileItem { doubt: Some(Doubt { kind: Suspicion::Damaged, since_ms: now_ms }), ..missing(file, None) }
+}
+
+/// Whether `now` is the file that was found [`rotten`].
+pub fn has_rotted(record: &FileItem, now: &FileItem) -> bool {
+    record.presence == Presence::Missing
+        && is_suspected(record, Suspicion::Damaged)
+        && (record.bytes, record.modified_ns) == (now.bytes, now.modified_ns)
+        && record.hash != now.hash
 }
 
 /// Whether the doubt about a file is recent, or waits for an answer.

@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 use safelight_proto::id::Hash;
 use safelight_proto::journal::{Doubt, FileItem, Item, Presence, Suspicion};
 
-use self::damage::{Damage, counts, has_shrunk};
+pub use self::damage::rotten;
+use self::damage::{Damage, counts, has_rotted, has_shrunk};
 use self::moves::Moves;
 use crate::disk::Found;
 use crate::lineage::Author;
@@ -142,7 +143,9 @@ impl<'a> Next<'a> {
     /// Whether the library has the content of a file that was read.
     fn is_kept(&mut self, path: &Path, now: &Reading) -> bool {
         let mishap = self.damage.doubted.get(&path[..]).filter(|kind| self.damage.is_mishap(**kind));
-        if mishap == Some(&Suspicion::Damaged) {
+        if mishap == Some(&Suspicion::Damaged)
+            || self.scan.record(path).is_some_and(|file| has_rotted(file, &now.file))
+        {
             self.result.held.insert(path.clone());
             return false;
         }

@@ -32,6 +32,8 @@ pub enum WorkingError {
     FolderUnwritable { reason: String },
     #[error("'{shoot}' is not safe yet, or your other places do not answer, so nothing was removed")]
     NotSafeYet { shoot: String },
+    #[error("the originals of {shoot} are one of its copies; nothing was removed")]
+    OriginalsCount { shoot: String, rule: String },
 }
 
 impl Explain for WorkingError {
@@ -44,6 +46,10 @@ impl Explain for WorkingError {
 
     fn next(&self) -> Option<Notice> {
         Some(match self {
+            Self::OriginalsCount { shoot, rule } => notice!(
+                "add another drive, or accept one copy less for it: {}",
+                Step::AcceptFewerCopies { rule: rule.clone(), shoot: shoot.clone() }
+            ),
             Self::NotSafeYet { .. } => Step::Status.into(),
             Self::FolderFull { .. } => "make room on that drive, then try again".into(),
             Self::WatchedFolderGone { .. } => Step::Watches.into(),

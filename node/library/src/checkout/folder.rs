@@ -32,7 +32,7 @@ use super::origins::{Bequest, released_tree};
 use super::place;
 use crate::context::Library;
 use crate::walk::why_unreadable;
-use crate::watches::{Shared, WatchSettings};
+use crate::watches::{Census, Shared, WatchSettings, WatchTarget};
 
 /// A folder is known by so many files, which are spread over its first records.
 const PROBES: usize = 32;
@@ -72,6 +72,16 @@ impl Folder {
     /// Never blocks.
     pub fn working(library: &Arc<Library>) -> Result<Self, WorkingError> {
         Ok(Self::at(library, &working_folder(&library.engine.store).ok_or(WorkingError::NoWorkingFolder)?))
+    }
+
+    /// The working folder and the watched ones. Never blocks.
+    pub fn all(library: &Arc<Library>) -> Vec<Self> {
+        WatchSettings::protected(&library.engine.store).iter().map(|path| Self::at(library, path)).collect()
+    }
+
+    /// Never blocks.
+    pub fn target(&self) -> WatchTarget {
+        if self.is_working() { WatchTarget::Working } else { WatchTarget::Folder(self.path.clone()) }
     }
 
     /// Does blocking work with it.
@@ -119,9 +129,38 @@ impl Folder {
         Ok(self.store().recorded(self.id, wanted)?)
     }
 
+    pub fn census(&self) -> Result<Arc<Census>, Failure> {
+        let mut kept = self.shared.census.lock();
+        if let Some(census) = &*kept {
+            return Ok(Arc::clone(census));
+        }
+        let mut census = Census::new();
+        self.recorded(|_, item| {
+            if let Some(file) =
+                item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
+            {
+                let share = census.entry(file.shoot.clone()).or_default();
+                match file.presence {
+                    Presence::There => {
+                        (share.files, share.bytes) = (share.files + 1, share.bytes + file.bytes)
+                    }
+                    _ => share.missing += 1,
+                }
+            }
+            false
+        })?;
+        Ok(Arc::clone(kept.insert(census.into())))
+    }
+
+    /// Whether damaged files wait for an answer. Never blocks.
+    pub fn holds_damage(&self) -> bool {
+        !self.shared.held.lock().is_empty()
+    }
+
     /// Changes tree and state, durably. A moment follows.
     pub fn change(&self, edits: &Edits, change: impl Fn(&mut FolderState)) -> Result<(), Failure> {
         self.store().change_folder(self.id, edits, change)?;
+        *self.shared.census.lock() = None;
         self.shared.touched.lock().extend(edits.keys().map(|path| parent(path).to_vec()));
         self.shared.wake.notify_one();
         self.library.watches.recorded.raise();
@@ -166,7 +205,10 @@ impl Folder {
             return Err(self.gone());
         }
         let is_recent = |last: &Place| {
-            last.top.as_path() == top && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS && place::is_at(last)
+            last.top.as_path() == top
+                && last.device.is_some()
+                && last.seen_ms.abs_diff(wall_millis()) < SEEN_MS
+                && place::is_at(last)
         };
         let place = last.clone().filter(is_recent).unwrap_or_else(|| place::describe(&top));
         let mounted = self.mounted(place);

@@ -11,7 +11,7 @@ pub mod error;
 pub mod folder;
 pub mod job;
 pub mod origins;
-mod place;
+pub(crate) mod place;
 pub mod staging;
 pub mod writer;
 

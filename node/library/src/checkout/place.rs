@@ -15,6 +15,8 @@ use safelight_store::db::folders::Place;
 use super::drive::{as_path, stat};
 use super::staging::is_marked;
 
+/// May be any drive of this computer.
+pub const UNKNOWN_DEVICE: &str = "disk ?";
 /// Of a folder in which drives are mounted, so many are tried.
 const MAX_DRIVES: usize = 256;
 /// The top folder of FAT has no date. Systems then tell 1970, or the first day of 1980.
@@ -93,11 +95,12 @@ fn born_ns(top: &Path) -> Option<i64> {
 
 pub fn describe(top: &Path) -> Place {
     let drive = top.ancestors().find(|above| is_mount(above)).unwrap_or(top);
-    let is_share = Device::of(top).is_ok_and(|device| device.media == Some(Media::Nas));
+    let device = Device::of(top).ok();
     Place {
         top: top.to_owned().into(),
         drive: drive.to_owned().into(),
-        is_share,
+        is_share: device.as_ref().is_some_and(|device| device.media == Some(Media::Nas)),
+        device: Some(device.map_or_else(|| UNKNOWN_DEVICE.into(), |device| device.identity(None))),
         born_ns: born_ns(top),
         drive_born_ns: born_ns(drive),
         seen_ms: wall_millis(),

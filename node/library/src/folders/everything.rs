@@ -93,16 +93,8 @@ async fn exports(
             |history: &&History| (history.studio, &history.folder) == (at.history.studio, &at.history.folder);
         let was_working =
             histories.iter().filter(is_its_past).any(|history| history.subject == Subject::Working);
-        let mut tree = at.tree(engine).await?;
-        for item in tree.values_mut() {
-            // The editor knows freed files by their paths, too.
-            if let Item::File(file) = item
-                && file.presence == Presence::Freed
-            {
-                file.presence = Presence::Missing;
-            }
-        }
-        let mut export = Export { tree, at, below: String::new() };
+        let mut export = Export { tree: at.tree(engine).await?, at, below: String::new() };
+        export.include_freed();
         if was_working && leave_moved_files(&mut export, &found, &studios) && export.items().next().is_some()
         {
             reporter.notice(format!(

@@ -7,7 +7,8 @@ use std::time::Instant;
 use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Outcome, RawPath, Reporter, Wanted, blocking, notice};
 use safelight_engine::Engine;
-use safelight_folders::tree::{Tree, files};
+use safelight_folders::tree::{Tree, apply, files, is_within, package, path_of};
+use safelight_folders::wanted::revive;
 use safelight_platform::fs::tags;
 use safelight_proto::journal::{FileItem, Item, Presence};
 use schemars::JsonSchema;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::{FolderAt, FolderChoice, all, left_out};
 use crate::checkout::account::{tell_of_damaged, tell_of_untagged, text};
 use crate::checkout::contents::{NOT_IN_LIBRARY, Sources};
+use crate::checkout::folder::author;
 use crate::destination::RestoreTarget;
 use crate::restore::document::{FailedFileDoc, RestoreDoc};
 use crate::restore::error::RestoringError;
@@ -38,6 +40,9 @@ pub struct RestoreFolders {
     /// No file whose path matches one of these globs.
     #[serde(default)]
     pub exclude: Vec<String>,
+    /// Only the file or folder at this path. Without a time, also if it was removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only: Option<String>,
 }
 
 pub async fn restore_folders(
@@ -50,7 +55,8 @@ pub async fn restore_folders(
     let mut exports = Vec::new();
     for (at, below) in with_names(request.choice.among(&histories, &studios)?, &request.choice) {
         at.announce(&studios, reporter);
-        let export = Export { tree: at.tree(engine).await?, at, below };
+        let mut export = Export { tree: at.tree(engine).await?, at, below };
+        request.only.iter().try_for_each(|path| narrow(&mut export, path))?;
         export.tell_of_exceptions(&export.at.inherited_damage(engine).await?, reporter);
         exports.push(export);
     }
@@ -86,6 +92,26 @@ pub async fn restore_folders(
     work.files(files).await?;
     let document = complete(to, exports, filter, work.finish(began).await?, reporter.clone()).await?;
     Ok(Outcome::judged(document.files_failed.is_empty(), document))
+}
+
+/// Leaves of an export what lies at `path`, or last lay there.
+fn narrow(export: &mut Export, path: &str) -> Result<(), Failure> {
+    export
+        .tree
+        .retain(|key, _| is_within(path_of(key), path.as_bytes()) || package(key) == Some(path.as_bytes()));
+    if export.items().next().is_none() {
+        let removed = revive(&export.tree, author()?);
+        apply(&mut export.tree, removed);
+    }
+    export.include_freed();
+    match export.items().next() {
+        Some(_) => Ok(()),
+        None => Err(RestoringError::NoSuchFile {
+            files: format!("'{path}'"),
+            whole: "that folder at that time".into(),
+        }
+        .into()),
+    }
 }
 
 /// Adds what comes after the files.
@@ -134,6 +160,17 @@ pub(crate) struct Export {
 }
 
 impl Export {
+    /// The editor knows freed files by their paths, too.
+    pub(super) fn include_freed(&mut self) {
+        for item in self.tree.values_mut() {
+            if let Item::File(file) = item
+                && file.presence == Presence::Freed
+            {
+                file.presence = Presence::Missing;
+            }
+        }
+    }
+
     pub fn items(&self) -> impl Iterator<Item = &FileItem> {
         self.at.files(&self.tree).map(|(_, file)| file)
     }

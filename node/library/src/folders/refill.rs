@@ -175,13 +175,13 @@ fn is_absent(item: &Item) -> bool {
 
 /// Takes the folder as it lies for meant. Damage is meant only where a person `accepts_damage`.
 pub async fn forget(folder: &Folder, accepts_damage: bool) -> Result<(), Failure> {
-    let has_alarm = Alarm::of(folder.store(), &folder.path).is_some();
+    let has_damage = Alarm::of(folder.store(), &folder.path).is_some() || folder.holds_damage();
     folder
         .with(move |folder| {
             let _alone = folder.lock();
             let is_open = |item: &Item| {
                 if item.file().is_some_and(|file| file.doubt.is_some()) {
-                    accepts_damage || !has_alarm
+                    accepts_damage || !has_damage
                 } else {
                     is_absent(item)
                 }

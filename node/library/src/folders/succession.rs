@@ -7,7 +7,7 @@ use std::sync::Arc;
 use safelight_common::units::sample;
 use safelight_common::{Failure, Notice, Reporter, Step, notice};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
-use safelight_platform::device::label;
+
 use safelight_platform::path::real;
 use safelight_proto::journal::Subject;
 
@@ -39,12 +39,7 @@ pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Option<Notice
     if let Some((old, new)) = old.zip(new)
         && old.with(move |old| hand_over(old, &new.path)).await?
     {
-        stays = Some(WatchedFolder {
-            shoot: label(&old.path),
-            path: old.path.into(),
-            name_template: None,
-            shoot_per_folder: true,
-        });
+        stays = Some(WatchedFolder::of_jobs(&old.path));
     }
     let told = stays.as_ref().map(|old| {
         notice!(

@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use safelight_common::{Content, Failure, Places, Verdict};
+use safelight_common::{Content, Failure, Notice, Places, Verdict};
 use safelight_core::node::Node;
+use safelight_core::place::{Topology, evaluate};
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::{self, Unconfirmed};
 use safelight_proto::id::{NodeId, RollId, ShootId};
@@ -16,6 +17,7 @@ use safelight_proto::vocabulary::Rule;
 
 use crate::catalogs::local_catalogs_by_id;
 use crate::lookup::twins::twins;
+use crate::originals;
 
 /// Why a card may have to wait although its shoot is safe.
 pub const ON_A_LEAVING_DRIVE: &str = "A drive that is being retired does not count for a card. Keep the card until your other drives protect it.";
@@ -31,10 +33,30 @@ pub struct CardVerdict {
     pub missing: u64,
     /// The rolls that the other files need.
     pub rolls: BTreeSet<RollId>,
+    /// Why its originals are not the copy that the rule counts on.
+    pub lacks_originals: Option<Notice>,
+    /// The rule counts originals, and shards alone do not meet the whole of it.
+    leans_on_originals: Option<(Rule, Topology)>,
 }
 
 /// Judges the `files` of a card, and updates the places of those that were moved. A green light rests on a fresh check of the drives.
 pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdict, Failure> {
+    let mut judged = judge_shards(engine, files).await?;
+    if let Some((rule, drives)) = judged.leans_on_originals.take().filter(|_| judged.may_format) {
+        judged.lacks_originals =
+            originals::card::lack(engine, files, judged.rolls.clone(), rule, drives).await?;
+    }
+    if judged.lacks_originals.is_some() {
+        let rolls = judged.rolls.clone();
+        let is_moving = engine.core.ask(move |node| !node.pending(rolls).is_empty()).await?;
+        (judged.may_format, judged.verdict) =
+            (false, if is_moving { Verdict::CatchingUp } else { Verdict::AtRisk });
+    }
+    Ok(judged)
+}
+
+/// The same without a look at originals.
+pub(super) async fn judge_shards(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdict, Failure> {
     follow_moves(engine, files).await?;
     let ask = |unconfirmed: Unconfirmed| {
         let shared = Arc::clone(engine);
@@ -88,11 +110,15 @@ fn decide(node: &Node, engine: &Engine, files: &Places, doubted: &BTreeSet<NodeI
     };
     let (sight, mut rolls) = (node.doubting(node.staying_drives(), doubted), BTreeSet::new());
     let mut may_format = verdict == Verdict::Safe && !by_rule.is_empty();
+    let mut leans_on_originals = None;
     for (rule, lists) in by_rule {
         let views = node.with_references(&lists);
         rolls.extend(views.iter().map(|view| view.roll));
         let found = node.find(&sight, &rule, None, &views);
         may_format &= found.may_format;
+        if rule.originals && !evaluate(&sight.lately, &rule.whole(), &views).met() {
+            leans_on_originals = Some((rule, sight.lately.clone()));
+        }
         // What a vault took in counts only once another node has checked it.
         let once_proven = || {
             Verdict::from(node.find(&sight, &rule, None, &node.assuming_audits_pass(views)).judgement.verdict)
@@ -109,7 +135,15 @@ fn decide(node: &Node, engine: &Engine, files: &Places, doubted: &BTreeSet<NodeI
             .any(|id| node.is_leaving(id) && node.volume_counts(id))
     };
     let needs_leaving_drive = verdict != Verdict::Safe && rolls.iter().any(is_on_leaving);
-    CardVerdict { verdict, may_format, needs_leaving_drive, missing, rolls }
+    CardVerdict {
+        verdict,
+        may_format,
+        needs_leaving_drive,
+        missing,
+        rolls,
+        lacks_originals: None,
+        leans_on_originals,
+    }
 }
 
 async fn follow_moves(engine: &Arc<Engine>, files: &mut Places) -> Result<(), Failure> {

@@ -14,6 +14,9 @@ use safelight_proto::id::{ShootId, VolumeId};
 use safelight_proto::shard::{Geometry, StreamShape, padded};
 use safelight_proto::vocabulary::{Rule, Site};
 
+/// A stopover is used once no other drive here has so many bytes free.
+const STOPOVER_BELOW: u64 = 64 << 20;
+
 /// Volumes as they are now: all for the planner, this node's own for staging.
 pub struct PlacementContext {
     /// What to plan with, one after the other: only the room that takes shards at once, then also the room where they wait until
@@ -89,6 +92,16 @@ impl PlacementContext {
         let me = engine.me;
         let mut own = engine.rooms().await?;
         own.retain(|volume, _| !avoid.contains(volume));
+        let (rule, stopovers) = engine.core.ask(move |node| (node.aim(rule), node.stopovers())).await?;
+        let most_room = |is_stopover: bool| {
+            own.iter()
+                .filter(|(id, _)| stopovers.volume(**id).is_some() == is_stopover)
+                .map(|(_, (_, room))| *room)
+                .max()
+        };
+        if most_room(false) >= most_room(true).min(Some(STOPOVER_BELOW)) {
+            own.retain(|id, _| stopovers.volume(*id).is_none());
+        }
         let live = |view: &VolumeView| {
             let free = match own.get(&view.id) {
                 Some((_, room)) => *room,
@@ -99,7 +112,7 @@ impl PlacementContext {
             let free = free.saturating_sub(promised.get(&view.id).copied().unwrap_or(0));
             VolumeView { free, ..view.clone() }
         };
-        let all = Topology::new(known.volumes().iter().map(live));
+        let all = Topology::new(known.volumes().iter().chain(stopovers.volumes()).map(live));
         let answering = all.clone().less_room(&silent);
         let beyond =
             |view: &VolumeView| Some((view.id, view.free.saturating_sub(*inbox_room.get(&view.id)?)));

@@ -8,19 +8,19 @@ use safelight_common::notice::public;
 use safelight_common::units::{bytes, counted};
 use safelight_common::{Failure, Notice, Places, Progress, Reporter, Step, Verdict, blocking, notice};
 use safelight_core::node::Node;
-use safelight_core::place::Remedy;
+
 use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, RollId, ShootId};
 use safelight_proto::vocabulary::Rule;
 
-use super::card::{CardVerdict, ON_A_LEAVING_DRIVE, files_of, judge};
+use super::card::{CardVerdict, ON_A_LEAVING_DRIVE, files_of, judge, judge_shards};
 use super::error::IngestError;
 use super::{Ingest, Wait};
 use crate::context::{Library, StoredCard};
 use crate::ingest;
 use crate::pending::Motion;
 use crate::pending::pending_bytes;
-use crate::remedy::advise;
+use crate::remedy::{advise, cheapest};
 use crate::timetable::Timetable;
 
 /// The verdict is asked for this often.
@@ -86,7 +86,7 @@ pub async fn protect(
     if request.by_listing {
         return Ok(Protection { verdict, reached, may_format: false });
     }
-    let shoot = judge(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
+    let shoot = judge_shards(engine, &mut files_of(engine, shoot, u64::MAX).await?).await?;
     Ok(Protection { verdict: verdict.max(shoot.verdict), reached, may_format })
 }
 
@@ -119,6 +119,7 @@ async fn wait_for(
                 let how = if engine.has_reading_key() { "deleted" } else { "moved or deleted" };
                 reporter.notice(format!("{files} {how} meanwhile: keep the card."));
             }
+            judged.lacks_originals.iter().for_each(|why| reporter.notice(why.clone()));
             if judged.needs_leaving_drive {
                 reporter.notice(ON_A_LEAVING_DRIVE);
             }
@@ -128,12 +129,16 @@ async fn wait_for(
             if now.unaccepted > 0 && verdict != Verdict::Safe {
                 reporter.notice(waits_for_a_studio(now.unaccepted, engine.has_reading_key()));
             }
-            if wait == Wait::Safe && verdict == Verdict::AtRisk && now.unaccepted == 0 {
-                let rolls = judged.rolls.clone();
-                if let Some(remedy) = engine.core.ask(move |node| remedy(node, &rolls)).await? {
+            if wait == Wait::Safe
+                && verdict == Verdict::AtRisk
+                && now.unaccepted == 0
+                && judged.lacks_originals.is_none()
+            {
+                let (rolls, asked) = (judged.rolls.clone(), Arc::clone(engine));
+                if let Some(remedy) = engine.core.ask(move |node| remedy(node, &asked, &rolls)).await? {
                     reporter.notice(notice!(
                         "These photos cannot become safe as things are. What would help: {}",
-                        advise(&remedy)
+                        remedy
                     ));
                 }
             }
@@ -180,12 +185,16 @@ fn standing(node: &Node, engine: &Engine, rolls: BTreeSet<RollId>) -> Standing {
 }
 
 /// The cheapest way to make `rolls` safe.
-fn remedy(node: &Node, rolls: &BTreeSet<RollId>) -> Option<Remedy> {
+fn remedy(node: &Node, engine: &Engine, rolls: &BTreeSet<RollId>) -> Option<Notice> {
     let rolls: Vec<_> = rolls.iter().filter_map(|roll| node.manifest().body(roll)).collect();
-    let rule = rolls.iter().map(|roll| node.rule_of(roll)).reduce(Rule::stricter)?;
+    let rule = rolls.iter().map(|roll| node.manifest().rule(Some(roll.shoot))).reduce(Rule::stricter)?;
     let (sight, views) = (node.staying_drives(), node.assuming_audits_pass(node.with_references(&rolls)));
     let found = node.find(&sight, &rule, None, &views);
-    if found.lacks_room() { node.remedy_for(&sight, &rule, views) } else { found.judgement.remedy }
+    if found.lacks_room() {
+        cheapest(node, engine, &sight, &rule, views)
+    } else {
+        found.judgement.remedy.as_ref().map(advise)
+    }
 }
 
 fn progress(now: &Standing, most: u64, delay: Option<String>) -> Progress {

@@ -78,8 +78,13 @@ const BY_SHOOT: [&str; 5] = ["shoot", "all", "first", "without", "name_template"
 pub fn restore(args: RestoreArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
     if args.folders || args.folder.is_some() {
         let choice = FolderChoice { folder: args.folder, from: args.from, as_of: args.time.as_of };
-        let request =
-            RestoreFolders { choice, to: absolute(&args.to)?, include: args.include, exclude: args.exclude };
+        let request = RestoreFolders {
+            only: None,
+            choice,
+            to: absolute(&args.to)?,
+            include: args.include,
+            exclude: args.exclude,
+        };
         return Ok(global.ask(request, page)?.with(|document| note_owner(document, &args.to)));
     }
     let request = Restore {

@@ -66,6 +66,9 @@ pub struct Place {
     /// Where its drive was mounted.
     pub drive: RawPath,
     pub is_share: bool,
+    /// The drives below it, as a volume's record names them.
+    #[serde(default)]
+    pub device: Option<String>,
     pub drive_born_ns: Option<i64>,
     pub born_ns: Option<i64>,
     pub seen_ms: u64,

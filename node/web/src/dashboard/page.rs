@@ -25,18 +25,18 @@ use crate::notice::{details, sentence};
 /// Address, name, who sees it, and whether a vault has it.
 type Link = (&'static str, &'static str, Role, bool);
 
-const ABOVE: [Link; 5] = [
+const ABOVE: [Link; 6] = [
     ("/", "Overview", Role::Viewer, true),
     ("/shoots", "Shoots", Role::Viewer, false),
     ("/add", "Add photos", Role::Assistant, false),
+    ("/recover", "Recover", Role::Owner, false),
     ("/places", "Places", Role::Viewer, true),
     ("/settings", "Settings", Role::Owner, true),
 ];
-const BELOW: [Link; 4] = [
+const BELOW: [Link; 3] = [
     ("/activity", "Activity", Role::Viewer, false),
     ("/links", "Client links", Role::Owner, false),
     ("/trash", "Trash", Role::Owner, false),
-    ("/recover", "Recover", Role::Owner, false),
 ];
 
 pub type Shown = Result<Markup, Refusal>;

@@ -3,6 +3,7 @@
 mod listing;
 pub mod mounts;
 pub mod probe;
+pub mod proposals;
 
 use axum::Router;
 use maud::{Markup, html};

@@ -78,7 +78,8 @@ pub fn fieldset(form: &Form, home: &Path, offered: &[DriveChoice], typed: &Field
     };
     html! {
         fieldset.stack {
-            legend { "Drives that keep the photos" }
+            legend { "Where should the backup go?" }
+            small { "On a laptop, tick the built-in drive, too. Then new work is backed up while your backup drive is at home." }
             @for one in &others { (tick(&one.folder, &one.folder, format!("From this container's settings. {}", one.options.join(", ")))) }
             @for drive in found { (tick(&drive.name(), &drive.folder.display().to_string(), format!("{} free, in {}", bytes(drive.space.free), drive.folder.display()))) }
             (picker::folder(form.input("A folder of your choice", "folder").typed(&shown).optional().hint("Safelight fills it and touches nothing else.")))

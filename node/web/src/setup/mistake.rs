@@ -38,6 +38,7 @@ pub async fn form_with(failure: &Failure, action: &str, setup: Arc<Setup>, calle
         "/setup/check" => pages::check(setup).await.ok()?,
         "/setup/join" => pages::join(setup, caller).await,
         "/setup/recover" => pages::recover(setup, caller).await,
+        super::REPLACE => pages::replace(setup, caller).await,
         salvage::FORM => salvage::page(setup).await,
         _ => return None,
     })

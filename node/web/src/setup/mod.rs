@@ -7,6 +7,7 @@ pub mod choices;
 mod drives;
 mod mistake;
 mod pages;
+mod protect;
 mod salvage;
 mod steps;
 
@@ -52,6 +53,7 @@ const RELOAD_SECONDS: u32 = 8;
 /// The pages that show the work. On the node that follows they lead on.
 const WORKING: &str = "/setup/working";
 const RECOVERING: &str = "/setup/recovering";
+const REPLACE: &str = "/setup/replace";
 
 pub struct Setup {
     dir: PathBuf,
@@ -156,6 +158,7 @@ impl Setup {
             Handover {
                 owner: course.wishes.owner.take(),
                 notes: course.notes(),
+                protection: course.wishes.protection.clone(),
                 host: course.host.clone(),
                 listen,
             }
@@ -173,6 +176,7 @@ impl Setup {
             .route("/setup/recover", get(pages::recover).post(steps::recover))
             .route(WORKING, get(pages::working).post(steps::give_up))
             .route(RECOVERING, get(pages::working))
+            .route(REPLACE, get(pages::replace).post(steps::recover))
             .route(salvage::FORM, get(salvage::page).post(salvage::begin))
             .route(salvage::PROGRESS, get(salvage::progress).post(salvage::stop))
             .route(picker::FOLDERS, get(picker::list))

@@ -10,12 +10,13 @@ use safelight_common::container;
 
 use super::choices::{DriveChoice, offered};
 use super::mistake::form_with;
-use super::{RELOAD_SECONDS, Setup, WORKING, drives, salvage};
+use super::{RELOAD_SECONDS, REPLACE, Setup, WORKING, drives, protect, salvage};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::forms::{Form, bucket_access};
 use crate::frame::{Refusal, failure_page, plain, plain_with};
 use crate::notice::{details, sentence};
+use crate::picker::proposals::proposals;
 use crate::widgets::{self, heading, how_far, reloading};
 
 pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
@@ -23,6 +24,7 @@ pub async fn first(State(setup): State<Arc<Setup>>) -> Markup {
     let ways = [
         ("create", "Create a library", "This is your first computer with Safelight."),
         ("join", "Join a library", "You have a code from a computer of that library."),
+        ("replace", "This replaces my old computer", "The old one still works, and you have your 24 words."),
         ("recover", "Recover a library", "The studio is gone, and you have your 24 words."),
         (salvage, "Rescue photos from drives", "No computer is left, but drives and your 24 words are."),
     ];
@@ -40,7 +42,7 @@ pub fn step(title: &str, about: &str, body: Markup) -> Markup {
     plain(title, html! { div.parts.narrow { (heading(title, about)) section.card.stack { (body) } } })
 }
 
-/// The questions that all three ways ask.
+/// The questions that all ways ask.
 fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Caller, place: &str) -> Markup {
     let typed = setup.course().typed.clone();
 
@@ -65,9 +67,14 @@ fn this_computer(form: &Form, setup: &Setup, offered: &[DriveChoice], caller: Ca
 }
 
 pub async fn create(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
-    let offered = offered(&[]).await;
-    let fields = |form: &Form| html! { (this_computer(form, &setup, &offered, caller, "studio")) button.button.main { "Continue" } };
-    step("Create a library", "This computer becomes its first studio.", setup.form("/setup/create", &fields))
+    let (offered, found) = tokio::join!(offered(&[]), proposals(|_| false, Vec::new()));
+    let typed = setup.course().typed.clone();
+    let fields = |form: &Form| html! { (protect::fieldset(form, &found, &typed)) (this_computer(form, &setup, &offered, caller, "studio")) button.button.main { "Continue" } };
+    step(
+        "Create a library",
+        "Choose your photos, and a drive for their backup. Another place comes next.",
+        setup.form("/setup/create", &fields),
+    )
 }
 
 pub async fn words(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
@@ -82,7 +89,7 @@ pub async fn check(State(setup): State<Arc<Setup>>) -> Result<Markup, Refusal> {
     let fields = |form: &Form| {
         html! {
             @for at in &draft.asked { (form.input(&format!("Word {}", at + 1), &format!("word_{}", at + 1))) }
-            @for limit in draft.plan.limits() { p.soft { (limit) } }
+            @for note in draft.plan.limits().chain(draft.outlook.clone()) { p.soft { (note) } }
             div.row { button.button.main { "Create the library" } a.button href="/setup/words" { "Show the words again" } }
         }
     };
@@ -114,7 +121,7 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
         html! {
             (form.phrase(typed.exact("phrase")))
             (form.input("Address of a computer that is left", "address").typed(&typed).optional()
-                .hint("It is on your recovery kit, and on a vault's overview. Leave it empty if one is in this home or office."))
+                .hint("It is on your recovery kit, and on your friend's Safelight page. Leave it empty if one is in this home or office."))
             details #bucket open[typed.has("bucket")] {
                 summary { "No computer is left, but a storage bucket is" }
                 div.stack {
@@ -133,6 +140,22 @@ pub async fn recover(State(setup): State<Arc<Setup>>, Extension(caller): Extensi
     let about = "Your words and one computer's address, or a bucket's, are the way in. The photos come from all places that survive, so have \
                  those switched on. Next you choose what comes back first.";
     step("Recover a library", about, setup.form("/setup/recover", &fields))
+}
+
+pub async fn replace(State(setup): State<Arc<Setup>>, Extension(caller): Extension<Caller>) -> Markup {
+    let offered = offered(&[]).await;
+    let typed = setup.course().typed.clone();
+    let fields = |form: &Form| {
+        html! {
+            (form.hidden("replaces", "yes"))
+            (form.phrase(typed.exact("phrase")))
+            (form.input("Address of the old computer", "address").typed(&typed).optional().hint("Leave it empty if both are in the same network."))
+            (this_computer(form, &setup, &offered, caller, "studio"))
+            button.button.main { "Find my old computer" }
+        }
+    };
+    let about = "Leave the old one on, with its drives. Give this one the same place and another name, and choose its built-in drive.";
+    step("This replaces my old computer", about, setup.form(REPLACE, &fields))
 }
 
 pub async fn working(

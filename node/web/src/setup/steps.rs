@@ -11,7 +11,7 @@ use safelight_commands::join::Joining;
 use safelight_commands::people::PeopleAdd;
 use safelight_commands::phrase::{new_phrase, parse_phrase, places_to_ask};
 use safelight_commands::recover::{self, FromBucket, Recovery};
-use safelight_commands::serving::setup::has_home;
+use safelight_commands::serving::setup::{Protection, has_home};
 use safelight_common::{
     DEFAULT_TIMEOUT, Document, Failure, NodeError, Outcome, PhraseText, Reporter, blocking,
 };
@@ -20,7 +20,7 @@ use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;
 use tokio::runtime::Handle;
 
-use super::{RECOVERING, Setup, WORKING, drives};
+use super::{RECOVERING, REPLACE, Setup, WORKING, drives, protect};
 use crate::caller::{Caller, Via};
 use crate::error::WebError;
 use crate::fields::{Fields, wrong};
@@ -40,6 +40,8 @@ pub struct Draft {
     pub phrase: PhraseText,
     /// The words that are asked for, from 0.
     pub asked: Vec<usize>,
+    /// Whether the photos fit, and how long they take.
+    pub outlook: Option<String>,
 }
 
 /// What is done once the home stands.
@@ -49,6 +51,7 @@ pub struct Wishes {
     /// Who signs in from another computer.
     pub owner: Option<Person>,
     pub is_recovery: bool,
+    pub protection: Protection,
     pub has_made_home: bool,
 }
 
@@ -102,17 +105,19 @@ pub async fn draft(
 ) -> Next {
     let ((plan, wishes), dir) = (read(&setup, &fields, caller).await?, setup.dir.clone());
     let plan = blocking(move || check_founding(&dir, &plan).map(|()| plan)).await?;
+    let (protection, outlook) = protect::chosen(&fields, &plan).await;
     let mut course = setup.course();
     // Whoever goes back to change a folder may have written the words down already.
     let phrase = course.draft.take().map_or_else(new_phrase, |draft| Ok(draft.phrase))?;
     let asked = places_to_ask(phrase.words().count());
     let asked = asked.map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    course.draft = Some(Draft { plan, wishes, phrase, asked });
+    course.draft = Some(Draft { plan, wishes: Wishes { protection, ..wishes }, phrase, asked, outlook });
     Ok(Redirect::to("/setup/words"))
 }
 
 pub async fn create(State(setup): State<Arc<Setup>>, fields: Fields) -> Next {
-    let Draft { plan, wishes, phrase, asked } = setup.course().draft.clone().ok_or(WebError::StaleForm)?;
+    let Draft { plan, wishes, phrase, asked, .. } =
+        setup.course().draft.clone().ok_or(WebError::StaleForm)?;
     for (at, word) in phrase.words().enumerate().filter(|(at, _)| asked.contains(at)) {
         if !fields.exact(&format!("word_{}", at + 1)).trim().eq_ignore_ascii_case(word) {
             return Err(wrong(&format!("word_{}", at + 1), "it is not the one that was shown"));
@@ -162,17 +167,13 @@ pub async fn recover(
         name_template: None,
         stolen: fields.has("stolen"),
     };
-    begin(
-        &setup,
-        "/setup/recover",
-        Wishes { is_recovery: true, ..wishes },
-        DEFAULT_TIMEOUT,
-        |reporter| async move {
-            recovery.plan.limits().for_each(|limit| reporter.notice(limit));
-            recover::recover(recovery, &phrase, &reporter).await
-        },
-    );
-    Ok(Redirect::to(RECOVERING))
+    let (form, next) =
+        if fields.has("replaces") { (REPLACE, WORKING) } else { ("/setup/recover", RECOVERING) };
+    begin(&setup, form, Wishes { is_recovery: true, ..wishes }, DEFAULT_TIMEOUT, |reporter| async move {
+        recovery.plan.limits().for_each(|limit| reporter.notice(limit));
+        recover::recover(recovery, &phrase, &reporter).await
+    });
+    Ok(Redirect::to(next))
 }
 
 pub async fn give_up(State(setup): State<Arc<Setup>>) -> Redirect {

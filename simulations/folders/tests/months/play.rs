@@ -143,6 +143,7 @@ impl Desk {
             Act::Ransomware(renames) => {
                 self.survives(7, world, |studio, world| scramble(studio, *renames, world))?
             }
+            Act::Rot(file) => self.rot(*file, world)?,
             Act::TakeImage => self.image = Some(studio.clone()),
             Act::PutImageBack(with_home) => self.put_image_back(*with_home, world)?,
             Act::Fire => self.fire(world)?,
@@ -220,6 +221,17 @@ impl Desk {
         before.iter().try_for_each(|(path, content)| {
             law(number, after.contains(content), || format!("no restore gives {}", path.escape_ascii()))
         })
+    }
+
+    fn rot(&mut self, number: usize, world: &mut World) -> Verdict {
+        self.calm(world)?;
+        let Some((path, good)) = self.studio.rot(number, world) else { return Ok(()) };
+        let latest = self.calm(world)?;
+        law(7, latest.get(&path) == Some(&good) && self.studio.held.contains(&path), || {
+            "rot was taken for an edit".into()
+        })?;
+        self.restore(&Mishap::None, world)?;
+        law(11, self.studio.drive.contents().get(&path) == Some(&good), || "rot was not mended".into())
     }
 
     fn put_image_back(&mut self, with_home: bool, world: &mut World) -> Verdict {

@@ -59,6 +59,8 @@ pub enum Act {
     SwapDrive,
     /// Under other names or not.
     Ransomware(bool),
+    /// A file's bytes change under the same dates, and the monthly check finds that.
+    Rot(usize),
     TakeImage,
     /// The drive, with the data folder or without.
     PutImageBack(bool),
@@ -138,7 +140,8 @@ impl Dice {
             85 => Act::InUse(number),
             86 => Act::Close(self.folder()),
             87 => Act::Unreadable(number),
-            88..91 => Act::Relief,
+            88..90 => Act::Relief,
+            90 => Act::Rot(number),
             91 => Act::Clock(self.below(3) as i64 - 1),
             92 => Act::Unplug,
             93 => Act::SwapDrive,

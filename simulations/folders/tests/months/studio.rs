@@ -267,6 +267,22 @@ impl Studio {
         self.home.history.moments.clone_from(&history.moments);
     }
 
+    /// Spoils a sound file in a way that its format does not show, and records that. Returns its path and good content.
+    pub fn rot(&mut self, number: usize, world: &mut World) -> Option<(Path, Content)> {
+        let (path, _) = self.drive.pick(number).filter(|(path, _)| package(path).is_none())?;
+        let file = self
+            .home
+            .tree
+            .get(&path)?
+            .file()
+            .filter(|file| file.presence == Presence::There && file.doubt.is_none())?;
+        let record = folder_simulations::snapshot::rotten(file, self.now_ms(world));
+        let crate::drive::Node::File { content, .. } = self.drive.nodes.get_mut(&path)? else { return None };
+        let good = std::mem::replace(content, world.truth.tick());
+        self.home.tree.insert(path.clone(), Item::File(record));
+        Some((path, good))
+    }
+
     pub fn inherit(&mut self, theirs: Tree) {
         let edits = inherit(&self.home.tree, &latest(theirs));
         apply(&mut self.home.tree, edits);

@@ -30,6 +30,8 @@ pub struct Browser {
     session: Http,
     width: u32,
     has_script: bool,
+    /// Links, buttons, boxes and folds that were pressed.
+    pub clicks: std::cell::Cell<u32>,
     _driver: Job,
 }
 
@@ -92,7 +94,7 @@ impl Browser {
 
     fn connect(driver: Job, port: &str, wishes: Value, width: u32, has_script: bool) -> Self {
         let session = Http::at(&format!("http://127.0.0.1:{port}/session"));
-        let mut browser = Self { session, width, has_script, _driver: driver };
+        let mut browser = Self { session, width, has_script, clicks: 0.into(), _driver: driver };
         let made = browser.call("", json!({"capabilities": {"alwaysMatch": wishes}})).unwrap();
         browser.session.base += &format!("/{}", made["sessionId"].as_str().unwrap());
         browser
@@ -162,6 +164,7 @@ impl Browser {
     /// Follows a link or sends a form, and waits until the next page is there.
     #[track_caller]
     pub fn click(&self, words: &str) -> &Self {
+        self.clicks.update(|count| count + 1);
         self.with("a, button", words, |element| {
             self.run("document.wasLeft = true");
             self.call(&format!("{element}/click"), json!({}))
@@ -173,6 +176,7 @@ impl Browser {
     /// Unfolds, ticks or presses something that stays on the page.
     #[track_caller]
     pub fn tap(&self, words: &str) -> &Self {
+        self.clicks.update(|count| count + 1);
         self.with("summary, label, button", words, |element| {
             self.call(&format!("{element}/click"), json!({}))
         })

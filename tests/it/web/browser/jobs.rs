@@ -19,10 +19,12 @@ pub(super) fn said(job: &Job, words: &str) -> String {
 
 /// `safelight open` on a new computer, and the browser at its first page.
 pub(super) fn new_computer(cluster: &Cluster, browser: &Browser, name: &str) -> Job {
-    let job = Job::spawn(
-        &cluster.place("logs"),
-        command(Some(&cluster.home(name)), &[&["open", "--print"], &LOOPBACK[..]].concat()),
-    );
+    open(cluster, browser, command(Some(&cluster.home(name)), &[""; 0]))
+}
+
+pub(super) fn open(cluster: &Cluster, browser: &Browser, mut program: std::process::Command) -> Job {
+    program.args(["open", "--print"]).args(LOOPBACK);
+    let job = Job::spawn(&cluster.place("logs"), program);
     let said = said(&job, "/enter?code=");
     browser
         .go(between(&said, ":\n  ", "?"))
@@ -71,7 +73,7 @@ pub(super) fn write_the_words_down(browser: &Browser) -> String {
             browser.fill(label.trim(), word);
         }
     }
-    browser.click("Create the library").see("No photos yet");
+    browser.click("Create the library").see("Protected folders");
     phrase
 }
 
@@ -104,14 +106,14 @@ fn three_jobs(width: u32, has_script: bool) {
     browser
         .click("Add a place")
         .look("place-add")
-        .click("Invite a vault")
+        .click("Invite a friend")
         .see("Waiting for")
         .look("place-invite");
     let (code, invite) = (browser.text("code"), browser.run("return location.href"));
     let _friend = new_computer(&cluster, &browser, "friend");
     browser.click("Join a library").fill("Code", code).look("setup-join");
     describe(&cluster, &browser, "friend", "NAS");
-    browser.click("Join").see("This vault");
+    browser.click("Join").see("This computer");
     cluster.until_safe("studio", "Miller family");
     browser.click("Overview").see("is healthy").look("vault");
     browser.go(invite.as_str().unwrap()).see("friend has joined");
@@ -148,11 +150,7 @@ pub(super) fn recover(cluster: &Cluster, browser: &Browser, phrase: &str) {
         (0..2).all(|at| status["shoots"][at]["readable_now"] == true)
     });
     browser.click("Shoots").click("Smith wedding").look("shoot-before-it-is-back");
-    browser
-        .click("Recover")
-        .click("I need my photos back")
-        .see("Every shoot can come back")
-        .look("recover-photos");
+    browser.click("Recover").click("Everything").see("Every shoot can come back").look("recover-photos");
     choose(browser.fill("First", "Miller family"), "Into the folder", &cluster.place("back"))
         .click("Bring everything back");
     let told = browser.see("Your photos are back").look("recover-done").text("main");
@@ -249,7 +247,7 @@ fn a_bucket_is_added_and_recovered_from() {
     describe(&cluster, &browser, "attic", "SSD");
     browser.click("Find my library").see("What do you need first?");
     cluster.until("attic", "the bucket answers", |status| status["shoots"][0]["readable_now"] == true);
-    browser.click("Recover").click("I need my photos back").fill("Into the folder", cluster.place("back"));
+    browser.click("Recover").click("Everything").fill("Into the folder", cluster.place("back"));
     browser.click("Bring everything back").see("Your photos are back");
     assert_same(&tree(&card(&cluster, 21)), &cluster.place("back/Smith wedding"));
 }

@@ -6,6 +6,7 @@ mod month;
 mod places;
 mod readme;
 mod shoots;
+mod studios;
 mod tour;
 
 use std::path::PathBuf;

@@ -28,7 +28,7 @@ fn from_an_empty_computer_to_a_clients_download_after_a_fire() {
     let studio = new_computer(&cluster, &browser, "studio");
     describe(&cluster, browser.click("Create a library"), "studio", "SSD");
     let phrase = write_the_words_down(&browser);
-    browser.see("0 of 5 done").look("month-checklist");
+    browser.see("0 of 6 done").look("month-checklist");
     let (_friend, address) = drives_and_friend(&cluster, &browser);
     let (_pebble, root) = cloud_server(&mut cluster, &browser);
     alert_and_kit(&browser, &alerts, &phrase);
@@ -70,9 +70,9 @@ fn drives_and_friend(cluster: &Cluster, browser: &Browser) -> (Job, String) {
     browser
         .see("Hard disk of studio")
         .click("Overview")
-        .see("2 of 5 done")
+        .see("2 of 6 done")
         .click("Add a place")
-        .click("Invite a vault");
+        .click("Invite a friend");
     let (code, invite) = (browser.see("Waiting for").text("code"), browser.run("return location.href"));
     let friend = new_computer(cluster, browser, "friend");
     describe(cluster, browser.click("Join a library").fill("Code", code), "friend", "NAS");
@@ -85,7 +85,7 @@ fn drives_and_friend(cluster: &Cluster, browser: &Browser) -> (Job, String) {
 /// Returns the authority, and the file with its root.
 fn cloud_server(cluster: &mut Cluster, browser: &Browser) -> (Pebble, PathBuf) {
     let code =
-        browser.click("Places").click("Add a place").click("Invite a vault").see("Waiting for").text("code");
+        browser.click("Places").click("Add a place").click("Invite a friend").see("Waiting for").text("code");
     cluster.join_with("vm", &code, &["cloud"]).done();
     cluster.start("vm");
     let pebble = Pebble::start(cluster, Port(format!("{PUBLIC_IP}:443").parse().unwrap()));
@@ -134,6 +134,7 @@ fn wedding(cluster: &Cluster, browser: &Browser) {
     browser
         .click("Settings")
         .click("All settings")
+        .tap("Settings that few")
         .fill("Collect small", "Send each")
         .click("Save Collect small");
     browser.click("Add photos").tap("A folder on the studio computer");

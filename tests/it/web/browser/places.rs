@@ -32,8 +32,8 @@ fn places_are_checked_added_retired_and_shut_out() {
             id.as_str().unwrap()
         ))
     };
-    manage("computer", "nodes", "name", "cloud").look("computer").click("Retire it").look("plan");
-    browser.click("Yes, retire it").see("No longer in use");
+    manage("computer", "nodes", "name", "cloud").look("computer").click("Stop using it").look("plan");
+    browser.click("Yes, stop using it").see("No longer in use");
 
     browser
         .click("Add a place")
@@ -88,7 +88,7 @@ fn settings_are_changed_and_an_archive_is_added() {
         .fill("Role", "Ass");
     browser.click("Save this person").see("Saving Ada: done").tap("Reach clients").look("settings-access");
     subject("Folders")
-        .tap("New landing")
+        .tap("New phone")
         .fill("Its name", "phone")
         .fill("Shoot", "Phone")
         .click("Make the folder");

@@ -25,8 +25,8 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
         .click("Recover")
         .tap("Rehearse")
         .look("recover")
-        .click("Start the drill")
-        .see("The drill passed");
+        .click("Start the rehearsal")
+        .see("The rehearsal passed");
     browser
         .click("Overview")
         .click("Recover")

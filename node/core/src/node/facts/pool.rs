@@ -61,6 +61,7 @@ pub(crate) struct Inputs {
 pub(crate) struct VolumeStatus {
     pub(crate) counts: bool,
     pub(crate) is_failing: bool,
+    pub(crate) is_stopover: bool,
     pub(crate) is_near: bool,
     pub(crate) is_silent: bool,
 }

@@ -1,5 +1,6 @@
 //! Queries on [`State`](super::State) that the shell or several duties need. They see its read-only accessors alone.
 
+mod advice;
 pub(crate) mod brake;
 pub(crate) mod buckets;
 pub(crate) mod caretaker;
@@ -17,6 +18,7 @@ pub(crate) mod levels;
 pub(crate) mod literal;
 pub(crate) mod members;
 pub(crate) mod order;
+mod originals;
 pub(crate) mod packing;
 pub(crate) mod plan;
 pub(crate) mod reach;

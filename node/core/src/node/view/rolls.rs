@@ -17,7 +17,7 @@ impl State {
     /// The rule that holds for `roll`: its shoot's, and the stricter ones of shoots that refer to it.
     pub fn rule_of(&self, roll: &Roll) -> Rule {
         let others = self.shoots_referring_to(&roll.roll).map(|shoot| self.manifest().rule(Some(shoot)));
-        others.fold(self.manifest().rule(Some(roll.shoot)), Rule::stricter)
+        self.aim(others.fold(self.manifest().rule(Some(roll.shoot)), Rule::stricter))
     }
 
     pub(crate) fn shoots_referring_to(&self, roll: &RollId) -> impl Iterator<Item = ShootId> {

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use safelight_proto::id::{NodeId, RollId, VolumeId};
+use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::Rule;
 
 use crate::node::state::State;
 use crate::place::VolumeView;
 use crate::place::{
-    Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, Verdict, evaluate, judge, what_helps,
+    Holding, Journey, Judgement, LossRates, Remedy, RollView, Topology, Verdict, evaluate, judge,
 };
 
 /// Rolls that are asked whether they can be bettered: they mostly stand alike, and each question takes a plan.
@@ -24,7 +24,8 @@ pub struct VisibleDrives {
     pub judged: Topology,
     /// The drives that are reachable now.
     pub answering: Topology,
-    lately: Topology,
+    /// The drives by which a card may be formatted.
+    pub lately: Topology,
     /// Where nobody answers: the drives that were there when somebody last did.
     last: Option<Topology>,
 }
@@ -138,17 +139,6 @@ impl State {
         }
     }
 
-    /// The cheapest way to make all of these shoots meet `rule`: one drive for all of them, rather than one for each.
-    pub fn remedy_for(
-        &self,
-        sight: &VisibleDrives,
-        rule: &Rule,
-        rolls: impl IntoIterator<Item = RollView>,
-    ) -> Option<Remedy> {
-        let rolls: BTreeMap<RollId, RollView> = rolls.into_iter().map(|roll| (roll.roll, roll)).collect();
-        what_helps(&sight.judged, rule, &LossRates::default(), &Vec::from_iter(rolls.into_values()))
-    }
-
     /// The verdict by the drives of `topology`, with what only a node knows: what moves, and where drives belong.
     fn judge(&self, topology: &Topology, rule: &Rule, name: Option<&str>, rolls: &[RollView]) -> Judgement {
         let judged = |topology: &Topology| judge(topology, rule, &LossRates::default(), name, rolls);
@@ -186,7 +176,11 @@ impl State {
         if short.any(|roll| self.waits_for_a_studio(&roll.roll)) {
             return Remedy::StartStudio;
         }
-        Remedy::Await(self.silent().map(|id| self.name_of(&id)).collect())
+        let absent = self
+            .awaited_volumes()
+            .filter(|(host, _)| self.is_near(host))
+            .map(|(_, info)| self.drive_name(&info.volume));
+        Remedy::Await(self.silent().map(|id| self.name_of(&id)).chain(absent).collect())
     }
 
     /// The fewest computers and drives, as far as can be told, that make all of `rolls` readable when they are there again.
@@ -225,7 +219,8 @@ impl State {
                 left_out.remove(&one);
             }
         }
-        let needed = missing.keys().filter(|one| !left_out.contains(one));
+        let is_given_up = |one: &Missing| matches!(one, Missing::Node(id) if self.manifest().is_lost(id));
+        let needed = missing.keys().filter(|one| !left_out.contains(one) && !is_given_up(one));
         needed.map(|one| self.name_of_missing(one)).collect()
     }
 

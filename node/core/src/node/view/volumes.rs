@@ -162,7 +162,8 @@ impl State {
 
     /// Whether anything new is to be put on `volume`.
     pub(crate) fn takes(&self, volume: &VolumeId) -> bool {
-        !self.is_leaving(volume) && !self.is_failing(volume) && self.carried_to(volume).is_none()
+        let is_passed = self.carried_to(volume).is_some() || self.is_stopover(volume);
+        !self.is_leaving(volume) && !self.is_failing(volume) && !is_passed
     }
 
     /// The volumes that are `chosen`, by their nodes and what these say of them.
@@ -278,6 +279,7 @@ impl State {
         let status = |(host, info): (NodeId, &VolumeInfo)| VolumeStatus {
             counts: self.shards_count(&host, info),
             is_failing: self.is_failing(&info.volume),
+            is_stopover: self.is_stopover(&info.volume),
             is_near: self.is_near(&host),
             is_silent: self.is_silent(&host),
         };

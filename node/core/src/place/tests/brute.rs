@@ -78,6 +78,7 @@ fn any_rule() -> impl Strategy<Value = Rule> {
         offsite,
         full: false,
         spend: None,
+        originals: false,
     })
 }
 

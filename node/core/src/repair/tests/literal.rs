@@ -63,7 +63,7 @@ proptest! {
     ) {
         let volumes = volumes.into_iter().enumerate().map(|(n, (site, media, free))| volume(n, site, media, free));
         let mut topology = Topology::new(volumes);
-        let rule = Rule { copies, media, offsite, full: true, spend: None };
+        let rule = Rule { copies, media, offsite, full: true, spend: None, originals: false };
         let mut shoot: Vec<RollCondition> =
             rolls.iter().enumerate().map(|(n, (coded, on))| condition_of(&topology, n, *coded, on)).collect();
         let verdict = judge(&topology, &rule, &LossRates::default(), None, &views(&shoot)).verdict;
@@ -86,7 +86,7 @@ proptest! {
         (copies, media, offsite) in (1..=4u8, 1..=3u8, 0..=2u8),
     ) {
         let topology = Topology::new(volumes);
-        let rule = Rule { copies, media, offsite, full: true, spend: None };
+        let rule = Rule { copies, media, offsite, full: true, spend: None, originals: false };
         let there = |at: &usize| Some(id(*at)).filter(|id| topology.volume(*id).is_some());
         let rolls: Vec<Whole> = rolls
             .iter()
@@ -116,7 +116,7 @@ proptest! {
 fn copies_that_are_left_over_break_no_rule() {
     let drives = [(0, 0, 5), (1, 1, 0), (0, 1, 5), (1, 0, 5)].into_iter().enumerate();
     let mut topology = Topology::new(drives.map(|(n, (site, media, free))| volume(n, site, media, free)));
-    let rule = Rule { copies: 1, media: 2, offsite: 0, full: true, spend: None };
+    let rule = Rule { copies: 1, media: 2, offsite: 0, full: true, spend: None, originals: false };
     let rolls: [BTreeSet<usize>; 2] = [[0].into(), [1, 3].into()];
     let mut shoot: Vec<RollCondition> =
         rolls.iter().enumerate().map(|(n, on)| condition_of(&topology, n, false, on)).collect();

@@ -8,6 +8,7 @@ use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_drive::FsVolume;
 use safelight_drive::folder::marker::Marker;
+use safelight_platform::device::Space;
 use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, VolumeInfo};
@@ -19,6 +20,8 @@ use crate::settings::inbox;
 
 /// Room is told anew when it has changed by this part of the capacity.
 const ROOM_CHANGE: u64 = 100;
+/// Nobody is advised to raise a limit into the last twentieth of a drive.
+const KEPT_FREE: u64 = 20;
 
 /// Tells everyone that a volume of this node cannot be found, and since when. Nothing on it is given up by that.
 pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
@@ -39,13 +42,18 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
 /// Tells everyone of a volume and its room, when that is news.
 pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
     let measured = Arc::clone(volume);
-    let measure = move || (measured.usage(), Marker::read(measured.dir()));
+    let measure = move || (measured.usage(), Marker::read(measured.dir()), Space::of(measured.dir()));
     // Its own site and the name of its drive may have been given to it since it was opened.
-    let Some((Ok(usage), read)) = engine.volumes.ask(&volume.id(), measure).await else {
+    let Some((Ok(usage), read, space)) = engine.volumes.ask(&volume.id(), measure).await else {
         return Ok(());
     };
     let (site, carried_to, drive) =
         read.ok().flatten().map(|marker| (marker.site, marker.carried_to, marker.drive)).unwrap_or_default();
+    let unused = space
+        .ok()
+        .filter(|_| volume.capacity().is_some())
+        .map(|space| space.free.saturating_sub(space.total / KEPT_FREE));
+    engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
     let has_strays = Strays::on(engine, marker.volume).may_hold_work()

@@ -3,7 +3,8 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::Ordering;
 
-use safelight_common::{Failure, Notice, notice, timing, wall_millis};
+use safelight_common::units::quoted;
+use safelight_common::{Failure, Notice, Step, notice, timing, wall_millis};
 use safelight_folders::disk::Found;
 use safelight_folders::scan::Scan;
 use safelight_folders::tree::{Path, ancestors, files, package, parent};
@@ -17,9 +18,10 @@ use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::drive::Drive;
 use crate::checkout::folder::Folder;
+use crate::folders::alarm::Alarm;
 use crate::tally::Fate;
 use crate::walk::{VANISHED, why_unreadable};
-use crate::watches::{WatchSettings, WatchState, WatchTarget};
+use crate::watches::{WatchSettings, WatchState};
 
 const DELETED: &str = "it still lies here, but it was deleted from the library. Take the delete back, add it to a shoot again, or remove it here";
 const STALE_LOCK: &str = "this catalog has been locked for more than 12 hours. Close Lightroom; if that is not running, delete the .lock file beside the catalog";
@@ -56,6 +58,16 @@ impl Watcher {
                 self.shoot(),
             )
         }
+    }
+
+    fn why_rotten(&self) -> Notice {
+        let path = quoted(&self.folder.path);
+        notice!(
+            "original-damaged",
+            "it has changed although nobody saved it, so its drive may be failing. Your backup has the good file: `{}`. If you did change it: `{}`",
+            Step::RefillFolder { path: path.clone() },
+            Step::AcceptInFolder { path }
+        )
     }
 
     /// `done` are the changes of the scan that are recorded by now.
@@ -135,9 +147,14 @@ impl Watcher {
         }
         gaps.extend((queued > 0).then(|| (shown(b""), self.queue(queued))));
         gaps.extend(away);
-        gaps.extend((!held.is_empty()).then(|| {
-            (shown(b""), Gap { files: held.len() as u64 + queued, ..file_gap(HELD, self.shoot()) })
-        }));
+        if Alarm::of(self.folder.store(), &self.folder.path).is_none() {
+            gaps.extend(held.iter().map(|path| (shown(path), gap(path, self.why_rotten()))));
+        } else if !held.is_empty() {
+            gaps.insert(
+                shown(b""),
+                Gap { files: held.len() as u64 + queued, ..file_gap(HELD, self.shoot()) },
+            );
+        }
         course.notes.extend(open_catalog);
         course.notes.extend(self.remarks(drive, scan).await);
         library.watches.note(self.subject.clone(), course);
@@ -215,8 +232,7 @@ impl Folder {
         {
             return Ok(());
         }
-        let subject =
-            if self.is_working() { WatchTarget::Working } else { WatchTarget::Folder(self.path.clone()) };
+        let subject = self.target();
         let mut gaps = self.library.backlog.gaps(&subject.inlet());
         let watched = WatchSettings::of(self.store()).folders;
         let own = watched.iter().find(|one| one.path.as_path() == self.path && !one.shoot_per_folder);

@@ -72,7 +72,7 @@ fn of_places(status: &StatusDoc) -> Vec<Happening> {
     for drill in &status.drills {
         let (files, end) =
             (counted(drill.files_tested, "file", "files"), if drill.passed { "passed" } else { "failed" });
-        note(Some(&drill.at), format!("A drill with {files} and without {} {end}.", drill.without));
+        note(Some(&drill.at), format!("A rehearsal with {files} and without {} {end}.", drill.without));
     }
     for silent in &status.silent {
         note(silent.since.as_ref(), format!("{} stopped answering.", silent.name));

@@ -20,7 +20,7 @@ use safelight_library::ingest::{Ingest, Wait};
 use safelight_library::restore::Selection;
 use safelight_platform::device::label;
 
-use super::{card, shoots, working};
+use super::{card, protect, shoots, working};
 use crate::caller::{Caller, Via};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
@@ -35,6 +35,8 @@ use crate::widgets::{Tone, answer, files_and_bytes, fold, heading, item, list, s
 
 /// A card reader that hangs must not hold up the page.
 const CARDS_TIME: Duration = Duration::from_secs(15);
+
+const ONCE: &str = "This is a one-time copy: later changes in the folder are not backed up.";
 
 pub fn routes() -> Routes {
     Router::new()
@@ -109,6 +111,7 @@ fn from_folders(page: &Page, shoot: &str) -> Markup {
         section.card {
             (page.fold("folder", "A folder on the studio computer", &|| page.form("/add/card", &|form| html! {
                 (picker::folder(form.input("Folder", "folder"))) (options(form, shoot))
+                small { (ONCE) }
                 button.button.main { "Add this folder" }
             })))
             (page.fold("archive", "An old archive, a shoot for each folder", &|| page.form("/add/archive", &|form| html! {
@@ -182,6 +185,7 @@ fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
                 @let value = serde_json::json!([folder.path, folder.shoot]).to_string();
                 (form.checkbox(item(&folder.shoot, files_and_bytes(folder.files, folder.bytes)), "folder", &value, !folder.taken_in))
             }
+            small { (ONCE) }
             button.button.main { "Add these shoots" }
         }
     };
@@ -189,6 +193,10 @@ fn archive(path: &RawPath, found: &ArchiveDoc, page: &Page) -> Markup {
     html! {
         (heading(format!("Found {}", counted(shoots, "shoot", "shoots")), about))
         (card::failed_files("These cannot be read", &found.files_failed))
+        section.card.stack.hint {
+            p { "Do you still work in this folder? Then protect it instead, and your later changes are backed up, too." }
+            (page.button("Protect this folder", protect::PROTECT, &[("folder", &path.as_path().display().to_string())]))
+        }
         @if shoots > 0 { section.card { (page.form("/add/folders", &content)) } }
     }
 }
@@ -212,7 +220,7 @@ fn take_folders(fields: &Fields) -> Asked {
             if is_whole { (Tone::Busy, "stored here") } else { (Tone::Risk, "stored in part") };
         let lead = counted(taken.shoots.len() as u64, "shoot is", "shoots are");
         html! {
-            (answer(tone, &lead, state, format!("{} Keep the archive.", taken.tally)))
+            (answer(tone, &lead, state, format!("{} Keep the archive. {ONCE}", taken.tally)))
             (card::failed_files("Not taken in", &taken.files_failed))
         }
     }))
@@ -221,7 +229,7 @@ fn take_folders(fields: &Fields) -> Asked {
 async fn inbox(page: &Page) -> Shown {
     let listed = if page.is_owner() { Some(page.ask(Inbox { decision: None }).await?) } else { None };
     let Some(Decided::Listed(listed)) = listed else { return Ok(html! {}) };
-    Ok(list("Added at a vault, and not accepted yet", &listed.inbox, |parcel| {
+    Ok(list("Added at a friend's, and not accepted yet", &listed.inbox, |parcel| {
         let about = format!("{} from {}", files_and_bytes(parcel.files, parcel.bytes), parcel.taken_in_by);
         let button = |label, accept| {
             let fields = [("shoot", parcel.id.as_str()), ("from", &parcel.taken_in_by), ("accept", accept)];

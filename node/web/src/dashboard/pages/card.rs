@@ -16,7 +16,7 @@ use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::Card;
 use crate::frame::explained;
 use crate::job::JobDoc;
-use crate::notice::{details, noted, paragraph, sentence};
+use crate::notice::{advised, details, noted, paragraph, sentence};
 use crate::text::in_url;
 use crate::widgets::{Tone, answer, how_far, item, list};
 
@@ -98,6 +98,8 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
             @for problem in problems { (paragraph(problem)) }
             @if judged.missing > 0 {
                 p { (counted(judged.missing, "file of this card was", "files of this card were")) " deleted from the library since." }
+            } @else if let Some(why) = &judged.lacks_originals {
+                (advised(why, true, false))
             } @else if judged.needs_leaving_drive {
                 p { (ON_A_LEAVING_DRIVE) }
             } @else if is_whole && !is_safe {

@@ -8,6 +8,8 @@ use safelight_commands::overview::nodes::{NodeDoc, NodeState};
 use safelight_commands::overview::volumes::VolumeState;
 use safelight_commands::recover::former::former_studios;
 use safelight_commands::serving::facts;
+use safelight_commands::serving::folders::protected;
+use safelight_proto::vocabulary::Rule;
 
 use super::settings::alerts;
 use super::{places, working};
@@ -15,7 +17,7 @@ use crate::dashboard::page::{Page, Shown};
 use crate::frame::Refusal;
 use crate::widgets::item;
 
-/// The steps of a set-up, done or not.
+/// The steps of every set-up, done or not.
 const STEPS: usize = 5;
 
 pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
@@ -29,11 +31,13 @@ pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
         alert(page).await?,
         kit(page, status),
     ];
-    let left: Vec<Markup> = steps.into_iter().flatten().collect();
+    let watcher = is_alone(status).then(|| watcher(page));
+    let all = STEPS + watcher.iter().len();
+    let left: Vec<Markup> = steps.into_iter().chain(watcher).flatten().collect();
     Ok(html! {
         @if !left.is_empty() {
             section #checklist .card.stack.hint {
-                div.row { h2 { "Finish setting up" } small.end { (STEPS - left.len()) " of " (STEPS) " done" } }
+                div.row { h2 { "Finish setting up" } small.end { (all - left.len()) " of " (all) " done" } }
                 ul.list { @for step in left { li { (step) } } }
             }
         }
@@ -61,7 +65,14 @@ fn second_drive(page: &Page, status: &StatusDoc) -> Option<Markup> {
     let staying = || places::drives_in_use(status).filter(|drive| drive.state != VolumeState::Leaving);
     let here = staying().filter(|drive| drive.site == page.app().site().name()).count();
     let about = "Then one drive can fail, and your photos are still at hand.";
-    (here < 2 && staying().count() < 3).then(|| step("A second drive", about, "Add a drive", "/places#drive"))
+    let rule: Rule = status.rule.parse().unwrap_or_default();
+    let counted = rule.with_originals().filter(|_| !protected(page.app()).is_empty());
+    (here < 2 && staying().count() < 3 && !rule.originals).then(|| {
+        html! {
+            (step("A second drive", about, "Add a drive", "/places#drive"))
+            @if counted.is_some() { a.button href="/settings/rule" { "Count my originals instead" } }
+        }
+    })
 }
 
 fn another_place(status: &StatusDoc) -> Option<Markup> {
@@ -83,6 +94,21 @@ async fn alert(page: &Page) -> Result<Option<Markup>, Refusal> {
             (page.button("Send a test", "/settings/alerts/test", &[("name", &way.name)]))
         },
     }))
+}
+
+/// No other computer would miss this one.
+fn is_alone(status: &StatusDoc) -> bool {
+    places::computers_in_use(status).count() == 1
+}
+
+fn watcher(page: &Page) -> Option<Markup> {
+    let about = "This is your only computer. If Safelight stops here, nobody would notice. A service such as healthchecks.io can write to you then.";
+    page.app()
+        .notifier()
+        .ways()
+        .iter()
+        .all(|way| way.how.carries_messages())
+        .then(|| step("Somebody who notices", about, "Set that up", "/settings/alerts#ping"))
 }
 
 fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {

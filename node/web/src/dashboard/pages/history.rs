@@ -1,16 +1,19 @@
 //! Folders as they were: going back in the working folder, bringing any folder back, and what a recovery took over.
 
+use std::path::Path;
+
 use axum::Router;
 use axum::response::Redirect;
 use axum::routing::{get, post};
 use maud::{Markup, html};
-use safelight_commands::history::{FolderHistory, HistoryDoc};
+use safelight_commands::history::{FolderHistory, HistoryDoc, MomentDoc};
 use safelight_commands::serving::facts;
+use safelight_commands::serving::folders::protected;
 use safelight_commands::watch::WatchAccept;
 use safelight_commands::watch::WatchList;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
-use safelight_common::Step;
 use safelight_common::units::counted;
+use safelight_common::{Notice, Step};
 use safelight_library::folders::FolderChoice;
 use safelight_library::folders::alarm::Alarm;
 use safelight_library::folders::export::RestoreFolders;
@@ -22,7 +25,7 @@ use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
 use crate::fields::Fields;
-use crate::forms::Form;
+
 use crate::frame::Refusal;
 use crate::notice::{advised, paragraph, sentence};
 use crate::picker;
@@ -30,7 +33,7 @@ use crate::widgets::{Tone, answer, files_and_bytes, heading, list, setback};
 
 const HERE: &str = "/recover/history";
 const BACK: &str = "/recover/history/back";
-const REFILL: &str = "/recover/history/refill";
+pub const REFILL: &str = "/recover/history/refill";
 const RESTORE: &str = "/recover/history/restore";
 
 pub fn routes() -> Routes {
@@ -66,6 +69,15 @@ async fn folders(page: Page) -> Shown {
         (job::running(&page))
         (unreadable(&page, &glance.status.unreadable))
         @for one in alarms { (alarm(&page, one)) }
+        @for one in protected(page.app()).iter().filter(|one| one.holds_damage && alarms.is_empty()) {
+            section.card.stack.risk {
+                p { "Files in " (one.now_at.display()) " have changed although nobody saved them. Your backup has the good ones." }
+                div.row {
+                    (page.button("Repair them", REFILL, &[("watched", &one.now_at.display().to_string())]))
+                    (page.button("I changed them myself", ACCEPT, &[("folder", &one.path.display().to_string())]))
+                }
+            }
+        }
         @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
             section.card.stack.hint {
                 p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }
@@ -82,7 +94,13 @@ async fn folders(page: Page) -> Shown {
                 }
             }
         }
-        @for (number, one) in all.iter().enumerate() { (folder(&page, number, one, working.is_some())) }
+        @for one in &all {
+            section.card.stack {
+                h2 { (one.folder) }
+                small { (sentence(format!("{} folder of {}, remembered since {}", one.kind, one.computer, one.since.local()))) }
+                (when_and_where(&page, one, ""))
+            }
+        }
     };
     page.show("Go back to…", body)
 }
@@ -100,37 +118,39 @@ fn alarm(page: &Page, alarm: &Alarm) -> Markup {
     }
 }
 
-fn folder(page: &Page, number: usize, history: &HistoryDoc, has_working_folder: bool) -> Markup {
-    let words = |moment: &safelight_commands::history::MomentDoc| {
+/// The one form for a folder, or for the `only` path in it.
+pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
+    let words = |moment: &MomentDoc| {
         let pin = if moment.pinned { ", the last good one before an alarm" } else { "" };
         (
             moment.time.to_string(),
             format!("{}: {}{pin}", moment.time.local(), counted(moment.changes, "change", "changes")),
         )
     };
-    let moments: Vec<_> = history.moments.iter().map(words).collect();
-    let latest = [(String::new(), "As it last was, with any missing files".to_owned())];
-    let with_latest = [&latest[..], &moments].concat();
-    let when = |form: &Form, moments: &[(String, String)]| {
-        html! {
-            (form.hidden("from", &history.node))
-            div.row { (form.select("Moment", "time", moments, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
-        }
-    };
-    html! {
-        section.card.stack {
-            h2 { (history.folder) }
-            small { (sentence(format!("{} folder of {}, remembered since {}", history.kind, history.computer, history.since.local()))) }
-            @if history.kind == "working" && has_working_folder {
-                (page.form(BACK, &|form| html! { (when(form, &moments)) button.button.main { "Show what would change" } }))
+    let times = Vec::from_iter(
+        [(String::new(), "As it last was".to_owned())].into_iter().chain(history.moments.iter().map(words)),
+    );
+    let own = protected(page.app())
+        .into_iter()
+        .find(|one| history.is_own && one.path == Path::new(&history.folder))
+        .map(|one| one.now_at);
+    let here = own
+        .or(facts::working_folder(page.app().engine())
+            .filter(|_| history.kind == "working" && only.is_empty()));
+    let hint = "On this computer. Nothing there is written over.";
+    page.form(RESTORE, &|form| html! {
+        (form.hidden("of", &history.folder)) (form.hidden("from", &history.node)) (form.hidden("only", only))
+        div.row { (form.select("From when", "time", &times, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
+        (picker::folder(form.input("Into another folder", "folder").optional().hint(hint)))
+        div.row {
+            button.button.main[here.is_none()] { "Make a copy there" }
+            @if let Some(here) = &here {
+                (form.hidden("watched", &here.display().to_string()))
+                (form.hidden("own", if history.is_own { "yes" } else { "" }))
+                button.button.main formaction=(BACK) { "Put it back where it was" }
             }
-            (page.fold(&format!("copy-{number}"), "Restore it into another folder", &|| page.form(RESTORE, &|form| html! {
-                (form.hidden("of", &history.folder)) (when(form, &with_latest))
-                (picker::folder(form.input("Into the folder", "folder").hint("On the studio computer. Nothing there is written over.")))
-                button.button.main { "Restore it" }
-            })))
         }
-    }
+    })
 }
 
 fn choice(fields: &Fields) -> Result<FolderChoice, Refusal> {
@@ -144,6 +164,7 @@ fn restore(fields: &Fields) -> Asked {
         to: fields.path("folder")?,
         include: Vec::new(),
         exclude: Vec::new(),
+        only: fields.all("only").pop(),
     };
     Ok(recover::restoring_into(
         request.to.as_path().display().to_string(),
@@ -153,28 +174,26 @@ fn restore(fields: &Fields) -> Asked {
     ))
 }
 
-/// Shows what would change, unless that was agreed to.
+/// Puts back what is gone. For an earlier time it first shows what would change.
 fn go_back(fields: &Fields) -> Asked {
-    let (FolderChoice { from, as_of, .. }, dry_run) = (choice(fields)?, !fields.has("agreed"));
-    let request = Working {
-        folder: None,
-        first: Some(WorkingStep::Restore(WorkingRestore {
-            first: Vec::new(),
-            only: Vec::new(),
-            as_of,
-            from: from.clone(),
-            dry_run,
-        })),
-    };
+    let FolderChoice { from, as_of, .. } = choice(fields)?;
+    let from = from.filter(|_| !fields.has("own"));
+    let dry_run = !fields.has("agreed") && (as_of.is_some() || from.is_some());
+    let restore = WorkingRestore { first: Vec::new(), only: fields.all("only"), as_of, from, dry_run };
+    let (request, asked) = (
+        Working { folder: fields.text("watched"), first: Some(WorkingStep::Restore(restore)) },
+        fields.clone(),
+    );
     Ok(match dry_run {
-        true => Task::shown("Comparing the working folder", HERE, request, move |done, page| {
-            preview(done, page, from.as_deref().unwrap_or_default())
-        }),
-        false => Task::shown("Going back in the working folder", HERE, request, filled),
+        true => {
+            Task::shown("Comparing the folder", HERE, request, move |done, page| preview(done, page, &asked))
+        }
+        false => Task::shown("Putting files back", "/recover", request, filled),
     })
 }
 
-fn preview(done: &WorkingDoc, page: &Page, from: &str) -> Markup {
+fn preview(done: &WorkingDoc, page: &Page, asked: &Fields) -> Markup {
+    let [from, own, only, watched] = ["from", "own", "only", "watched"].map(|name| (name, asked.exact(name)));
     let Some((changes, moment)) = done.changes.as_ref().and_then(|changes| Some((changes, changes.moment?)))
     else {
         return html! {};
@@ -193,7 +212,7 @@ fn preview(done: &WorkingDoc, page: &Page, from: &str) -> Markup {
         (paths("Are taken out of the folder", &changes.removed))
         (paths("Are set aside, since the library does not have them", &changes.set_aside))
         (paths("Cannot come back, since they were deleted from the library", &changes.unavailable))
-        (page.button("Go back", BACK, &[("time", &moment.to_string()), ("from", from), ("agreed", "yes")]))
+        (page.button("Go back", BACK, &[("time", &moment.to_string()), from, own, only, watched, ("agreed", "yes")]))
     }
 }
 
@@ -201,7 +220,7 @@ async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     working::set(&page, &fields).await?;
     let restore = WorkingRestore { first: fields.all("begin"), ..WorkingRestore::default() };
     Task::shown(
-        "Restoring the working folder",
+        "Putting files back",
         "/",
         Working {
             folder: fields.text("watched"),
@@ -220,12 +239,23 @@ async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
 pub fn filled(done: &WorkingDoc, _: &Page) -> Markup {
     let about = format!("{} has {}.", done.folder, files_and_bytes(done.files, done.bytes));
     let title = if done.is_watched { "The folder" } else { "The working folder" };
-    let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
     html! {
-        @match done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref()) {
+        @match problem(done) {
             Some(problem) => (setback(title, "needs you", problem)),
             None => (answer(Tone::Safe, &format!("{title} is"), "ready", about)),
         }
+        (exceptions(done))
+    }
+}
+
+pub fn problem(done: &WorkingDoc) -> Option<&Notice> {
+    done.copied.iter().find_map(|copy| copy.problem.as_ref()).or(done.problem.as_ref())
+}
+
+/// The files that did not come back as they were.
+pub fn exceptions(done: &WorkingDoc) -> Markup {
+    let unavailable = done.changes.as_ref().map(|changes| changes.unavailable.as_slice()).unwrap_or_default();
+    html! {
         (list("Not back, since they were deleted from the library", unavailable, |path| html! { p { (path) } }))
         @for copy in &done.copied { (earlier_versions(&copy.earlier_versions)) (list("Not done", &copy.not_done, |path| html! { p { (path) } })) }
         (list("Written under another name, since this drive cannot hold theirs", &done.renamed, |path| html! { p { (path) } }))
@@ -241,28 +271,15 @@ pub fn never_kept(paths: &[String]) -> Markup {
     list("Left out as caches or litter, or by your patterns", paths, |path| html! { p { (path) } })
 }
 
-/// What this computer took over from the studio that it replaces, and the way to its working folder.
+/// What this computer took over from the studio that it replaces.
 pub fn taken_over(page: &Page) -> Markup {
     let Some(mut done) = facts::last_takeover(page.app().engine()).filter(|_| page.may_decide()) else {
         return html! {};
     };
-    let folder = facts::working_folder(page.app().engine())
-        .map(|own| own.display().to_string())
-        .or(done.working_folder.clone());
-    // The form asks for that path.
-    done.to_do.retain(|advice| {
-        done.working_folder.is_none() || advice.steps().all(|step| *step != Step::RestoreWorking)
-    });
+    // The form for all folders asks for their paths.
+    done.to_do
+        .retain(|advice| advice.steps().all(|step| ![Step::RestoreWorking, Step::History].contains(step)));
     html! {
-        @if let Some(folder) = folder.filter(|_| facts::awaits_refill(page.app().library())) {
-            section.card { (page.form(REFILL, &|form| html! {
-                h2 { "Your working folder, as it last was" }
-                p.soft { "Every photo, edit and catalog at its old path, so that your editing program finds them." }
-                (picker::folder(form.input("Where it is to be", "working").value(&folder)))
-                (form.input("Begin with this shoot", "begin").of_shoots().optional())
-                button.button.main { "Restore the working folder" }
-            })) }
-        }
         (list(&format!("Taken over from {}", done.studio), &done.taken, |part| paragraph(part)))
         (list("Not taken over", &done.to_do, |advice| advised(advice, true, false)))
     }

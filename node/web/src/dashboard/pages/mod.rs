@@ -8,14 +8,18 @@ mod history;
 mod job;
 mod line;
 mod links;
+mod moving;
 mod overview;
 mod places;
+mod protect;
 mod recover;
+mod room;
 mod settings;
 mod shoot;
 mod shoots;
 mod to_do;
 mod trash;
+mod way_back;
 mod working;
 
 use axum::Router;
@@ -47,6 +51,10 @@ pub fn routes() -> Routes {
         .merge(trash::routes())
         .merge(settings::routes())
         .merge(job::routes())
+        .merge(moving::routes())
+        .merge(protect::routes())
+        .merge(room::routes())
+        .merge(way_back::routes())
 }
 
 async fn folders(page: Page) -> Result<impl IntoResponse, Refusal> {

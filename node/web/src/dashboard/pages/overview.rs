@@ -11,7 +11,7 @@ use safelight_common::units::{ago, bytes, counted, moment, number};
 use safelight_library::drill::document::CertificateDoc;
 use safelight_library::shoots::ShootDoc;
 
-use super::{checklist, job, line, places, shoots, to_do};
+use super::{checklist, job, line, moving, places, protect, room, shoots, to_do};
 use crate::dashboard::glance::{Glance, Shoot};
 use crate::dashboard::page::{Page, Shown};
 use crate::widgets::{Tone, files_and_bytes, reloading, verdict_words};
@@ -42,21 +42,29 @@ pub async fn overview(page: Page) -> Shown {
         glance.shoots.iter().take(if page.is_vault() { 0 } else { LATEST_SHOOTS }).collect();
     let covers = shoots::covers(&page, &latest).await?;
     let checklist = checklist::checklist(&page, &glance.status).await?;
+    let (proposed, tight) = (protect::question(&page).await?, room::offer(&page, &glance.status).await);
+    let guests = places::guests::in_short(&page).await?;
     let body = html! {
         div #overview .parts data-live {
             section.verdict.large.(tone) {
                 h1 { (lead) " " em { (answer) } "." }
                 p { (about) }
+                @if let Some(files) = StatusDoc::without_originals(glance.shoots.iter().map(|shoot| &shoot.doc)) { small { (files) } }
                 (line::resume(&page, &glance.status))
                 @if latest.is_empty() && !page.is_vault() && page.visitor.role >= Role::Assistant {
                     a.button.main href="/add" { "Add photos" }
                 }
             }
             (checklist::old_studio(&page, &glance.status))
+            (moving::steps(&page, &glance.status))
+            (proposed)
             (to_do::to_do(&page, &glance))
+            (tight)
             (checklist)
+            (protect::folders(&page))
             @if !latest.is_empty() { (what_if(&glance)) }
             (places::cards(&glance.status))
+            (guests)
             (job::running(&page))
             (line::transfers(&page, &glance.status))
             @if !latest.is_empty() {
@@ -186,8 +194,8 @@ fn with_uploads(page: &Page, sentence: Sentence) -> Sentence {
 
 fn last_drill(drills: &[CertificateDoc]) -> String {
     match drills.iter().min_by_key(|drill| drill.age_seconds) {
-        None => "No drill has proven that yet.".into(),
-        Some(drill) if !drill.passed => "But the last drill failed.".into(),
+        None => "No rehearsal has proven that yet.".into(),
+        Some(drill) if !drill.passed => "But the last rehearsal failed.".into(),
         Some(CertificateDoc { age_seconds, files_tested, without, .. }) => {
             let files = counted(*files_tested, "file", "files");
             format!("Last proven {}, by rebuilding {files} without {without}.", ago(*age_seconds))
@@ -215,7 +223,7 @@ fn of_vault(page: &Page, status: &StatusDoc) -> Sentence {
         bytes(drives.iter().map(|drive| drive.used_bytes).sum()),
         counted(drives.len() as u64, "drive", "drives")
     );
-    Sentence { tone, lead: "This vault".into(), answer, about }
+    Sentence { tone, lead: "This computer".into(), answer, about }
 }
 
 /// All answers are on the page; the style sheet shows the chosen one.
@@ -248,7 +256,7 @@ fn without(glance: &Glance, place: &str) -> Markup {
         } @else if glance.status.has_backlog() {
             p.busy { strong { "What your library has comes back." } " The files that are not backed up may not." }
         } @else if glance.status.silent.iter().any(|silent| silent.site != place) {
-            p.busy { strong { "Every file comes back, if what is silent now answers again." } }
+            p.busy { strong { "Every file comes back, if what is out of reach answers again." } }
         } @else {
             p.safe { strong { "Every file comes back" } " from the other places. Keep your 24 words away from " (place) "." }
         }

@@ -18,7 +18,7 @@ use safelight_library::restore::document::RestoreDoc;
 use safelight_library::restore::files::Folders;
 
 use super::card::failed_files;
-use super::{checklist, history, job, places, settings, shoots, working};
+use super::{checklist, history, job, moving, places, settings, shoots, way_back, working};
 use crate::dashboard::Routes;
 use crate::dashboard::glance::Shoot;
 use crate::dashboard::page::{Page, Shown};
@@ -44,19 +44,18 @@ pub fn routes() -> Routes {
 async fn what_happened(page: Page) -> Shown {
     let glance = page.glance().await?;
     let places: Vec<_> = places::names(&glance.status).into_iter().map(|place| (place, place)).collect();
+    let (former, search) = (moving::folders_form(&page).await?, way_back::search(&page).await?);
     let cases = [
-        ("/trash", "I deleted photos", "Take them back from the trash."),
-        ("/recover/photos", "I need my photos back", "See what survives, and choose what comes first."),
-        (
-            "/recover/history",
-            "I need a folder as it was",
-            "Go back to any earlier day, also after ransomware.",
-        ),
+        ("/recover/history", "A whole folder", "As it was on any earlier day, also after ransomware."),
+        ("/recover/photos", "Everything", "See what survives, and choose what comes first."),
+        ("/trash", "What I deleted in Safelight", "Take it back from the trash."),
         ("/places", "A drive, computer or place is gone", "Choose it, and say whether it is lost or stolen."),
     ];
     let body = html! {
-        (heading("What happened?", "Keep every card and drive as it is. Nothing here writes over a file."))
+        (heading("What do you need back?", "Keep every card and drive as it is. Nothing here loses a file."))
         (job::running(&page))
+        (former)
+        (search)
         section.cards { @for (path, case, next) in cases { a.card.stack href=(path) { h2 { (case) } small { (next) } } } }
         section.card {
             (fold("studio", "If this computer is ever gone", html! {
@@ -68,10 +67,10 @@ async fn what_happened(page: Page) -> Shown {
                 a.button href="/settings/phrase" { "Make the recovery kit" }
             }))
             (page.fold("drill", "Rehearse the loss of a place", &|| page.form("/recover/drill", &|form| html! {
-                p.soft { "A drill really rebuilds photos without one place, and compares them with the originals." }
+                p.soft { "A rehearsal really rebuilds photos without one place, and compares them with the originals." }
                 (form.select("Without", "place", &places, ""))
                 (form.checkbox("Every file, not a sample of 100", "all", "yes", false))
-                button.button.main { "Start the drill" }
+                button.button.main { "Start the rehearsal" }
             })))
         }
     };
@@ -88,17 +87,18 @@ async fn what_survives(page: Page) -> Shown {
     let about = format!("Within reach now: {}, {size}.", counted(readable.len() as u64, "shoot", "shoots"));
     let silent: Vec<_> =
         glance.status.silent.iter().filter(|silent| silent.kind == SilentKind::Node).collect();
-    let cautions = cautions(&page).await?;
+    let (cautions, former) = (cautions(&page).await?, moving::folders_form(&page).await?);
     let content = |form: &Form| {
         html! {
-            h2 { "What do you need first?" }
+            h2 { "A copy of everything, in one folder" }
+            p.soft { "What do you need first?" }
             div.row { @for label in ["First", "Second", "Third"] { (form.input(label, "first").of_shoots().optional()) } }
             small {
                 "All other shoots follow, the latest first. Your folders come back as they last were, so your editing program finds its "
                 "photos. What lay in none of them gets a folder for each shoot."
              }
             (target(form, None))
-            button.button.main { "Bring everything back" }
+            button.button.main[former.0.is_empty()] { "Bring everything back" }
         }
     };
     let body = html! {
@@ -117,6 +117,7 @@ async fn what_survives(page: Page) -> Shown {
                 a.button href={ "/places/computer/" (one.id) } { "It is gone" }
             }))
         }
+        (former)
         (history::taken_over(&page))
         section.card { (page.form("/recover/restore", &content)) (shoots::suggestions(&glance)) }
         section #look .stack data-live {
@@ -197,7 +198,7 @@ pub fn restoring_into(
         html! {
             @if done.files_failed.is_empty() { (answer(Tone::Safe, "Your photos are", "back", about)) } @else {
                 (answer(Tone::Risk, "Some photos are", "still missing", format!("Back so far: {about}")))
-                (failed_files("Turn on what is silent or make room, then restore again to get these", &done.files_failed))
+                (failed_files("Turn on what does not answer or make room, then restore again to get these", &done.files_failed))
             }
             @if let Some(folder) = &done.working_copy { (working::adopt(page, folder)) }
             (history::earlier_versions(&done.earlier_versions))
@@ -217,7 +218,7 @@ fn drilled(drill: &DrillDoc, _: &Page) -> Markup {
     let (tone, end) = if drill.passed { (Tone::Safe, "passed") } else { (Tone::Risk, "failed") };
     let tested = counted(drill.files_tested, "file", "files");
     html! {
-        (answer(tone, "The drill", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
+        (answer(tone, "The rehearsal", end, format!("{} of {tested} came back without {}.", number(drill.files_passed), drill.without)))
         (list("What went wrong", &drill.failed, |failed| {
             noted(failed.path.as_deref().or(failed.node.as_deref()).unwrap_or("A piece"), &failed.error)
         }))

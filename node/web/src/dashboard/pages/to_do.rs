@@ -32,6 +32,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
     {
         troubled.entry((Reverse(shoot.doc.verdict), shoot.doc.remedy.as_deref())).or_default().push(shoot);
     }
+    let warnings = Vec::from_iter(status.warnings.iter().filter(|notice| !super::moving::is_step(notice)));
     let failed: Vec<_> = status.drills.iter().filter(|drill| !drill.passed && !page.is_vault()).collect();
     let is_weaker = |shoot: &&Shoot| shoot.doc.verdict == Verdict::Safe && !shoot.doc.safe_without_silent;
     let weaker = if page.is_vault() { 0 } else { glance.shoots.iter().filter(is_weaker).count() as u64 };
@@ -46,9 +47,9 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
         }
         @for drill in failed {
             section.card.stack.risk {
-                h2 { "The last drill without " (drill.without) " failed" }
-                p.soft { (counted(drill.failed, "file or piece was", "files or pieces were")) " bad. Another drill shows whether that is repaired." }
-                @if page.is_owner() { (page.button("Drill again", "/recover/drill", &[("place", &drill.without)])) }
+                h2 { "The last rehearsal without " (drill.without) " failed" }
+                p.soft { (counted(drill.failed, "file or piece was", "files or pieces were")) " bad. Another rehearsal shows whether that is repaired." }
+                @if page.is_owner() { (page.button("Rehearse again", "/recover/drill", &[("place", &drill.without)])) }
             }
         }
         @if !status.silent.is_empty() {
@@ -57,7 +58,7 @@ pub fn to_do(page: &Page, glance: &Glance) -> Markup {
                 @if weaker > 0 { p { "If that lasts, " (counted(weaker, "shoot is", "shoots are")) " no longer safe." } }
             }
         }
-        (list("Needs your attention", &status.warnings, |warning| advised(warning, page.may_decide(), false)))
+        (list("Needs your attention", &warnings, |warning| advised(warning, page.may_decide(), false)))
     }
 }
 
@@ -115,7 +116,7 @@ fn silent(page: &Page, silent: &SilentDoc) -> Markup {
         SilentKind::Volume => ("drive", "Check that it is plugged in."),
     };
     let since =
-        silent.since.as_deref().map(|at| format!("Silent since {}. ", moment(at))).unwrap_or_default();
+        silent.since.as_deref().map(|at| format!("No answer since {}. ", moment(at))).unwrap_or_default();
     // One that has never run has no name but its id.
     let name = if silent.name == short(&silent.id) {
         format!("The computer at {}", silent.site)

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use safelight_commands::config::ConfigSet;
 use safelight_commands::serving::facts;
 use safelight_commands::working::{Working, WorkingStep};
-use safelight_common::container;
+
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 
@@ -30,11 +30,9 @@ pub fn routes() -> Routes {
     Router::new().route(HERE, get(working).post(change))
 }
 
-/// A folder of its own, since whatever is in a working folder is taken in. A container's own folder is not the user's.
+/// A folder of its own, since whatever is in a working folder is taken in.
 pub fn proposed() -> Option<String> {
-    let own =
-        std::env::home_dir().filter(|own| own.is_absolute() && own.is_dir() && !container::is_container())?;
-    Some(own.join("Pictures").join("Safelight Shoots").display().to_string())
+    Some(picker::proposals::own_folder()?.join("Pictures").join("Safelight Shoots").display().to_string())
 }
 
 /// Whether the visitor can be asked to choose a working folder.

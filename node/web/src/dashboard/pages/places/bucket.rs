@@ -68,7 +68,7 @@ async fn new(page: Page) -> Shown {
         html! {
             (bucket_access(form, &Fields::default(), false))
             div.row { (form.input("Place", "place").value("cloud")) (form.input("The most to store, such as 2TB", "capacity")) }
-            @if page.is_vault() { (form.input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a vault”.")) }
+            @if page.is_vault() { (form.input("Invite", "invite").hint("On a studio, choose “Add a place” and “Invite a friend”.")) }
             (choices(form, &BucketDoc::default()))
             (form.fold("more", "Name and region", &|| html! { div.row { (form.input("Name", "name").optional()) (form.input("Region", "region").optional()) } }))
             button.button.main { "Try it and add it" }

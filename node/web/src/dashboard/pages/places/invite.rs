@@ -54,9 +54,9 @@ fn choice(page: &Page) -> Markup {
         (heading("Add a place", "A friend's NAS, a computer at home, a cloud server or a storage bucket: any will do."))
         section.cards {
             div.card { (page.form("/places/add", &|_| html! {
-                h2 { "A vault" }
+                h2 { "A friend's computer, a NAS or a server" }
                 p.soft { "It keeps sealed pieces and cannot see your photos. The right choice for friends and the cloud." }
-                button.button.main { "Invite a vault" }
+                button.button.main { "Invite a friend" }
             })) }
             (super::bucket::offer())
             div.card { (page.form("/places/add", &|form| html! {
@@ -80,7 +80,7 @@ fn make(fields: &Fields) -> Asked {
 fn steps(page: &Page, invite: &InviteDoc) -> Markup {
     let code = invite.short_code.as_ref().map_or_else(|| invite.code.clone(), |code| code.to_uppercase());
     html! {
-        (answer(Tone::Busy, "Waiting for", "the other computer", "Open Safelight there, choose “Join a library”, and give it this code."))
+        (answer(Tone::Busy, "Waiting for", "the other computer", "Open Safelight there, choose “Join a library”, and give it this code. With a library of their own, they choose “Room for others” under Places."))
         section.card.stack.narrow {
             (qr(&code, "The invite as a QR code"))
             (to_copy(&code))

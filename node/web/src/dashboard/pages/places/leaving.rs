@@ -45,7 +45,7 @@ async fn plan(page: Page) -> Shown {
         _ => ("place", query.required("place")?, Target::Site(query.required("place")?)),
     };
     let (title, label, event) = match query.has("retire") && field != "place" {
-        true => (format!("Retire {name}?"), "Yes, retire it", Supposed::Retire(target)),
+        true => (format!("Stop using {name}?"), "Yes, stop using it", Supposed::Retire(target)),
         false => (format!("Is {name} gone for good?"), "Yes, it is gone", Supposed::Lose(target)),
     };
     let plan = page.ask(Plan { event }).await?;
@@ -53,7 +53,7 @@ async fn plan(page: Page) -> Shown {
         html! {
             @if let Some(drive) = drive { div.card { (room(drive, html! { small { (about_drive(drive)) } })) } }
             (form.hidden(field, query.exact(field))) (form.hidden("retire", query.exact("retire")))
-            @if query.has("retire") { p.soft { "Leave it on until Places lists it as retired." } }
+            @if query.has("retire") { p.soft { "Leave it on until Places lists it as no longer needed." } }
             div.row { button.button.risk { (label) } a.button href="/places" { "Cancel" } }
         }
     };
@@ -133,7 +133,7 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
             "This cannot be undone. Without it" @if removal.preview { ", after repairs," } " your library is "
             (badge(verdict_words(removal.verdict)))
         }))
-        @if removal.removed.role == "studio" { p { "A vault that only it had let in is shut out too, and needs a new invite." } }
+        @if removal.removed.role == "studio" { p { "A computer that only it had let in is shut out too, and needs a new invite." } }
         @if removal.removed.role == "studio" && !removal.preview {
             section.card.stack.risk {
                 h2 { "One step is left" }

@@ -42,7 +42,7 @@ pub(super) fn case(path: String, title: &str, about: &str) -> Markup {
 
 pub(super) fn retire(query: &str) -> Markup {
     let about = "Its pieces move elsewhere first. You see the plan before anything happens.";
-    case(format!("/places/plan?retire=yes&{query}"), "Retire it", about)
+    case(format!("/places/plan?retire=yes&{query}"), "Stop using it", about)
 }
 
 fn lose(query: &str) -> Markup {
@@ -66,6 +66,7 @@ async fn computer(page: Page, Path(id): Path<String>) -> Shown {
                     (page.button("It has moved to its place", "/places/moved", &[("computer", &id)]))
                 }
             }
+            @if is_other && node.role == "studio" { (super::super::moving::replace_button(&page, node)) }
             section.cards {
                 (retire(&query))
                 @if is_other {

@@ -1,6 +1,7 @@
 //! Places: their computers and drives.
 
 mod bucket;
+pub mod guests;
 mod invite;
 mod leaving;
 mod member;
@@ -43,12 +44,13 @@ pub fn routes() -> Routes {
         .route("/places/verify", verify)
         .route("/places/doctor", doctor)
         .merge(bucket::routes())
+        .merge(guests::routes())
         .merge(invite::routes())
         .merge(member::routes())
         .merge(leaving::routes())
 }
 
-fn computers_in_use(status: &StatusDoc) -> impl Iterator<Item = &NodeDoc> {
+pub fn computers_in_use(status: &StatusDoc) -> impl Iterator<Item = &NodeDoc> {
     let is_in_use = |state| matches!(state, NodeState::Online | NodeState::Away | NodeState::Unseen);
     status.nodes.iter().filter(move |node| is_in_use(node.state) && status.bucket_of(node).is_none())
 }
@@ -88,10 +90,10 @@ fn drive_state(drive: &VolumeDoc) -> (Tone, &'static str) {
         VolumeState::Ok => (Tone::Safe, "working"),
         VolumeState::Full => (Tone::Risk, "full"),
         VolumeState::ReadOnly => (Tone::Risk, "read-only"),
-        VolumeState::Unavailable => (Tone::Risk, "silent"),
+        VolumeState::Unavailable => (Tone::Risk, "not answering"),
         VolumeState::Lost => (Tone::Quiet, "lost"),
         VolumeState::Leaving => (Tone::Busy, "being emptied"),
-        VolumeState::Retired => (Tone::Quiet, "retired"),
+        VolumeState::Retired => (Tone::Quiet, "no longer needed"),
     }
 }
 
@@ -99,9 +101,9 @@ fn computer_state(node: &NodeDoc) -> (Tone, &'static str) {
     match node.state {
         NodeState::Online if node.leaving => (Tone::Busy, "being emptied"),
         NodeState::Online => (Tone::Safe, "online"),
-        NodeState::Away | NodeState::Unseen => (Tone::Risk, "silent"),
+        NodeState::Away | NodeState::Unseen => (Tone::Risk, "not answering"),
         NodeState::Lost => (Tone::Quiet, "lost"),
-        NodeState::Retired => (Tone::Quiet, "retired"),
+        NodeState::Retired => (Tone::Quiet, "no longer needed"),
         NodeState::Removed => (Tone::Quiet, "shut out"),
     }
 }
@@ -177,8 +179,11 @@ async fn places(page: Page) -> Shown {
         section.verdict {
             h1 { "Places" }
             p { "A place is all that one fire or one burglar could take." }
-            @if page.may_decide() { a.button.main href="/places/add" { "Add a place" } }
-            @else if page.is_owner() { a.button href="/places/bucket" { "Add a bucket" } }
+            div.row {
+                @if page.may_decide() { a.button.main href="/places/add" { "Add a place" } }
+                @else if page.is_owner() { a.button href="/places/bucket" { "Add a bucket" } }
+                @if page.is_owner() { a.button href=(guests::HERE) { "Room for others" } }
+            }
         }
         div #places .stack data-live {
             @for name in names(status) { (place(&page, status, name)) }

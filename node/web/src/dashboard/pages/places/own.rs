@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use maud::{Markup, html};
 use safelight_commands::kit::{ONLY_LOCAL, addresses};
 use safelight_commands::overview::document::StatusDoc;
+use safelight_commands::overview::nodes::NodeState;
 use safelight_commands::overview::volumes::{VolumeDoc, VolumeState};
 use safelight_commands::volume::add::VolumeAdd;
 use safelight_common::units::bytes;
@@ -36,6 +37,14 @@ pub fn vault(page: &Page, status: &StatusDoc) -> Markup {
                 h2 { "The room that you give" }
                 @for drive in drives_in_use(status).filter(|drive| drive.node == me && drive.bucket.is_none()) {
                     (room(drive, html! {})) (limit(page, drive))
+                }
+                @match status.nodes.iter().find(|node| node.id == me) {
+                    Some(node) if node.state == NodeState::Retired => { p { "The photos no longer need this computer. You can switch it off." } }
+                    Some(node) if node.leaving => { p { "The photos are moving elsewhere. Please leave this computer on until then, or for 30 days." } }
+                    _ => (page.fold("notice", "Stop hosting", &|| html! {
+                        p.soft { "The photographer is told, and has 30 days to find another place. Nothing is deleted now." }
+                        (page.button("Give notice", "/places/plan", &[("computer", &me), ("retire", "yes")]))
+                    })),
                 }
             }
         }

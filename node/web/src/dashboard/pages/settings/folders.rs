@@ -56,13 +56,14 @@ fn shoot_and_naming(form: &Form) -> Markup {
 fn phones(page: &Page, all: &LandingsDoc) -> Markup {
     let web = page.app().web().addresses();
     let action = "/settings/folders/landing";
-    let base = web.network.unwrap_or(web.local);
+    let (is_closed, base) = (web.network.is_none(), web.network.unwrap_or(web.local));
     html! {
         h2 { "A phone's camera roll" }
         p.soft {
-            "Give an app like PhotoSync or FolderSync the WebDAV address of a landing folder, and the password of an "
+            "Give an app like PhotoSync or FolderSync the WebDAV address of a phone folder, and the password of an "
             a href="/settings/access" { "assistant" } ". Finder and Explorer show all shoots at " code { (base) "/dav/library" } "."
         }
+        @if is_closed { p { "Phones cannot reach these addresses yet. " a href="/settings/access" { "Let other devices in" } " first." } }
         @if let Some(trouble) = &all.trouble { (paragraph(trouble)) }
         ul.list {
             @for landing in &all.landings {
@@ -72,7 +73,7 @@ fn phones(page: &Page, all: &LandingsDoc) -> Markup {
                 }
             }
         }
-        (page.fold("landing", "New landing folder", &|| page.form(action, &|form| html! {
+        (page.fold("landing", "New phone folder", &|| page.form(action, &|form| html! {
             (form.input("Its name", "name")) (shoot_and_naming(form)) button.button.main { "Make the folder" }
         })))
     }
@@ -80,11 +81,11 @@ fn phones(page: &Page, all: &LandingsDoc) -> Markup {
 
 fn change_landing(fields: &Fields) -> Asked {
     if let Some(folder) = fields.text("remove") {
-        return Ok(Task::new("Removing a landing folder", HERE, LandingRemove { folder }));
+        return Ok(Task::new("Removing a phone folder", HERE, LandingRemove { folder }));
     }
     let (folder, shoot) = (fields.required("name")?, fields.required("shoot")?);
     let request = LandingAdd { folder, shoot, naming: fields.optional("naming_rule")? };
-    Ok(Task::new("Making a landing folder", HERE, request))
+    Ok(Task::new("Making a phone folder", HERE, request))
 }
 
 fn watched(page: &Page, all: &WatchDoc) -> Markup {
@@ -110,7 +111,10 @@ fn watched(page: &Page, all: &WatchDoc) -> Markup {
             }
         }
         (page.fold("watch", "Watch a folder", &|| page.form(action, &|form| html! {
-            (picker::folder(form.input("Folder", "folder"))) (shoot_and_naming(form)) button.button.main { "Watch it" }
+            (picker::folder(form.input("Folder", "folder")))
+            (form.input("Shoot", "shoot").optional().hint("Leave it empty, and each job in the folder is a shoot."))
+            (form.input("Naming rule", "naming_rule").optional().hint(NAMING_HINT))
+            button.button.main { "Watch it" }
         })))
     }
 }
@@ -120,12 +124,13 @@ fn change_watch(fields: &Fields) -> Asked {
         let path = fields.path("remove")?;
         return Ok(Task::new("Removing a watched folder", HERE, WatchRemove { path }));
     }
-    let (path, shoot) = (fields.path("folder")?, fields.required("shoot")?);
-    let folder = WatchedFolder {
-        path,
-        shoot,
-        shoot_per_folder: false,
-        name_template: fields.optional("naming_rule")?,
+    let (jobs, name_template) =
+        (WatchedFolder::of_jobs(fields.path("folder")?.as_path()), fields.optional("naming_rule")?);
+    let folder = match fields.has("shoot") || fields.has("naming_rule") {
+        true => {
+            WatchedFolder { shoot: fields.required("shoot")?, shoot_per_folder: false, name_template, ..jobs }
+        }
+        false => jobs,
     };
     Ok(Task::new("Adding a watched folder", HERE, WatchAdd { folder }))
 }

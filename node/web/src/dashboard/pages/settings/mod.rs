@@ -37,14 +37,18 @@ use crate::widgets::heading;
 pub const NAMING_HINT: &str = "Such as {date:%Y-%m-%d} {shoot}/{stem}{ext}";
 
 /// Address, title, what it is about, and whether a vault has it.
-const SUBJECTS: [(&str, &str, &str, bool); 6] = [
+const SUBJECTS: [(&str, &str, &str, bool); 7] = [
     ("access", "People and devices", "Who may sign in, and the way in for phones and clients.", true),
     ("folders", "Folders, cards and phones", "What is added by itself, and where you edit.", false),
     ("alerts", "Alerts", "How you hear when something needs you.", true),
     ("rule", "Protection", "How many drives and places may be lost.", false),
+    ("room", "Make room", "Take finished jobs off this computer, and keep fewer old versions.", false),
     ("phrase", "Recovery phrase", "Check your 24 words, and print the recovery kit.", false),
     ("all", "All settings", "Speed limits, hours, and how often things are checked.", true),
 ];
+
+/// The settings that photographers change. The others are folded.
+const USUAL: [&str; 5] = ["pause", "limit.up", "limit.hours", "keep.local", "quarantine"];
 
 pub fn routes() -> Routes {
     Router::new()
@@ -86,13 +90,19 @@ async fn all(page: Page) -> Shown {
     let glance = page.glance().await?;
     let me = page.app().me().to_string();
     let members: Vec<_> = glance.status.nodes.iter().filter(|node| node.id != me).collect();
-    let body = html! {
-        (heading("All settings", "They hold for this computer, and work at once."))
-        section.cards {
-            @for one in &settings {
-                div.card { (setting_form(&page, one, "all", labels::label(&one.key).unwrap_or(&one.key), &members)) }
+    let cards = |is_usual: bool| {
+        html! {
+            div.cards {
+                @for one in settings.iter().filter(|one| (USUAL.contains(&&*one.key) || !one.default) == is_usual) {
+                    div.card { (setting_form(&page, one, "all", labels::label(&one.key).unwrap_or(&one.key), &members)) }
+                }
             }
         }
+    };
+    let body = html! {
+        (heading("All settings", "They hold for this computer, and work at once."))
+        (cards(true))
+        (page.fold("more", "Settings that few people need", &|| cards(false)))
     };
     page.show("All settings", body)
 }
@@ -157,12 +167,13 @@ pub fn rule_form(page: &Page, rule: &Rule, shoot: &str) -> Markup {
     let body = |form: &Form| {
         html! {
             (form.hidden("shoot", shoot))
-            (choice(form, "Drives that may fail at once", "copies", 1, rule.copies))
+            (choice(form, "Drives that may fail at once", "copies", 1, rule.whole().copies))
             (choice(form, "Kinds of drives that may fail", "media", 1, rule.media))
             (choice(form, "Places that may be lost", "offsite", 0, rule.offsite))
             (form.input("Most room to use, in percent of the photos", "room").kind("number").value(&spend).optional()
                 .hint("Empty uses as little as the rule allows."))
             (form.checkbox("Keep whole copies, not only pieces", "full", " full", rule.full))
+            (form.checkbox("Count the originals in my protected folders as one copy", "originals", " originals", rule.originals))
             button.button.main { "Save the rule" }
         }
     };
@@ -170,7 +181,9 @@ pub fn rule_form(page: &Page, rule: &Rule, shoot: &str) -> Markup {
 }
 
 fn set_rule(fields: &Fields) -> Asked {
-    let text = ["copies", "media", "offsite"].map(|name| fields.exact(name)).join("-") + fields.exact("full");
+    let text = ["copies", "media", "offsite"].map(|name| fields.exact(name)).join("-")
+        + fields.exact("full")
+        + fields.exact("originals");
     let (rule, spend_percent) =
         (text.parse().map_err(|error| wrong("rule", error))?, fields.optional("room")?);
     if spend_percent.is_some_and(|percent| !(100..=1200).contains(&percent)) {

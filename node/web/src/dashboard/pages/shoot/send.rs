@@ -59,11 +59,38 @@ fn chosen(choice: &Choice) -> Vec<Group<'_>> {
         .collect()
 }
 
+/// A picture's name without its ending, and when it was taken, in seconds. Exports keep both, in whatever folder.
+type Capture = (String, i64);
+
+fn capture(file: &AlbumFile) -> Option<Capture> {
+    Some((
+        file.short_name().rsplit_once('.')?.0.to_lowercase(),
+        file.entry.details.taken.as_ref()?.clock_ms / 1000,
+    ))
+}
+
+/// The files to send of each photo. A RAW stays back where its export is chosen, too.
+fn all_finished<'a>(choice: &Choice, groups: &'a [Group<'_>]) -> Vec<Vec<&'a AlbumFile>> {
+    let exports = groups
+        .iter()
+        .flat_map(Group::current)
+        .filter(|file| stage(file).is_some_and(|stage| stage < Stage::Raw));
+    let exported = exports.filter_map(capture).collect();
+    groups.iter().map(|group| finished(choice, group, &exported)).collect()
+}
+
 /// The files of a photo that a client wants: its most finished form, and films. A layered file or a document goes out only
 /// if it was ticked and stands alone.
-fn finished<'a>(choice: &Choice, group: &'a Group<'_>) -> Vec<&'a AlbumFile> {
-    let best =
-        group.current().filter_map(stage).min().filter(|best| *best != Stage::Layered || !choice.is_all());
+fn finished<'a>(choice: &Choice, group: &'a Group<'_>, exported: &BTreeSet<Capture>) -> Vec<&'a AlbumFile> {
+    let is_exported = |best: &Stage| {
+        *best >= Stage::Raw && group.current().filter_map(capture).any(|own| exported.contains(&own))
+    };
+    let best = group
+        .current()
+        .filter_map(stage)
+        .min()
+        .filter(|best| !is_exported(best))
+        .filter(|best| *best != Stage::Layered || !choice.is_all());
     let is_ticked_document = !choice.is_all() && !group.current().any(|file| kind(file).is_frame());
     let is_wanted = |file: &&AlbumFile| match kind(file) {
         Kind::Video => true,
@@ -75,7 +102,7 @@ fn finished<'a>(choice: &Choice, group: &'a Group<'_>) -> Vec<&'a AlbumFile> {
 
 pub(super) fn form(page: &Page, choice: &Choice) -> Markup {
     let groups = chosen(choice);
-    let wanted: Vec<Vec<&AlbumFile>> = groups.iter().map(|group| finished(choice, group)).collect();
+    let wanted = all_finished(choice, &groups);
     let all: Vec<&AlbumFile> = groups.iter().flat_map(Group::current).collect();
     let kept = wanted.concat();
     let is_kept: BTreeSet<&str> = kept.iter().map(|file| file.name.as_str()).collect();
@@ -144,11 +171,12 @@ fn cover_field(form: &Form, choice: &Choice, covers: &[(u8, &AlbumFile)]) -> Mar
 }
 
 pub(super) fn send(choice @ Choice { fields, shoot, .. }: &Choice) -> Asked {
-    let (groups, mut files) = (chosen(choice), Vec::new());
-    for group in &groups {
-        let wanted = if fields.has("finished") { finished(choice, group) } else { group.current().collect() };
-        files.extend(wanted);
-    }
+    let groups = chosen(choice);
+    let files = if fields.has("finished") {
+        all_finished(choice, &groups).concat()
+    } else {
+        groups.iter().flat_map(Group::current).collect()
+    };
     if files.is_empty() {
         return Err(wrong("choice", "it has no file to send"));
     }

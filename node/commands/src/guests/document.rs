@@ -1,0 +1,131 @@
+//! What a host sees of its guests: no shoot, and no file.
+
+use std::sync::Arc;
+
+use safelight_common::notice::public;
+use safelight_common::units::{moment, plain, rfc3339};
+use safelight_common::{Notice, Step, notice, wall_millis};
+use safelight_core::node::{Condition, Node};
+use safelight_engine::Engine;
+use safelight_engine::hosting::Hosting;
+use safelight_proto::record::Leaver;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A guest has 30 days to find another place.
+pub const NOTICE_MS: u64 = 30 * 24 * 3600 * 1000;
+
+/// `guests`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct GuestsDoc {
+    /// By name.
+    pub guests: Vec<GuestDoc>,
+}
+
+/// Another library that this computer gives room to.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct GuestDoc {
+    /// What the host calls it.
+    pub name: String,
+    /// The folder with its pieces.
+    pub folder: String,
+    /// Bytes of those.
+    pub used_bytes: u64,
+    /// The most that it may store.
+    pub limit_bytes: u64,
+    /// Where a recovery of that library reaches this computer.
+    pub addresses: Vec<String>,
+    /// What is going on, in a sentence.
+    pub state: String,
+    /// Its pieces are to move elsewhere.
+    pub is_leaving: bool,
+    /// They are needed no longer, or the notice has run out.
+    pub may_go: bool,
+    /// Nothing can be stored or read for it.
+    pub is_broken: bool,
+}
+
+impl GuestsDoc {
+    pub async fn of(hosting: &Hosting) -> Self {
+        let mut guests = Vec::new();
+        for (name, node) in hosting.guests() {
+            let described = match node {
+                Ok(engine) => Arc::clone(&engine)
+                    .core
+                    .ask(move |node| describe(node, &engine))
+                    .await
+                    .map_err(|stopped| stopped.to_string()),
+                Err(why) => Err(why),
+            };
+            let broken = |why| GuestDoc {
+                state: format!("It does not run: {why}."),
+                is_broken: true,
+                may_go: true,
+                ..GuestDoc::default()
+            };
+            guests.push(GuestDoc { name, ..described.unwrap_or_else(broken) });
+        }
+        Self { guests }
+    }
+
+    pub fn warnings(&self) -> impl Iterator<Item = Notice> {
+        let troubled = self.guests.iter().filter(|guest| guest.is_broken || guest.may_go);
+        troubled.map(|guest| {
+            notice!("guest", "The backup that you keep for {}: {}", plain(&guest.name), public(&guest.state))
+                .offering(Step::Guests)
+        })
+    }
+}
+
+fn describe(node: &Node, engine: &Engine) -> GuestDoc {
+    let (manifest, me) = (node.manifest(), node.id());
+    let ends_ms = manifest.retired_at(&Leaver::Node(me)).map(|at| at.millis().saturating_add(NOTICE_MS));
+    let last_answer = manifest.members().iter().filter_map(|(id, _)| node.last_answer(id)).max();
+    let is_alone = node.connected().is_empty();
+    let (is_broken, is_over) = (node.ledger().is_empty(), ends_ms.is_some_and(|end| end < wall_millis()));
+    let is_spare = !is_alone && node.condition(&me) == Some(Condition::Retired);
+    let state = match ends_ms {
+        _ if !node.belongs() => {
+            "Their library has shut this computer out. Ask them before you delete anything.".into()
+        }
+        _ if is_spare => "They no longer need it, so you can remove it.".into(),
+        Some(_) if is_over => {
+            "Your notice has run out, but they may still need it. Tell them before you remove it.".into()
+        }
+        _ if is_broken => "Its drive is not there. Plug it in.".into(),
+        Some(end) if is_alone => format!(
+            "Their computers are off, so tell them of your notice yourself. It ends on {}.",
+            moment(&rfc3339(end))
+        ),
+        Some(end) => {
+            format!("It is moving elsewhere. Please keep it until then, or until {}.", moment(&rfc3339(end)))
+        }
+        None if is_alone => last_answer.map_or("Their computers have not answered yet.".into(), |at| {
+            format!("Their computers last answered on {}.", moment(&rfc3339(at)))
+        }),
+        None if node.ledger().keys().any(|volume| node.refuses(volume) > 0) => "It has no room left.".into(),
+        None if node.wants().next().is_some() => "More is arriving.".into(),
+        None => "Connected, and nothing is waiting.".into(),
+    };
+    GuestDoc {
+        name: String::new(),
+        folder: engine
+            .volumes
+            .all()
+            .values()
+            .map(|(path, _)| path.display().to_string())
+            .next()
+            .unwrap_or_default(),
+        used_bytes: node.ledger().values().flat_map(|shards| shards.values()).map(|shard| shard.bytes).sum(),
+        limit_bytes: manifest
+            .each_volume()
+            .filter(|(host, _)| *host == me)
+            .map(|(_, info)| info.capacity)
+            .sum(),
+        addresses: engine.net.addresses().iter().map(ToString::to_string).collect(),
+        state,
+        is_leaving: ends_ms.is_some(),
+        may_go: is_spare || is_over || !node.belongs(),
+        is_broken,
+    }
+}

@@ -1,0 +1,257 @@
+//! A move to a new computer while the old one works. The new one takes the set-up over, and the old one hands over the rest.
+//!
+//! The old one is retired only after its drives and buckets have moved: before that, repair would copy what they hold.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::notice::public;
+use safelight_common::units::plain;
+use safelight_common::{
+    DEFAULT_TIMEOUT, Failure, Notice, Reporter, Signal, Step, blocking, notice, timing, wall_millis,
+};
+use safelight_core::node::Condition;
+use safelight_drive::FsVolume;
+use safelight_engine::tasks::{Job, Next, Worker};
+use safelight_library::checkout::folder::Folder;
+use safelight_library::journal::lineage;
+use safelight_library::remedy::drive_label;
+use safelight_library::store::with_store;
+use safelight_platform::device::mounted;
+use safelight_proto::id::{NodeId, VolumeId};
+use safelight_proto::record::Leaver;
+
+use crate::action::Action;
+use crate::app::App;
+use crate::bucket::add::BucketAdd;
+use crate::departure::say_retired;
+use crate::status::MAY_WIPE;
+use crate::takeover::folders::{FormerFolder, on_its_drive};
+use crate::takeover::handover::{self, Handover, heir, movable};
+use crate::takeover::others::Other;
+use crate::takeover::{SHOWN_MS, Takeover, TakeoverDoc};
+use crate::volume::add::VolumeAdd;
+use crate::working::all_back::protect_again;
+
+/// Under which the store has the id of the retired studio whose last changes were taken over.
+const CAUGHT_UP: &str = "moved-from";
+
+/// Does this computer's part, and keeps the owner's next steps for `status`.
+pub(crate) struct Mover {
+    app: Arc<App>,
+    /// When a bucket could last not be added, and why. Each try costs requests.
+    refused: Option<(Instant, Notice)>,
+}
+
+impl Worker for Mover {
+    const JOB: Job = Job { name: "moving", activity: "taking your old computer's place" };
+
+    fn signals(&self) -> Vec<&Signal> {
+        vec![self.app.engine.core.changed(), self.app.engine.store.settings_changed()]
+    }
+
+    async fn work(&mut self) -> Result<Next, Failure> {
+        let mut steps = Vec::from_iter(self.on_the_old().await?);
+        for old in self.predecessors().await? {
+            let moved = Box::pin(self.on_the_new(old)).await;
+            steps.extend(moved.unwrap_or_else(|failure| {
+                vec![notice!(
+                    "moving",
+                    "The move from your old computer is held up, so keep that: {}",
+                    failure.message
+                )]
+            }));
+        }
+        let next = Next::unless(steps.is_empty());
+        *self.app.moving.lock() = steps;
+        Ok(next)
+    }
+
+    fn pause(_cost: Duration) -> Duration {
+        timing().batch
+    }
+}
+
+impl Mover {
+    pub fn new(app: &Arc<App>) -> Self {
+        Self { app: Arc::clone(app), refused: None }
+    }
+
+    async fn on_the_old(&self) -> Result<Option<Notice>, Failure> {
+        let engine = &self.app.engine;
+        let heir = engine.core.ask(|node| {
+            heir(node)
+                .filter(|(_, since)| since.abs_diff(wall_millis()) < SHOWN_MS)
+                .map(|(id, _)| node.name_of(&id))
+        });
+        Ok(heir.await?.map(|name| match Handover::of(engine) {
+            None => notice!("hand-over", "{} replaces this computer. If you asked for that, give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
+            Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until that one says that you may wipe it", public(&plain(&name))),
+        }))
+    }
+
+    async fn predecessors(&self) -> Result<Vec<Other>, Failure> {
+        let engine = &self.app.engine;
+        let mut ids = lineage(&engine.store, engine.me);
+        let ids = engine
+            .core
+            .ask(|node| {
+                ids.retain(|id| {
+                    *id != node.id()
+                        && node.has_answered(id)
+                        && node.manifest().members().get(id).is_some()
+                        && !node.manifest().is_lost(id)
+                });
+                ids
+            })
+            .await?;
+        if ids.is_empty() || TakeoverDoc::last(&engine.store).is_none() {
+            return Ok(Vec::new());
+        }
+        Ok(Other::all(engine).await?.into_iter().filter(|other| ids.contains(&other.studio)).collect())
+    }
+
+    async fn on_the_new(&mut self, Other { studio, parts, .. }: Other) -> Result<Vec<Notice>, Failure> {
+        let (app, (reporter, _reports)) = (Arc::clone(&self.app), Reporter::new(DEFAULT_TIMEOUT));
+        let (name, is_near, movable) = app
+            .engine
+            .core
+            .ask(move |node| (node.name_of(&studio), node.is_near(&studio), movable(node, studio)))
+            .await?;
+        let old = public(&plain(&name));
+        let Some(given) = parts.get::<Handover>(handover::KEY).filter(|given| given.heir == app.engine.me.0)
+        else {
+            let step = Step::HandOver { node: name }.there();
+            return Ok(Vec::from_iter(is_near.then(|| {
+                notice!(
+                    "moving",
+                    "To finish the move, open Safelight on {} and confirm it there: {}",
+                    old,
+                    step
+                )
+            })));
+        };
+        let mut steps = Vec::new();
+        for (volume, bucket) in &movable {
+            steps.push(match bucket {
+                Some(address) => self.take_bucket(&given, address, &reporter).await,
+                None => take_drive(&app, &given, *volume, &reporter).await?,
+            });
+        }
+        if movable.is_empty() && !retire(&app, studio, &reporter).await? {
+            steps.push(notice!(
+                "moving",
+                "Leave {} on, and do not wipe it yet: what it keeps is being copied",
+                old
+            ));
+        }
+        if !take_folders(&app, &reporter).await? {
+            steps.push(notice!(
+                "moving",
+                "Do not wipe {} yet. Plug your photo drives in here, and fetch your other folders: {}",
+                old,
+                Step::Restore
+            ));
+        }
+        if steps.is_empty() && is_near {
+            steps.push(notice!("You may wipe {} now: all that Safelight protected there is here, too. Its other files are not", old).coded(MAY_WIPE));
+        }
+        Ok(steps)
+    }
+
+    async fn take_bucket(&mut self, given: &Handover, address: &str, reporter: &Reporter) -> Notice {
+        let is_due = self.refused.as_ref().is_none_or(|(at, _)| at.elapsed() > timing().max_retry);
+        if let Some(access) =
+            given.buckets.iter().find(|access| is_due && access.address.to_string() == address)
+        {
+            let add = BucketAdd {
+                access: access.clone().into(),
+                site: None,
+                name: None,
+                invite: None,
+                terms: Default::default(),
+            };
+            self.refused = Box::pin(add.perform(&self.app, reporter))
+                .await
+                .err()
+                .map(|failure| (Instant::now(), failure.message));
+        }
+        let why = self.refused.as_ref().map(|(_, why)| notice!(": {}", why)).unwrap_or_default();
+        notice!("moving", "The bucket {} has not moved to this computer yet{}", public(&address), why)
+    }
+}
+
+/// Adds a drive once it has left the old computer and is plugged in here.
+async fn take_drive(
+    app: &Arc<App>,
+    given: &Handover,
+    volume: VolumeId,
+    reporter: &Reporter,
+) -> Result<Notice, Failure> {
+    let was = given.drives.get(&volume.to_string()).cloned().unwrap_or_default();
+    let step = notice!(
+        "moving",
+        "Eject the backup drive {} on your old computer, and plug it in here",
+        public(&drive_label(Path::new(&was)))
+    );
+    let found = blocking(move || {
+        let mounts = mounted();
+        let usual = mounts.iter().map(|mount| mount.join("Safelight"));
+        on_its_drive(&was, &mounts)
+            .into_iter()
+            .chain([PathBuf::from(was)])
+            .chain(usual)
+            .find(|path| FsVolume::identify(path, volume).is_ok())
+    });
+    if let Some(path) = found.await
+        && !app.engine.core.ask(move |node| node.answers(&volume)).await?
+    {
+        Box::pin(VolumeAdd { volume: path.display().to_string() }.perform(app, reporter)).await?;
+    }
+    Ok(step.offering(Step::AddVolume))
+}
+
+/// Returns whether the old studio is needed no longer. Then what was saved there since the takeover is missing here.
+async fn retire(app: &Arc<App>, studio: NodeId, reporter: &Reporter) -> Result<bool, Failure> {
+    let is_caught_up = app.engine.store.document::<Option<[u8; 32]>>(CAUGHT_UP) == Some(studio.0);
+    if !is_caught_up {
+        say_retired(&app.engine, Leaver::Node(studio), true).await?;
+    }
+    let is_retired = app
+        .engine
+        .core
+        .ask(move |node| node.condition(&studio) == Some(Condition::Retired) && node.missing_catalogs() == 0)
+        .await?;
+    if is_retired && !is_caught_up {
+        Box::pin(Takeover { studio: Some(studio.to_string()), ..Takeover::default() }.perform(app, reporter))
+            .await?;
+        with_store(&app.engine, move |store| store.keep_document(CAUGHT_UP, &studio.0)).await?;
+        for folder in Folder::all(&app.library) {
+            folder.shared.catch_up().await;
+        }
+    }
+    Ok(is_retired)
+}
+
+/// Protects the folders whose drives are plugged in here now. Returns whether all are here, with all their files.
+async fn take_folders(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure> {
+    let mut is_whole = true;
+    for former in FormerFolder::all(&app.engine.store) {
+        if let Some(here) = former.here(&app.engine.store) {
+            is_whole &= Folder::at(&app.library, &here)
+                .with(Folder::census)
+                .await?
+                .values()
+                .all(|share| share.missing == 0);
+            continue;
+        }
+        is_whole = false;
+        let was = former.path.clone();
+        let found = blocking(move || on_its_drive(&was, &mounted()).filter(|path| path.is_dir())).await;
+        if let Some(path) = found.filter(|_| former.now_at.is_none()) {
+            Box::pin(protect_again(app, former, path.into(), reporter)).await?;
+        }
+    }
+    Ok(is_whole)
+}

@@ -1,0 +1,147 @@
+//! What pages ask about folders: which are protected, which were declined, which have yet to come back, and what lay in them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use safelight_common::{Failure, Notice, blocking};
+use safelight_folders::tree::{Tree, ancestors, files, last_name, package, path_of};
+use safelight_library::checkout::folder::Folder;
+use safelight_library::checkout::origins::Bequest;
+use safelight_library::folders::{self, FolderChoice};
+use safelight_library::spelling::contains_loosely;
+use safelight_library::store::with_store;
+use safelight_library::watches::{Census, WatchSettings, WatchState};
+use safelight_proto::id::HistoryId;
+use safelight_proto::journal::Presence;
+
+use crate::app::App;
+use crate::archive::{NeedDoc, needs};
+use crate::overview::links::Speeds;
+use crate::takeover::TakeoverDoc;
+use crate::takeover::folders::FormerFolder;
+use crate::withdrawn::change_document;
+
+/// Under which the store has the folders that were proposed, and are not to be protected.
+pub(crate) const DECLINED: &str = "declined-folders";
+
+pub struct Protected {
+    /// As it was added.
+    pub path: PathBuf,
+    pub now_at: PathBuf,
+    pub state: WatchState,
+    pub holds_damage: bool,
+}
+
+pub fn protected(app: &App) -> Vec<Protected> {
+    let describe = |folder: Folder| Protected {
+        now_at: folder.now_at(),
+        state: app.library.watches.course(&folder.target()),
+        holds_damage: folder.holds_damage(),
+        path: folder.path,
+    };
+    Folder::all(&app.library).into_iter().map(describe).collect()
+}
+
+pub async fn census(app: &App, folder: &Path) -> Result<Arc<Census>, Failure> {
+    Folder::at(&app.library, folder).with(Folder::census).await
+}
+
+pub fn declined(app: &App) -> BTreeSet<String> {
+    app.engine.store.document(DECLINED)
+}
+
+pub async fn decline(app: &App, folders: Vec<String>) -> Result<(), Failure> {
+    with_store(&app.engine, |store| {
+        change_document(store, DECLINED, |all: &mut BTreeSet<String>| all.extend(folders))
+    })
+    .await
+}
+
+/// What so many more bytes take at each place, or what would make room for them.
+pub async fn outlook(app: &App, bytes: u64) -> Result<(Vec<NeedDoc>, Option<Notice>), Failure> {
+    let speeds = Speeds::measured(&app.engine);
+    Ok(app.engine.core.ask(move |node| needs(node, &speeds, bytes)).await?)
+}
+
+/// The folders of the replaced computer that are not whole here, each with its path here if it has one.
+pub fn awaited(app: &App) -> Vec<(FormerFolder, Option<PathBuf>)> {
+    let store = &app.engine.store;
+    let has_missing =
+        |path: &PathBuf| app.library.watches.course(&Folder::at(&app.library, path).target()).missing > 0;
+    let is_recent = TakeoverDoc::last(store).is_some();
+    let all = FormerFolder::all(store)
+        .into_iter()
+        .filter(|_| is_recent)
+        .map(|former| (former.clone(), former.here(store)));
+    all.filter(|(_, here)| here.as_ref().is_none_or(has_missing)).collect()
+}
+
+/// The bytes that a folder of the replaced computer had, until it has a path here.
+pub async fn former_bytes(app: &App, former: FormerFolder) -> Result<u64, Failure> {
+    with_store(&app.engine, move |store| {
+        let Some(bequest) = Bequest::of(store, former.shoot.is_some().then(|| Path::new(&former.path)))
+        else {
+            return Ok(0);
+        };
+        let tree = store.tree(HistoryId(bequest.history), bequest.moment)?;
+        Ok(files(&tree)
+            .filter(|(_, file)| matches!(file.presence, Presence::There | Presence::Missing))
+            .map(|(_, file)| file.bytes)
+            .sum())
+    })
+    .await
+}
+
+/// A file or a job that lies in a folder, or once did.
+pub struct Hit {
+    /// The path of that folder, and the id of its computer.
+    pub folder: String,
+    pub node: String,
+    /// That folder is protected here.
+    pub is_here: bool,
+    pub path: String,
+    pub is_folder: bool,
+    pub is_gone: bool,
+}
+
+/// All whose last names have each of the `words`, in the folders of all studios. What is gone comes first.
+pub async fn search(app: &App, words: &str) -> Result<Vec<Hit>, Failure> {
+    let ((all, studios), mut hits) = (folders::all(&app.engine).await?, Vec::new());
+    let (own, mut seen) = (WatchSettings::protected(&app.engine.store), BTreeSet::new());
+    for at in FolderChoice::default().among(&all, &studios).unwrap_or_default() {
+        let (tree, words, is_own) =
+            (at.tree(&app.engine).await?, words.to_owned(), studios.own.contains(&at.history.studio));
+        let is_here = is_own && own.contains(&at.path().into());
+        for (path, (is_folder, is_gone)) in blocking(move || matches(&tree, &words)).await {
+            if !is_own || seen.insert((at.path(), path.clone())) {
+                hits.push(Hit {
+                    folder: at.path(),
+                    node: at.history.studio.to_string(),
+                    is_here,
+                    path,
+                    is_folder,
+                    is_gone,
+                });
+            }
+        }
+    }
+    hits.sort_by_key(|hit| (!hit.is_gone, !hit.is_here, !hit.is_folder));
+    Ok(hits)
+}
+
+/// For each path: whether it is a folder, and whether all of it is gone. A catalog counts as one file.
+fn matches(tree: &Tree, words: &str) -> BTreeMap<String, (bool, bool)> {
+    let mut found = BTreeMap::new();
+    for (key, file) in files(tree) {
+        let path = package(path_of(key)).unwrap_or(path_of(key));
+        for part in ancestors(path).chain([path]) {
+            let name = String::from_utf8_lossy(last_name(part));
+            if words.split_whitespace().all(|word| contains_loosely(&name, word)) {
+                found.entry(String::from_utf8_lossy(part).into_owned()).or_insert((part != path, true)).1 &=
+                    file.presence != Presence::There;
+            }
+        }
+    }
+    found
+}

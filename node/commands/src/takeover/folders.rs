@@ -1,0 +1,144 @@
+//! The folders of the studio that this one replaces, and where each is here.
+
+use std::path::{Path, PathBuf};
+
+use safelight_common::RawPath;
+use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
+use safelight_engine::settings::working_folder;
+use safelight_library::checkout::origins::Bequest;
+use safelight_library::naming::template::Template;
+use safelight_library::watches::{self, WatchSettings, WatchedFolder};
+use safelight_store::{Store, StoreError};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::copy::Parts;
+use crate::withdrawn::change_document;
+
+const KEY: &str = "former-folders";
+
+/// Reads as a [`WatchedFolder`] does, also with a path of another system.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FormerFolder {
+    pub path: String,
+    /// `None` for the working folder.
+    pub shoot: Option<String>,
+    pub shoot_per_folder: bool,
+    pub name_template: Option<Template>,
+    /// The path that was chosen for it here.
+    pub now_at: Option<RawPath>,
+}
+
+impl FormerFolder {
+    /// The working folder comes first.
+    pub fn all(store: &Store) -> Vec<Self> {
+        store.document(KEY)
+    }
+
+    pub(crate) fn in_setup(parts: &Parts) -> Vec<Self> {
+        let working = parts
+            .text(WORKING_FOLDER)
+            .filter(|path| *path != NONE)
+            .map(|path| Self { path: path.into(), ..Self::default() });
+        let watching = parts.get::<Value>(watches::KEY).unwrap_or_default();
+        let watched = watching["folders"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|one| Self::deserialize(one).ok());
+        working.into_iter().chain(watched).collect()
+    }
+
+    /// Notes it, and passes its bequest on to its path here. Blocks.
+    pub(crate) fn keep(mut self, store: &Store) -> Result<(), StoreError> {
+        self.now_at =
+            self.now_at.or_else(|| Self::all(store).into_iter().find(|one| one.path == self.path)?.now_at);
+        if let Some((to, bequest)) = self
+            .now_at
+            .as_ref()
+            .zip(Bequest::of(store, Some(Path::new(&self.path))))
+            .filter(|_| self.shoot.is_some())
+        {
+            Bequest::keep(store, Some(to.as_path()), Some(bequest))?;
+        }
+        change_document(store, KEY, |all: &mut Vec<Self>| {
+            all.retain(|one| one.path != self.path);
+            all.push(self);
+            all.sort_by_key(|one| (one.shoot.is_some(), one.path.clone()));
+        })
+    }
+
+    /// The protected folder that goes on from it.
+    pub fn here(&self, store: &Store) -> Option<PathBuf> {
+        let Some(shoot) = &self.shoot else { return working_folder(store) };
+        let path_of = |one: &Self| {
+            one.now_at.as_ref().map_or(PathBuf::from(&one.path), |path| path.as_path().to_owned())
+        };
+        let taken = Vec::from_iter(Self::all(store).iter().map(path_of));
+        let by_hand = WatchSettings::of(store)
+            .folders
+            .into_iter()
+            .filter(|one| one.shoot == *shoot)
+            .map(|one| one.path.as_path().to_owned());
+        let own = WatchSettings::protected(store).into_iter().filter(|path| *path == path_of(self));
+        own.chain(by_hand.filter(|path| !taken.contains(path))).next()
+    }
+
+    pub(crate) fn watched_at(self, path: RawPath) -> Option<WatchedFolder> {
+        Some(WatchedFolder {
+            path,
+            shoot: self.shoot?,
+            name_template: self.name_template,
+            shoot_per_folder: self.shoot_per_folder,
+        })
+    }
+}
+
+fn names(path: &str) -> Vec<&str> {
+    path.split(['/', '\\']).filter(|name| !name.is_empty()).collect()
+}
+
+/// Where a path of another computer is here, if its drive is among the `mounts` under the same name.
+pub fn on_its_drive(path: &str, mounts: &[PathBuf]) -> Option<PathBuf> {
+    let names = names(path);
+    let on = |mount: &PathBuf| match mount.file_name() {
+        Some(label) => Some(
+            names[names.iter().position(|name| label == *name)? + 1..]
+                .iter()
+                .fold(mount.clone(), |above, name| above.join(name)),
+        ),
+        None => (cfg!(windows) && Path::new(path).starts_with(mount)).then(|| path.into()),
+    };
+    mounts.iter().filter(|_| in_own_folder(path, Path::new("")).is_none()).filter_map(on).next()
+}
+
+/// The same for a path in a user's own folder, which is `own` here.
+pub fn in_own_folder(path: &str, own: &Path) -> Option<PathBuf> {
+    match &names(path)[..] {
+        _ if own.is_absolute() && Path::new(path).starts_with(own) => Some(path.into()),
+        ["home" | "Users", _, below @ ..] | ["C:", "Users", _, below @ ..] => {
+            Some(below.iter().fold(own.to_owned(), |above, name| above.join(name)))
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_follow_their_drive_and_their_user() {
+        let (own, mounts) =
+            (Path::new("/Users/ada"), ["/Volumes/Silver", "/Volumes/Pictures"].map(PathBuf::from));
+        assert_eq!(on_its_drive("/media/old/Silver/Jobs", &mounts), Some("/Volumes/Silver/Jobs".into()));
+        assert_eq!(on_its_drive("/media/old/Red/Jobs", &mounts), None);
+        assert_eq!(on_its_drive("/home/old/Pictures", &mounts), None);
+        assert_eq!(
+            in_own_folder(r"C:\Users\Old\Pictures\Lightroom", own),
+            Some(own.join("Pictures/Lightroom"))
+        );
+        assert_eq!(in_own_folder("/media/old/Silver", own), None);
+    }
+}

@@ -1,0 +1,84 @@
+//! `working free`: takes the files of safe shoots out of a folder.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use safelight_common::{Failure, Reporter};
+use safelight_engine::workers::drives;
+use safelight_library::Library;
+use safelight_library::checkout::account::text;
+use safelight_library::checkout::error::WorkingError;
+use safelight_library::checkout::folder::Folder;
+use safelight_library::checkout::{Checkout, Manner};
+use safelight_library::folders::free::{FreedDoc, free};
+use safelight_library::layout::Members;
+use safelight_library::listing::Listing;
+use safelight_library::shoots::{ShootView, find_shoot, list_shoots, title};
+use safelight_proto::journal::Presence;
+use safelight_proto::vocabulary::Rule;
+
+pub(super) async fn members(library: &Library, shoot: &ShootView) -> Result<Members, Failure> {
+    Ok(Members::of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?))
+}
+
+const CATCHING_UP: Duration = Duration::from_secs(10);
+
+/// Frees nothing unless every one of the shoots is safe on drives that answered lately.
+pub(super) async fn free_shoots(
+    folder: &Folder,
+    shoots: &[String],
+    dry_run: bool,
+    reporter: &Reporter,
+) -> Result<FreedDoc, Failure> {
+    let (engine, mut safe) = (&folder.library.engine, Vec::new());
+    let all = list_shoots(engine).await?;
+    // A computer that has just come back has not told yet what it knows.
+    let patience = Instant::now() + CATCHING_UP;
+    while Instant::now() < patience && engine.core.ask(|node| node.is_behind()).await? {
+        tokio::time::sleep(CATCHING_UP / 50).await;
+    }
+    let unconfirmed = drives::refresh_fully(engine).await.all;
+    for text in shoots {
+        let (shoot, unconfirmed) = (find_shoot(&all, text)?, unconfirmed.clone());
+        let name = title(&shoot);
+        safe.push(members(&folder.library, &shoot).await?);
+        let rule = shoot.rule;
+        let asked = engine.core.ask(move |node| {
+            let (sight, rolls) =
+                (node.doubting(node.visible_drives(), &unconfirmed), node.rolls_with_references(&shoot.ids));
+            [rule, rule.whole()]
+                .map(|rule| !node.is_behind() && node.find(&sight, &rule, None, &rolls).may_format)
+        });
+        match asked.await? {
+            [false, _] => return Err(WorkingError::NotSafeYet { shoot: name }.into()),
+            [true, false] => {
+                return Err(WorkingError::OriginalsCount {
+                    shoot: name,
+                    rule: Rule { originals: false, ..rule }.to_string(),
+                }
+                .into());
+            }
+            [true, true] => {}
+        }
+    }
+    let checkout =
+        Checkout::begin(folder, if dry_run { Manner::Rehearsal } else { Manner::Asked }, reporter).await?;
+    let named = safe.clone();
+    let strays = folder
+        .with(move |folder| {
+            folder.recorded(|_, item| {
+                item.file().is_some_and(|file| {
+                    file.presence == Presence::There
+                        && named.iter().any(|shoot| shoot.is_named_by(file) && !shoot.has(file))
+                })
+            })
+        })
+        .await?;
+    let mut freed = free(
+        &checkout,
+        Arc::new(move |_, item| item.file().is_some_and(|file| safe.iter().any(|shoot| shoot.has(file)))),
+    )
+    .await?;
+    freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
+    Ok(freed)
+}

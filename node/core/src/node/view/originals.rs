@@ -1,0 +1,61 @@
+//! What changes for shards where the originals count as a copy. Only a studio knows its folders, so it judges that copy itself.
+
+use safelight_proto::id::VolumeId;
+use safelight_proto::vocabulary::{Media, Rule};
+
+use crate::node::state::State;
+use crate::place::{RollView, Topology, VolumeView, evaluate};
+
+impl State {
+    /// Whether `volume` keeps shards only while the other drives of its studio are away or full. A built-in SSD is small, and
+    /// mostly has originals itself.
+    pub fn is_stopover(&self, volume: &VolumeId) -> bool {
+        let manifest = self.manifest();
+        let Some((host, _)) = manifest.volume(volume).filter(|(_, info)| info.media == Media::Ssd) else {
+            return false;
+        };
+        manifest.rule(None).originals
+            && self.is_studio(&host)
+            && manifest.each_volume().any(|(at, other)| {
+                at == host
+                    && other.media != Media::Ssd
+                    && other.site.is_none()
+                    && self.takes(&other.volume)
+                    && self.volume_counts(&other.volume)
+            })
+    }
+
+    /// This node's own.
+    pub fn stopovers(&self) -> Topology {
+        self.topology_of(|host, info| {
+            *host == self.id() && self.is_stopover(&info.volume) && !self.is_leaving(&info.volume)
+        })
+    }
+
+    /// The rule that shards are laid out for: the whole one where there are drives enough.
+    pub fn aim(&self, rule: Rule) -> Rule {
+        let staying = || {
+            self.manifest()
+                .each_volume()
+                .filter(|(_, info)| self.takes(&info.volume) && self.volume_counts(&info.volume))
+        };
+        if rule.originals && staying().count() > usize::from(rule.copies) { rule.whole() } else { rule }
+    }
+
+    /// `topology` without the volumes that may be lost together with a folder of this computer. `device` is that folder's
+    /// [`VolumeView::domain`].
+    pub fn apart_from(&self, topology: &Topology, device: &str) -> Topology {
+        const FOLDER: VolumeId = VolumeId([0xff; VolumeId::LEN]);
+        let own = topology.volumes().iter().filter(|view| view.node == self.id());
+        let Some(own) = own.max_by_key(|view| view.host.is_some()) else { return topology.clone() };
+        let with =
+            topology.with_volume(VolumeView { id: FOLDER, domain: Some(device.into()), ..own.clone() });
+        Topology::new(topology.volumes().iter().filter(|view| !with.share_a_drive(FOLDER, view.id)).cloned())
+    }
+
+    /// Whether the shards on the drives `apart` from some originals make up the other copies of `rule`.
+    pub fn completes_originals(&self, apart: &Topology, rule: &Rule, rolls: &[RollView]) -> bool {
+        let standing = evaluate(apart, &Rule { full: false, ..*rule }, rolls);
+        standing.readable && standing.copies.met
+    }
+}

@@ -1,0 +1,140 @@
+//! A card needs all its copies. So each of its files has to lie in a folder now, unless the owner has culled or edited it there.
+
+use std::collections::{BTreeSet, HashMap};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use safelight_common::notice::public;
+use safelight_common::units::counted;
+use safelight_common::{Failure, Notice, Places, Step, notice};
+use safelight_core::files::is_litter;
+use safelight_core::place::Topology;
+use safelight_engine::Engine;
+use safelight_folders::lineage;
+use safelight_proto::id::{Hash, RollId};
+use safelight_proto::journal::{FileItem, Presence};
+use safelight_proto::vocabulary::Rule;
+use safelight_store::db::folders::{FolderId, Place};
+use safelight_store::{Store, StoreError};
+
+use crate::catalogs::local_catalogs_by_id;
+use crate::checkout::drive::{as_path, stat};
+use crate::checkout::place::{UNKNOWN_DEVICE, is_at};
+use crate::store::with_store;
+use crate::watches::WatchSettings;
+
+/// Says why the originals of `files` are no copy beside the shards of `rolls` on `drives`.
+pub async fn lack(
+    engine: &Arc<Engine>,
+    files: &Places,
+    rolls: BTreeSet<RollId>,
+    rule: Rule,
+    drives: Topology,
+) -> Result<Option<Notice>, Failure> {
+    let Some(wanted) = contents(engine, files).await? else {
+        return Ok(Some(notice!(
+            "Keep the card: your rule counts on originals, and this computer cannot see them."
+        )));
+    };
+    let mut folders = with_store(engine, present).await?;
+    let present = folders.len();
+    let folders = engine
+        .core
+        .ask(move |node| {
+            let rolls = node
+                .with_references(&Vec::from_iter(rolls.iter().filter_map(|roll| node.manifest().body(roll))));
+            folders.retain(|(_, place)| {
+                node.completes_originals(
+                    &node.apart_from(&drives, place.device.as_deref().unwrap_or(UNKNOWN_DEVICE)),
+                    &rule,
+                    &rolls,
+                )
+            });
+            folders
+        })
+        .await?;
+    let advice = match folders.len() < present {
+        true => notice!(
+            "Originals do not count on the same drive as their backup: plug in your backup drive, or add one"
+        )
+        .offering(Step::AddVolume),
+        false => notice!(
+            "Take the card in with a working folder that is plugged in and has room: {}",
+            Step::WorkingFolder
+        ),
+    };
+    let absent = with_store(engine, move |store| count_absent(store, &folders, wanted)).await?;
+    Ok((absent > 0).then(|| {
+        notice!(
+            "card-lacks-originals",
+            "Keep the card: {} only {} copies. {}",
+            public(&counted(absent, "file has", "files have")),
+            public(&rule.copies),
+            advice
+        )
+    }))
+}
+
+/// The contents of the files, by the id that their edits have in a folder. Nothing where a catalog cannot be read here.
+async fn contents(engine: &Arc<Engine>, files: &Places) -> Result<Option<HashMap<u64, Hash>>, Failure> {
+    if !engine.has_reading_key() {
+        return Ok(None);
+    }
+    let files = files.clone();
+    let carriers = engine
+        .core
+        .ask(move |node| {
+            Vec::from_iter(files.iter().map(|(roll, place)| node.manifest().carriers(&roll, place)))
+        })
+        .await?;
+    let lists =
+        local_catalogs_by_id(engine, carriers.iter().flatten().map(|(roll, _)| *roll).collect()).await?;
+    let entry = |(roll, place): &(RollId, u32)| lists.get(roll)?.entries.get(*place as usize);
+    let entries: Option<Vec<_>> = carriers.iter().map(|carriers| carriers.iter().find_map(entry)).collect();
+    let by_id = |hash, name: &[u8]| {
+        (lineage::id(&FileItem { hash, name: name.to_vec(), ..FileItem::default() }), hash)
+    };
+    Ok(entries.map(|all| {
+        all.iter()
+            .filter(|entry| !is_litter(entry.path_bytes()))
+            .map(|entry| by_id(entry.hash, entry.path_bytes()))
+            .collect()
+    }))
+}
+
+/// Blocks.
+fn present(store: &Store) -> Result<Vec<(FolderId, Place)>, StoreError> {
+    let mut found = Vec::new();
+    for id in WatchSettings::protected(store).iter().map(|path| FolderId::of(path)) {
+        found.extend(store.folder(id)?.and_then(|state| state.place).filter(is_at).map(|place| (id, place)));
+    }
+    Ok(found)
+}
+
+/// Blocks.
+fn count_absent(
+    store: &Store,
+    folders: &[(FolderId, Place)],
+    wanted: HashMap<u64, Hash>,
+) -> Result<u64, StoreError> {
+    let mut absent = BTreeSet::from_iter(wanted.values());
+    for (id, place) in folders {
+        store.each_record(*id, |path, item| {
+            let Some(file) = item.file() else { return ControlFlow::Continue(()) };
+            let meant = [Some(&file.hash), wanted.get(&lineage::id(file))]
+                .into_iter()
+                .flatten()
+                .find(|hash| absent.contains(hash));
+            let is_there = || {
+                file.presence == Presence::There
+                    && file.doubt.is_none()
+                    && stat(&place.top.as_path().join(as_path(path))).is_ok_and(|now| now.matches(file))
+            };
+            if let Some(hash) = meant.filter(|_| file.presence == Presence::Removed || is_there()) {
+                absent.remove(hash);
+            }
+            if absent.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        })?;
+    }
+    Ok(absent.len() as u64)
+}

@@ -1,0 +1,72 @@
+//! `guests`: the other libraries that this computer gives room to.
+
+use clap::{Args, Subcommand};
+use safelight_commands::guests::document::{GuestDoc, GuestsDoc};
+use safelight_commands::guests::{GuestChange, Guests};
+use safelight_commands::kit::typable_addresses;
+use safelight_common::Failure;
+use safelight_common::units::{bytes, plain};
+use safelight_drive::arg::parse_size;
+
+use super::args::GlobalArgs;
+use super::output::Shown;
+
+/// `guests`
+#[derive(Debug, Args)]
+pub struct GuestsArgs {
+    #[command(subcommand)]
+    verb: Option<GuestVerb>,
+}
+
+#[derive(Debug, Subcommand)]
+enum GuestVerb {
+    /// Change how much a guest may store
+    Limit {
+        #[command(flatten)]
+        who: GuestArg,
+        /// Such as 2TB
+        #[arg(value_parser = parse_size)]
+        size: u64,
+    },
+    /// Ask a guest to move elsewhere within 30 days
+    Notice(GuestArg),
+    /// Take a notice back
+    Keep(GuestArg),
+    /// End the hosting, once the guest has moved or the notice has run out
+    Remove(GuestArg),
+}
+
+#[derive(Debug, Args)]
+struct GuestArg {
+    /// The guest, as the list names it
+    guest: String,
+}
+
+pub fn guests(args: GuestsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
+    let change = args.verb.map(|verb| match verb {
+        GuestVerb::Limit { who, size } => (who.guest, GuestChange::Limit(size)),
+        GuestVerb::Notice(who) => (who.guest, GuestChange::Notice),
+        GuestVerb::Keep(who) => (who.guest, GuestChange::Keep),
+        GuestVerb::Remove(who) => (who.guest, GuestChange::Remove),
+    });
+    global.ask(Guests { change }, |all: &GuestsDoc| match all.guests.is_empty() {
+        true => {
+            "This computer has no guests. To give somebody room, take their invite: safelight join\n".into()
+        }
+        false => all.guests.iter().map(lines).collect(),
+    })
+}
+
+fn lines(guest: &GuestDoc) -> String {
+    let addresses =
+        Vec::from_iter(typable_addresses(&guest.addresses).into_iter().map(|(address, _)| address));
+    format!(
+        "{}: {} of {} in {}\n  {}\n  Address for their recovery: {}\n",
+        plain(&guest.name),
+        bytes(guest.used_bytes),
+        bytes(guest.limit_bytes),
+        plain(&guest.folder),
+        plain(&guest.state),
+        plain(&addresses.join(" or "))
+    )
+}

@@ -1,0 +1,111 @@
+//! What is protected on this computer, and what could be.
+
+use std::path::Path;
+use std::time::Duration;
+
+use axum::Router;
+use axum::response::Redirect;
+use axum::routing::post;
+use maud::{Markup, html};
+use safelight_commands::serving::folders::{self, Protected};
+use safelight_commands::watch::WatchAdd;
+use safelight_common::units::{about, bytes, counted};
+use safelight_library::listing::as_of::AsOf;
+use safelight_library::watches::WatchedFolder;
+use safelight_platform::device::label;
+
+use super::history::REFILL;
+use crate::dashboard::Routes;
+use crate::dashboard::page::{Page, Shown};
+use crate::dashboard::task::{Asked, Task, act};
+use crate::fields::Fields;
+use crate::frame::Refusal;
+use crate::notice::sentence;
+use crate::picker::proposals::{proposals, size_and_path, upload_time};
+use crate::widgets::item;
+
+pub const PROTECT: &str = "/settings/folders/protect";
+const DECLINE: &str = "/settings/folders/decline";
+
+pub fn routes() -> Routes {
+    Router::new().route(PROTECT, act(protect)).route(DECLINE, post(decline))
+}
+
+/// Brings up each photo drive and catalog until the owner has answered.
+pub async fn question(page: &Page) -> Shown {
+    if !page.may_decide() {
+        return Ok(html! {});
+    }
+    let (protected, declined) = (folders::protected(page.app()), folders::declined(page.app()));
+    let is_settled = |path: &Path| {
+        declined.contains(&path.display().to_string())
+            || protected.iter().any(|one| path.starts_with(&one.now_at))
+    };
+    let found = proposals(is_settled, Vec::from_iter(protected.iter().map(|one| one.now_at.clone()))).await;
+    if found.is_empty() {
+        return Ok(html! {});
+    }
+    let size = found.iter().map(|one| one.bytes).sum();
+    let (needs, remedy) = folders::outlook(page.app(), size).await?;
+    let time = needs.iter().filter_map(|need| Duration::try_from_secs_f64(need.days? * 86_400.0).ok()).max();
+    Ok(html! {
+        section #proposed .card.stack.hint {
+            h2 { "What should be protected?" }
+            p.soft { "New work in these folders is not backed up. Protecting them moves nothing." }
+            ul.list {
+                @for one in &found {
+                    @let path = one.path.display().to_string();
+                    li {
+                        (item(&one.name, size_and_path(one)))
+                        (page.button(&format!("Protect {}", label(&one.path)), PROTECT, &[("folder", &path)]))
+                        (page.button("Do not ask again", DECLINE, &[("folder", &path)]))
+                    }
+                }
+            }
+            small {
+                @if let Some(remedy) = &remedy { "To protect all of it, you need more. " (sentence(remedy)) " " }
+                @if !needs.is_empty() { "It fits: " (Vec::from_iter(needs.iter().map(|need| format!("{} on {}", bytes(need.bytes), need.node))).join(", ")) ". " }
+                (time.map_or_else(|| upload_time(size), |time| format!("The upload takes {}.", about(time))))
+            }
+        }
+    })
+}
+
+pub fn folders(page: &Page) -> Markup {
+    html! {
+        @if page.may_decide() {
+            @let all = folders::protected(page.app());
+            section #protected .card.stack {
+                div.row { h2 { "Protected folders" } a.end.soft href="/settings/folders#watch" { "Protect another" } }
+                @if all.is_empty() { p.soft { "None yet, so your edits and catalogs are not backed up." } }
+                ul.list { @for one in &all { li { (line(page, one)) } } }
+            }
+        }
+    }
+}
+
+fn line(page: &Page, Protected { now_at, state, holds_damage, .. }: &Protected) -> Markup {
+    let path = now_at.display().to_string();
+    let seen = match (state.unplugged_since_ms, &state.problem) {
+        (Some(ms), _) => format!("Unplugged, last seen on {}", AsOf(ms).local()),
+        (_, Some(_)) => "Not backed up at present".into(),
+        _ => format!("Here now, with {}", counted(state.tally.found, "file", "files")),
+    };
+    let files = counted(state.missing, "file", "files");
+    html! {
+        (item(label(now_at), format!("{seen} · {path}")))
+        @if state.missing > 0 && state.unplugged_since_ms.is_none() {
+            (page.button(&if *holds_damage { format!("Repair {files}") } else { format!("Put {files} back") }, REFILL, &[("watched", &path)]))
+        }
+    }
+}
+
+fn protect(fields: &Fields) -> Asked {
+    let folder = WatchedFolder::of_jobs(fields.path("folder")?.as_path());
+    Ok(Task::new(format!("Beginning to protect {}", folder.shoot), "/", WatchAdd { folder }))
+}
+
+async fn decline(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
+    folders::decline(page.app(), fields.all("folder")).await?;
+    Ok(Redirect::to("/"))
+}

@@ -1,0 +1,44 @@
+//! Advice that can be followed, the cheapest first.
+
+use super::until_advised;
+use crate::buckets::server::Server;
+use crate::support::Cluster;
+use crate::support::photos::one;
+use crate::words;
+
+fn take_card(cluster: &Cluster) {
+    one(&cluster.place("card"), "A.CR3", 1, 8_000_000);
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+}
+
+#[test]
+fn a_drive_is_plugged_in_by_its_name_and_its_limit_is_raised() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd"]);
+    cluster.join("friend", &["nas"]);
+    let usb = cluster.place("Red T7/Safelight");
+    std::fs::create_dir_all(&usb).expect("made");
+    let add = |options: &str| {
+        cluster.ask("studio", &words!["volume", "add", format!("{},{options}", usb.display())]).done()
+    };
+    add("media=usb");
+    cluster.until_online("studio", 2);
+    cluster.ask("studio", &words!["volume", "eject", usb]).done();
+    take_card(&cluster);
+    until_advised(&cluster, "plug in the drive Red T7");
+    add("capacity=5MB");
+    let advice = until_advised(&cluster, "raise the limit of the drive Red T7");
+    add(advice.rsplit(',').next().expect("an option").trim_end_matches('\''));
+    cluster.until_safe("studio", "Smith");
+}
+
+#[test]
+fn a_bucket_is_allowed_more_and_no_drive_is_bought_for_it() {
+    let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &server.add_words("photos", &["--site", "cloud", "--capacity", "5MB"])).done();
+    take_card(&cluster);
+    until_advised(&cluster, "raise the limit of the bucket photos to 0.2 GB");
+    cluster.ask("studio", &words!["bucket", "set", "--capacity", "0.2GB", "photos"]).done();
+    cluster.until_safe("studio", "Smith");
+}

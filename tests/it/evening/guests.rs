@@ -1,0 +1,84 @@
+//! Colleagues and friends keep each other's backups.
+
+use serde_json::Value;
+
+use crate::notify::{until_told, webhook};
+use crate::support::photos::one;
+use crate::support::web::WebServer;
+use crate::support::{Cluster, Reply, Tree, assert_same, column, disk, eventually, warns};
+use crate::words;
+
+/// A library of its own, with a shoot that is named after its owner.
+fn library(owner: &str) -> (Cluster, Tree) {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "usb"]);
+    let went = one(&cluster.place("card"), "A.CR3", owner.len() as u64, 200_000);
+    cluster.ingest("studio", &cluster.place("card"), &format!("{owner} wedding"));
+    (cluster, went)
+}
+
+fn host(host: &Cluster, node: &str, guest: &str, code: &str, options: &str) -> Reply {
+    let volume = format!("{},media=nas{options}", host.place(guest).display());
+    host.ask(node, &words!["join", code, "--name", "colleague", "--site", "colleague", "--volume", volume])
+}
+
+fn guests(host: &Cluster, node: &str) -> Value {
+    host.ask(node, &words!["guests"]).done()["guests"].clone()
+}
+
+#[test]
+fn two_colleagues_swap_room_and_one_recovers_from_the_other() {
+    let ((mut anna, went), (mut ben, _)) = (library("Anna"), library("Ben"));
+    let code = anna.invite("studio");
+    assert!(host(&ben, "studio", "Anna", &code, "").failed(1).0.contains("a limit"));
+    assert!(
+        host(&anna, "studio", "Me", &code, ",capacity=50MB").failed(1).0.contains("that library already")
+    );
+    host(&ben, "studio", "Anna", &code, ",capacity=50MB").done();
+    host(&anna, "studio", "Ben", &ben.invite("studio"), ",capacity=50MB").done();
+    anna.until_safe("studio", "Anna wedding");
+    ben.until_safe("studio", "Ben wedding");
+    assert_eq!(column(&ben.status("studio")["shoots"], "name"), ["Ben wedding"]);
+    let secrets = [("her shoot".to_owned(), b"Anna wedding".to_vec())];
+    assert_eq!(disk::find(&[ben.home("studio"), ben.place("Anna")], &secrets), [""; 0]);
+    assert_eq!(
+        ben.ask("studio", &words!["guests", "limit", "Anna", "80MB"]).done()["guests"][0]["limit_bytes"],
+        80_000_000
+    );
+
+    anna.burn("studio");
+    ben.kill("studio");
+    ben.start("studio");
+    let address = eventually(|| {
+        guests(&ben, "studio")[0]["addresses"][0].as_str().map(String::from).ok_or("not started".into())
+    });
+    anna.ask(
+        "new",
+        &[
+            anna.recover_words("new", &address),
+            anna.volume_words("new", &["ssd"]),
+            words!["--to", anna.place("back")].into(),
+        ]
+        .concat(),
+    )
+    .done();
+    assert_same(&went, &anna.place("back/Anna wedding"));
+}
+
+#[test]
+fn a_nas_hosts_a_second_friend_who_is_told_of_its_notice_and_moves_first() {
+    let ((mut anna, _), (mut ben, _), alerts) = (library("Anna"), library("Ben"), WebServer::start());
+    ben.join("nas", &["nas"]);
+    host(&ben, "nas", "Anna", &anna.invite("studio"), ",capacity=50MB").done();
+    anna.until_safe("studio", "Anna wedding");
+    webhook(&anna, "studio", &alerts);
+    ben.ask("nas", &words!["guests", "notice", "Anna"]).done();
+    until_told(&alerts, "host-gave-notice", "begins");
+    assert!(warns(&anna.status("studio"), "may stop keeping your photos on"));
+    assert!(ben.ask("nas", &words!["guests", "remove", "Anna"]).failed(1).0.contains("may still need"));
+    anna.join("sister", &["nas"]);
+    ben.until("nas", "she has moved", |status| warns(status, "no longer need it"));
+    assert_eq!(ben.ask("nas", &words!["guests", "remove", "Anna"]).done()["guests"], serde_json::json!([]));
+    anna.restore_all("studio", "back", &["--without", "studio"]);
+    ben.until_safe("studio", "Ben wedding");
+}

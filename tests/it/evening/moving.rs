@@ -1,0 +1,58 @@
+//! A new laptop, while the old one works.
+
+use super::protect;
+use crate::buckets::NEW;
+use crate::buckets::server::Server;
+use crate::support::photos::one;
+use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
+use crate::trees::Plugged;
+use crate::words;
+
+#[test]
+fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
+    let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };
+    let plug = |user: &str, cluster: &Cluster| {
+        Plugged::at(&cluster.place(user).join("Moved Silver"), &cluster.place("image"), "ext4")
+    };
+    let Some(drive) = plug("old", &cluster) else { return };
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &words!["rule", "set", "3-2-1", "--originals"]).done();
+    cluster.ask("studio", &server.add_words("photos", &NEW)).done();
+    cluster.ask("studio", &words!["thin", "--apply"]).done();
+    protect(&cluster, &cluster.place("old/Moved Silver"));
+    let photos = || {
+        Vec::from_iter(
+            server.list("").into_iter().filter(|object| object.bytes > 250_000).map(|object| object.key),
+        )
+    };
+    let uploaded = photos();
+    drop(drive);
+
+    cluster.join_studio("new", &["ssd"]);
+    cluster.start("new");
+    eventually(|| {
+        Some(cluster.ask("new", &words!["takeover", "studio"]).out)
+            .filter(|told| told.contains("Moved Silver") && told.contains("thinning"))
+            .ok_or("not heard yet".into())
+    });
+    let status = cluster.until("new", "it waits for the old one", |status| warns(status, "confirm it there"));
+    assert_eq!(status["buckets"][0]["tended_here"], false);
+    cluster.until("studio", "it asks", |status| warns(status, "new replaces this computer"));
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.until("new", "it has the bucket", |status| {
+        status["buckets"][0]["tended_here"] == true && warns(status, "Eject the backup drive")
+    });
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
+    let status = cluster.until("new", "the old one is empty", |status| {
+        column(&status["nodes"], "state").contains(&"retired".into())
+    });
+    assert!(warns(&status, "Plug your photo drives in") && !warns(&status, "may wipe"), "{status:#}");
+    let (_drive, silver) = (plug("new", &cluster), cluster.place("new/Moved Silver"));
+    cluster.until("new", "the move is done", |status| warns(status, "You may wipe studio"));
+    assert_eq!(photos(), uploaded);
+
+    cluster.kill("studio");
+    one(&silver, "Baker/1.CR3", 9, 100_000);
+    cluster.until_safe("new", "Baker");
+    assert_same(&tree(&silver), &cluster.restore_all("new", "back", &["--without", "cloud"]));
+}

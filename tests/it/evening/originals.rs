@@ -1,0 +1,120 @@
+//! The textbook 3-2-1: the files that she works on, a USB drive, and another place.
+
+use std::fs;
+use std::os::unix::fs::FileExt;
+
+use super::{laptop, protect, until_advised};
+use crate::reused::work_in;
+use crate::support::clock::start_days_ahead;
+use crate::support::folders::not_backed_up;
+use crate::support::photos::one;
+use crate::support::{assert_same, disk, eventually, tree};
+use crate::trees::Plugged;
+use crate::words;
+
+#[test]
+fn the_laptop_keeps_nothing_of_the_archive_and_a_further_drive_gets_the_third_copy() {
+    let cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    let (status, went) = (cluster.status("studio"), tree(&jobs));
+    assert_eq!(
+        (&status["rule"], &status["shoots"][0]["files_without_original"]),
+        (&"3-2-1 originals".into(), &0.into())
+    );
+    assert!(disk::shards(&cluster.volume("studio", "ssd")).is_empty());
+    for place in ["studio", "friend"] {
+        assert_same(&went, &cluster.restore_all("studio", place, &["--without", place]));
+    }
+    let free = words!["working", "free", "Adams", "--folder", jobs];
+    assert!(cluster.ask("studio", &free).failed(1).1.contains("rule set 2-2-1"));
+    cluster
+        .ask(
+            "studio",
+            &words!["volume", "add", format!("{},media=hdd", cluster.volume("studio", "hdd").display())],
+        )
+        .done();
+    cluster.until("studio", "pieces meet the whole rule", |status| {
+        status["shoots"][0]["rule"]["copies"]["survives_volumes"] == 2
+    });
+    assert_eq!(cluster.ask("studio", &free).done()["freed"]["files"], 3);
+}
+
+#[test]
+fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
+    let (cluster, card) = (laptop(), "card");
+    one(&cluster.place(card), "DCIM/A.CR3", 1, 300_000);
+    let usb = cluster.volume("studio", "usb");
+    cluster.ask("studio", &words!["volume", "eject", usb]).done();
+    let ingest = words!["ingest", cluster.place(card), "--shoot", "Hotel", "--wait", "safe"];
+    let without = cluster.ask("studio", &ingest);
+    assert!(
+        without.exit(3)["safe_to_format"] == false && without.err.contains("only 2 copies"),
+        "{without:#?}"
+    );
+    assert_eq!(cluster.status("studio")["shoots"][0]["files_without_original"], 1);
+    work_in(&cluster, "studio", &cluster.place("work"));
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+    cluster.ask("studio", &words!["config", "quarantine", "2s"]).done();
+    cluster.ask("studio", &words!["volume", "add", usb]).done();
+    cluster.until("studio", "the laptop is empty again", |status| {
+        status["verdict"] == "safe" && disk::shards(&cluster.volume("studio", "ssd")).is_empty()
+    });
+    cluster.restore_all("studio", "back", &["--without", "friend"]);
+}
+
+#[test]
+fn an_original_that_rots_is_reported_and_mended_and_never_becomes_the_latest() {
+    let mut cluster = laptop();
+    let [silver, image] = ["media/Silver", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&silver, &image, "ext4") else { return };
+    protect(&cluster, &silver);
+    let (went, photo) = (tree(&silver.join("Adams")), fs::read(silver.join("Adams/2.CR3")).expect("there"));
+    cluster.stop("studio");
+    drop(drive);
+    let block = fs::read(&image)
+        .expect("there")
+        .chunks(1024)
+        .position(|block| block == &photo[8192..][..1024])
+        .expect("on the drive");
+    fs::File::options()
+        .write(true)
+        .open(&image)
+        .and_then(|image| image.write_all_at(b"rot", block as u64 * 1024))
+        .expect("written");
+    let _drive = Plugged::at(&silver, &image, "ext4");
+    cluster.start("studio");
+    cluster.ask("studio", &words!["config", "scrub.period", "5s"]).done();
+    cluster.until("studio", "it is reported", |status| {
+        not_backed_up(status) == ["2.CR3"] && status["shoots"][0]["verdict"] == "at-risk"
+    });
+    cluster.ask("studio", &words!["verify"]).exit(3);
+    cluster.ask("studio", &words!["working", "forget", "--folder", silver]).json();
+    assert_same(&went, &cluster.restore_all("studio", "latest", &["--latest"]).join("Adams"));
+    cluster.ask("studio", &words!["working", "restore", "--folder", silver]).done();
+    assert_same(&went, &silver.join("Adams"));
+    cluster.until("studio", "it is safe", |status| {
+        status["verdict"] == "safe" && status["shoots"][0]["files"] == 3
+    });
+}
+
+#[test]
+fn originals_in_a_drawer_count_for_half_a_year() {
+    let mut cluster = laptop();
+    let [silver, image] = ["media/Silver", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&silver, &image, "ext4") else { return };
+    protect(&cluster, &silver);
+    cluster.stop("studio");
+    drop(drive);
+    let Some(studio) = start_days_ahead(&cluster, "studio", 181) else { return };
+    eventually(|| {
+        (cluster.ask("studio", &words!["nodes"]).code == Some(0)).then_some(()).ok_or(studio.said())
+    });
+    until_advised(&cluster, "leave it in until it has been read");
+    assert_eq!(
+        cluster.ask("studio", &words!["plan", "lose", cluster.volume("studio", "ssd")]).done()["after"],
+        "at-risk"
+    );
+    let _drive = Plugged::at(&silver, &image, "ext4");
+    cluster.until_safe("studio", "Adams");
+}
