@@ -85,7 +85,7 @@ impl Mover {
                 .filter(|(_, since)| since.abs_diff(wall_millis()) < SHOWN_MS)
                 .map(|(id, _)| node.name_of(&id))
         });
-        Ok(heir.await?.map(|name| match Handover::of(engine) {
+        Ok(heir.await?.map(|name| match Handover::of(&self.app) {
             None => notice!("hand-over", "{} replaces this computer. If you asked for that, give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
             Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until that one says that you may wipe it", public(&plain(&name))),
         }))
@@ -154,7 +154,9 @@ impl Mover {
                 Step::Restore
             ));
         }
-        if steps.is_empty() && is_near {
+        if steps.is_empty() && is_near && given.has_guests {
+            steps.push(notice!("moving", "Your photos have left {}, but it kept backups for others. Wipe it only once it lists none of them: {}", old, Step::Guests.there()));
+        } else if steps.is_empty() && is_near {
             steps.push(notice!("You may wipe {} now: all that Safelight protected there is here, too. Its other files are not", old).coded(MAY_WIPE));
         }
         Ok(steps)

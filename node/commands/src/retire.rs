@@ -24,6 +24,7 @@ use crate::bucket;
 use crate::departure::say_retired;
 use crate::links;
 use crate::status::{Shoots, snapshot};
+use crate::takeover::copy;
 use crate::takeover::folders::FormerFolder;
 use crate::takeover::handover::{self, Handover, heir, movable};
 use crate::takeover::others::Other;
@@ -45,12 +46,12 @@ impl Action for Retire {
             return Err(RightsError::StudioOnly { what: "let another computer leave".into() }.into());
         }
         bucket::refresh(&app.engine, Leaver::Node(id), reporter).await?;
-        if id != app.engine.me || !hand_over(&app.engine, reporter).await? {
+        if id != app.engine.me || !hand_over(app, reporter).await? {
             say_retired(&app.engine, Leaver::Node(id), true).await?;
         }
         if app.engine.has_reading_key()
             && let Err(failure) =
-                tell_links(&app.engine, id, reporter).await.and(tell_folders(&app.engine, id, reporter).await)
+                tell_links(&app.engine, id, reporter).await.and(tell_folders(app, id, reporter).await)
         {
             reporter.notice(notice!(
                 "Client links or folders may need that computer. That could not be checked: {}",
@@ -66,12 +67,16 @@ impl Action for Retire {
 }
 
 /// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then that one retires it.
-async fn hand_over(engine: &Arc<Engine>, reporter: &Reporter) -> Result<bool, Failure> {
+async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure> {
+    let engine = &app.engine;
     let asked = engine
         .core
         .ask(|node| heir(node).map(|(id, _)| (id, node.name_of(&id), !movable(node, node.id()).is_empty())));
     let Some((heir, name, has_any)) = asked.await? else { return Ok(false) };
     with_store(engine, move |store| store.keep_document(handover::KEY, &heir.0)).await?;
+    // Its drives take nothing once it is retired.
+    app.library.watches.send_gathered().await;
+    copy::write(app).await?;
     reporter.notice(format!(
         "{} gets this computer's backup drives, and the keys of its buckets. It tells you the next steps.",
         plain(&name)
@@ -80,12 +85,13 @@ async fn hand_over(engine: &Arc<Engine>, reporter: &Reporter) -> Result<bool, Fa
 }
 
 /// Names the folders that nothing backs up once `leaver` has gone.
-async fn tell_folders(engine: &Arc<Engine>, leaver: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+async fn tell_folders(app: &App, leaver: NodeId, reporter: &Reporter) -> Result<(), Failure> {
+    let engine = &app.engine;
     let folders: Vec<String> = match Other::all(engine).await?.iter().find(|other| other.studio == leaver) {
         Some(other) if !lineage(&engine.store, engine.me).contains(&leaver) => {
             FormerFolder::in_setup(&other.parts).into_iter().map(|one| one.path).collect()
         }
-        None if leaver == engine.me && Handover::of(engine).is_none() => {
+        None if leaver == engine.me && Handover::of(app).is_none() => {
             WatchSettings::protected(&engine.store).iter().map(|path| path.display().to_string()).collect()
         }
         _ => Vec::new(),

@@ -114,7 +114,7 @@ steps! {
     HandOver { node } => format!("retire {}", last_word(node)),
     Guests => "guests",
     SetLimit { drive } => format!("volume add {}", last_word(drive)),
-    AcceptFewerCopies { rule, shoot } => format!("rule set {rule} {}", option("--shoot", shoot)),
+    AcceptFewerCopies { path, shoot } => format!("working free --fewer-copies --folder {path} {}", last_word(shoot)),
     WatchFolder { shoot } => format!("watch add FOLDER {}", option("--shoot", shoot)),
     WatchJobs { folder } => format!("watch add --shoot-per-folder {}", last_word(folder)),
     AcceptInFolder { path } => format!("watch accept {path}"),

@@ -1,7 +1,8 @@
 //! The handle that the engine's workers, and the layers above, share.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
@@ -13,7 +14,7 @@ use safelight_drive::volumes::Volumes;
 use safelight_net::NetHandle;
 use safelight_net::meter::Meter;
 use safelight_net::pace::Pace;
-use safelight_proto::id::{LibraryId, NodeId, VolumeId};
+use safelight_proto::id::{Hash, LibraryId, NodeId, VolumeId};
 use safelight_proto::record::{BacklogCounts, Way};
 use safelight_proto::vocabulary::Site;
 use safelight_store::Store;
@@ -66,6 +67,8 @@ pub struct Engine {
     pub scrubs: Scrubs,
     /// How the background work fares, that of the tended buckets included.
     pub workers: Health,
+    /// Set by the library, which knows the folders.
+    pub find_originals: OnceLock<FindOriginals>,
     pub(crate) probes: Probes,
     /// The peers whose last check of this depth failed.
     pub(crate) doubts: Mutex<BTreeMap<(NodeId, Depth), Doubt>>,
@@ -79,6 +82,9 @@ pub struct Engine {
     /// The nodes of the buckets that this one tends.
     pub(crate) bucket_nodes: RwLock<BTreeMap<NodeId, Arc<Engine>>>,
 }
+
+/// Returns the paths of those of some files that lie in this computer's folders. Blocks.
+pub type FindOriginals = Box<dyn Fn(&BTreeSet<Hash>) -> BTreeMap<Hash, PathBuf> + Send + Sync>;
 
 /// The parts of a studio's node record that the layers above supply.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

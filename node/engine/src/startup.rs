@@ -120,6 +120,7 @@ impl Running {
             gate: Gate::default(),
             scrubs: Scrubs::default(),
             workers: loaded.tended.as_ref().map(|tended| tended.tender.workers.clone()).unwrap_or_default(),
+            find_originals: Default::default(),
             probes: Default::default(),
             doubts: Default::default(),
             studio_report: None.into(),

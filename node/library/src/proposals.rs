@@ -34,7 +34,7 @@ pub struct Proposal {
     /// What people call it.
     pub name: String,
     pub bytes: u64,
-    /// All its files were counted.
+    /// Otherwise it holds more than there was time to count.
     pub is_exact: bool,
 }
 
@@ -72,7 +72,12 @@ impl Proposal {
         }
         let name = editor
             .map_or_else(|| label(path), |editor| format!("{}, with your {editor} catalog", label(path)));
-        (has_photos || editor.is_some()).then(|| Self { path: path.to_owned(), name, bytes, is_exact })
+        (has_photos || editor.is_some()).then(|| Self {
+            path: path.to_owned(),
+            name,
+            bytes,
+            is_exact: is_exact || is_drive,
+        })
     }
 }
 

@@ -204,6 +204,7 @@ pub struct Share {
     pub files: u64,
     pub bytes: u64,
     pub missing: u64,
+    pub has_photos: bool,
 }
 
 /// What the watcher of a folder and commands share.

@@ -57,6 +57,9 @@ enum WorkingVerb {
         /// Only show what would be removed
         #[arg(long)]
         dry_run: bool,
+        /// Accept one copy less, where originals count as a copy
+        #[arg(long)]
+        fewer_copies: bool,
     },
     /// Say that you removed the missing files on purpose; the library keeps them
     Forget,
@@ -68,7 +71,9 @@ pub fn working(args: WorkingArgs, global: &GlobalArgs) -> Result<Shown, Failure>
         WorkingVerb::Restore { first, time, from, only, dry_run, .. } => {
             WorkingStep::Restore(WorkingRestore { first, as_of: time.as_of, from, only, dry_run })
         }
-        WorkingVerb::Free { shoots, dry_run } => WorkingStep::Free { shoots, dry_run },
+        WorkingVerb::Free { shoots, dry_run, fewer_copies } => {
+            WorkingStep::Free { shoots, dry_run, fewer_copies }
+        }
         WorkingVerb::Forget => WorkingStep::ForgetMissing,
     });
     let is_preview = matches!(first, Some(WorkingStep::Restore(WorkingRestore { dry_run: true, .. })));

@@ -55,6 +55,7 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
             ("Bring files back", "/recover/history")
         }
+        ForgetWorking | ForgetInFolder { .. } => ("I removed them myself", "/recover/history"),
         AcceptChanges | AcceptInFolder { .. } => ("Accept the changes", "/recover/history"),
         Versions { .. } => ("See your shoots", "/shoots"),
         Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {

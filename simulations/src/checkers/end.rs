@@ -133,13 +133,13 @@ impl Simulation {
         let told =
             |roll| members.iter().filter_map(|m| self.node(*m)).all(|node| node.waits_for_a_studio(roll));
         let topology = Topology::new(there.iter().map(|drive| view(drive, &self.machines)));
-        let mut planner = Planner::new(&topology, Rule::default(), &LossRates::default(), None).strictly();
+        let mut planner = Planner::new(&topology, self.book.floor, &LossRates::default(), None).strictly();
         for (id, entry) in &self.book.rolls {
             if entry.acknowledged.is_none() || entry.wish != Wish::Kept || entry.excused {
                 continue;
             }
             let Some(view) = self.book.view(*id, self.drives.values(), None, None) else { continue };
-            if !evaluate_roll(&topology, &Rule::default(), &view).met()
+            if !evaluate_roll(&topology, &self.book.floor, &view).met()
                 && planner.plan(2 * entry.sealed_len).is_ok_and(|plan| plan.meets)
                 && (studio || !told(id))
             {

@@ -44,7 +44,7 @@ pub(super) fn is_missed(
     };
     let (Some(before), Some(after)) = (only(None), only(Some((volume, hash)))) else { return false };
     let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
-    let standing = |view: &RollView| evaluate_roll(&topology, &Rule::default(), view);
+    let standing = |view: &RollView| evaluate_roll(&topology, &book.floor, view);
     let (before, after) = (standing(&before), standing(&after));
     let survives = |site: usize| (before.sites[site].1, after.sites[site].1);
     let loses_site = (0..before.sites.len()).map(survives).any(|(before, after)| before && !after);

@@ -294,7 +294,7 @@ impl Checkers {
                 needs: Vec::new(),
                 codings,
             };
-            evaluate_roll(&topology, &Rule::default(), &view).met()
+            evaluate_roll(&topology, &book.floor, &view).met()
         });
         let before = standing(book, roll, drives, machines, None, unknown);
         let after = standing(book, roll, drives, machines, Some((volume, hash)), unknown);
@@ -367,7 +367,7 @@ pub fn standing(
     let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
     let met = book
         .view(roll, drives.values(), without, Some(unknown))
-        .is_some_and(|view| evaluate_roll(&topology, &Rule::default(), &view).met());
+        .is_some_and(|view| evaluate_roll(&topology, &book.floor, &view).met());
     let readable = book
         .view(roll, drives.values(), without, None)
         .is_some_and(|view| view.codings.iter().any(|coding| coding.known_anywhere >= coding.k.into()));

@@ -178,7 +178,7 @@ impl Simulation {
         let all = Topology::new(node.staying().volumes().iter().map(live));
         let silent = all.volumes().iter().filter(|view| !node.is_near(&view.node));
         let silent: BTreeMap<VolumeId, u64> = silent.map(|view| (view.id, u64::MAX)).collect();
-        let rule = node.manifest().rule(shoot);
+        let rule = node.aim(node.manifest().rule(shoot));
         let copies = shoot.filter(|_| rule.full).map(|shoot| node.literal_copies_of(shoot));
         let copies = copies.unwrap_or_default();
         let site = &self.machines[machine].site;

@@ -226,6 +226,9 @@ impl Simulation {
             Deed::Rule(rule) => {
                 let studio = *self.studios().first()?;
                 self.observer.rule = *rule;
+                if rule.originals {
+                    self.book.floor = *rule;
+                }
                 self.say(studio, vec![Body::Rule(RuleInfo { shoot: None, rule: *rule })]);
             }
             Deed::Thief { machine, span } => return self.arrive_as_thief(*machine, *span, dice),

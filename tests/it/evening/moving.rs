@@ -16,9 +16,9 @@ fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
     };
     let Some(drive) = plug("old", &cluster) else { return };
     cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &words!["thin", "--apply"]).done();
     cluster.ask("studio", &words!["rule", "set", "3-2-1", "--originals"]).done();
     cluster.ask("studio", &server.add_words("photos", &NEW)).done();
-    cluster.ask("studio", &words!["thin", "--apply"]).done();
     protect(&cluster, &cluster.place("old/Moved Silver"));
     let photos = || {
         Vec::from_iter(

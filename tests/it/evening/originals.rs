@@ -2,8 +2,13 @@
 
 use std::fs;
 use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use serde_json::Value;
 
 use super::{laptop, protect, until_advised};
+use crate::buckets::NEW;
+use crate::buckets::server::Server;
 use crate::reused::work_in;
 use crate::support::clock::start_days_ahead;
 use crate::support::folders::not_backed_up;
@@ -27,7 +32,9 @@ fn the_laptop_keeps_nothing_of_the_archive_and_a_further_drive_gets_the_third_co
         assert_same(&went, &cluster.restore_all("studio", place, &["--without", place]));
     }
     let free = words!["working", "free", "Adams", "--folder", jobs];
-    assert!(cluster.ask("studio", &free).failed(1).1.contains("rule set 2-2-1"));
+    assert!(cluster.ask("studio", &free).failed(1).1.contains("--fewer-copies"));
+    let accepted = [&free[..], &words!["--fewer-copies", "--dry-run"]].concat();
+    assert_eq!(cluster.ask("studio", &accepted).done()["freed"]["files"], 3);
     cluster
         .ask(
             "studio",
@@ -69,20 +76,9 @@ fn an_original_that_rots_is_reported_and_mended_and_never_becomes_the_latest() {
     let [silver, image] = ["media/Silver", "image"].map(|name| cluster.place(name));
     let Some(drive) = Plugged::at(&silver, &image, "ext4") else { return };
     protect(&cluster, &silver);
-    let (went, photo) = (tree(&silver.join("Adams")), fs::read(silver.join("Adams/2.CR3")).expect("there"));
+    let went = tree(&silver.join("Adams"));
     cluster.stop("studio");
-    drop(drive);
-    let block = fs::read(&image)
-        .expect("there")
-        .chunks(1024)
-        .position(|block| block == &photo[8192..][..1024])
-        .expect("on the drive");
-    fs::File::options()
-        .write(true)
-        .open(&image)
-        .and_then(|image| image.write_all_at(b"rot", block as u64 * 1024))
-        .expect("written");
-    let _drive = Plugged::at(&silver, &image, "ext4");
+    let _drive = rot(drive, &silver, &image, "Adams/2.CR3");
     cluster.start("studio");
     cluster.ask("studio", &words!["config", "scrub.period", "5s"]).done();
     cluster.until("studio", "it is reported", |status| {
@@ -117,4 +113,55 @@ fn originals_in_a_drawer_count_for_half_a_year() {
     );
     let _drive = Plugged::at(&silver, &image, "ext4");
     cluster.until_safe("studio", "Adams");
+}
+
+#[test]
+fn a_new_backup_drive_is_filled_from_the_originals_that_are_sound() {
+    let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };
+    let [silver, image] = ["media/Silver", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&silver, &image, "ext4") else { return };
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &words!["rule", "set", "3-2-1", "--originals"]).done();
+    cluster.ask("studio", &server.add_words("photos", &NEW)).done();
+    (1..=7).for_each(|at| drop(one(&silver, &format!("Baker/{at}.CR3"), 10 + at, 3_000_000)));
+    protect(&cluster, &silver);
+    let went = tree(&silver.join("Baker"));
+    cluster.stop("studio");
+    let _drive = rot(drive, &silver, &image, "Baker/4.CR3");
+    cluster.start("studio");
+    let downloaded = |status: &Value| {
+        let [all, checks] = ["downloaded_bytes", "checked_bytes"]
+            .map(|key| status["buckets"][0][key].as_u64().expect("a count"));
+        all.saturating_sub(checks)
+    };
+    cluster.until_safe("studio", "Baker");
+    let (before, dead, new) = (
+        downloaded(&cluster.status("studio")),
+        cluster.volume("studio", "usb"),
+        cluster.volume("studio", "hdd"),
+    );
+    cluster.ask("studio", &words!["volume", "eject", dead]).done();
+    cluster.ask("studio", &words!["volume", "add", format!("{},media=hdd", new.display())]).done();
+    cluster.ask("studio", &words!["volume", "lost", dead]).done();
+    let fetched =
+        downloaded(&cluster.until("studio", "it is mended", |status| status["verdict"] == "safe")) - before;
+    assert!((3_000_000..12_000_000).contains(&fetched), "{fetched} of 22 MB");
+    assert_same(&went, &cluster.restore_all("studio", "back", &["--without", "cloud"]).join("Baker"));
+}
+
+/// Changes three bytes of `file` behind the file system's back, and plugs its drive in again.
+fn rot(drive: Plugged, mount: &Path, image: &Path, file: &str) -> Option<Plugged> {
+    let photo = fs::read(mount.join(file)).expect("there");
+    drop(drive);
+    let block = fs::read(image)
+        .expect("there")
+        .chunks(1024)
+        .position(|block| block == &photo[8192..][..1024])
+        .expect("on the drive");
+    fs::File::options()
+        .write(true)
+        .open(image)
+        .and_then(|image| image.write_all_at(b"rot", block as u64 * 1024))
+        .expect("written");
+    Plugged::at(mount, image, "ext4")
 }

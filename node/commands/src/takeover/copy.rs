@@ -214,7 +214,7 @@ async fn upgrade_links(app: &App) {
     }
 }
 
-async fn write(app: &Arc<App>) -> Result<(), Failure> {
+pub(crate) async fn write(app: &Arc<App>) -> Result<(), Failure> {
     if !app.engine.core.ask(|node| node.belongs()).await? {
         return Ok(());
     }
@@ -222,7 +222,7 @@ async fn write(app: &Arc<App>) -> Result<(), Failure> {
     let me = app.engine.me;
     let roster = app.people.now().await.portable();
     let ways = app.notifier.ways();
-    let given = Handover::of(&app.engine);
+    let given = Handover::of(app);
     let now = with_store(&app.engine, move |_| {
         let mut parts = Parts::of(&store, me, &roster, &ways)?;
         given.iter().for_each(|given| parts.put(handover::KEY.into(), given));

@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 
 use safelight_bucket::access::Access;
 use safelight_core::node::Node;
-use safelight_engine::Engine;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::vocabulary::{Media, Role};
 use serde::{Deserialize, Serialize};
+
+use crate::app::App;
 
 /// In the store, the id of the heir. In the set-up, a [`Handover`].
 pub const KEY: &str = "handover";
@@ -20,11 +21,15 @@ pub struct Handover {
     pub buckets: Vec<Access>,
     /// The folder of each volume, by its id.
     pub drives: BTreeMap<String, String>,
+    /// It keeps other people's backups, which stay behind.
+    pub has_guests: bool,
 }
 
 impl Handover {
-    pub fn of(engine: &Engine) -> Option<Self> {
+    pub fn of(app: &App) -> Option<Self> {
+        let engine = &app.engine;
         Some(Self {
+            has_guests: !app.hosting.guests().is_empty(),
             heir: engine.store.document::<Option<_>>(KEY)?,
             buckets: engine.buckets().iter().map(|(_, tended)| tended.bucket.client.access()).collect(),
             drives: engine

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use safelight_common::units::quoted;
 use safelight_common::{Failure, Reporter};
 use safelight_engine::workers::drives;
 use safelight_library::Library;
@@ -15,7 +16,6 @@ use safelight_library::layout::Members;
 use safelight_library::listing::Listing;
 use safelight_library::shoots::{ShootView, find_shoot, list_shoots, title};
 use safelight_proto::journal::Presence;
-use safelight_proto::vocabulary::Rule;
 
 pub(super) async fn members(library: &Library, shoot: &ShootView) -> Result<Members, Failure> {
     Ok(Members::of(&library.engine, shoot, &Listing::of(&library.engine, shoot, Vec::new()).await?))
@@ -28,6 +28,7 @@ pub(super) async fn free_shoots(
     folder: &Folder,
     shoots: &[String],
     dry_run: bool,
+    fewer_copies: bool,
     reporter: &Reporter,
 ) -> Result<FreedDoc, Failure> {
     let (engine, mut safe) = (&folder.library.engine, Vec::new());
@@ -51,14 +52,10 @@ pub(super) async fn free_shoots(
         });
         match asked.await? {
             [false, _] => return Err(WorkingError::NotSafeYet { shoot: name }.into()),
-            [true, false] => {
-                return Err(WorkingError::OriginalsCount {
-                    shoot: name,
-                    rule: Rule { originals: false, ..rule }.to_string(),
-                }
-                .into());
+            [true, false] if !fewer_copies => {
+                return Err(WorkingError::OriginalsCount { shoot: name, folder: quoted(&folder.path) }.into());
             }
-            [true, true] => {}
+            [true, _] => {}
         }
     }
     let checkout =

@@ -72,6 +72,9 @@ pub enum WorkingStep {
         /// Only says what would be removed.
         #[serde(default)]
         dry_run: bool,
+        /// Also where these files are one of the copies that the rule asks for.
+        #[serde(default)]
+        fewer_copies: bool,
     },
 }
 
@@ -153,9 +156,9 @@ impl Action for Working {
                     let _ = Checkout::begin(&folder, Manner::Preview, reporter).await;
                     forget(&folder, false).await?
                 }
-                WorkingStep::Free { shoots, dry_run } => {
+                WorkingStep::Free { shoots, dry_run, fewer_copies } => {
                     (wants_all, freed) =
-                        (false, Some(free_shoots(&folder, &shoots, dry_run, reporter).await?))
+                        (false, Some(free_shoots(&folder, &shoots, dry_run, fewer_copies, reporter).await?))
                 }
                 WorkingStep::Shoot(text) => {
                     (wants_all, done) = (false, restore_shoot(&folder, &text, reporter).await?)

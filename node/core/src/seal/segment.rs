@@ -47,12 +47,7 @@ impl Sealer {
         let number = self.next;
         self.next += 1;
         self.ended = last;
-        let aad = aad(self.library, self.roll, number, part, last);
-        let tag = self
-            .key
-            .seal_in_place_separate_tag(nonce(number), Aad::from(aad), plain)
-            .expect("a segment is far below the length that AES-GCM can seal");
-        tag.as_ref().try_into().expect("an AES-GCM tag has 16 bytes")
+        seal(&self.key, number, aad(self.library, self.roll, number, part, last), plain)
     }
 }
 
@@ -97,11 +92,21 @@ impl Opener {
         for number in shape.catalog_segments() {
             let (segment, start) = (shape.segment(number)?, blob.len());
             blob.extend_from_slice(plain.split_off(..segment.sealed_len() - TAG)?);
-            let aad = Aad::from(aad(self.library, self.roll, number, segment.part, segment.last));
-            let tag = self.key.seal_in_place_separate_tag(nonce(number), aad, &mut blob[start..]).ok()?;
-            blob.extend_from_slice(tag.as_ref());
+            let tag = self.seal_again(&segment, &mut blob[start..]);
+            blob.extend_from_slice(&tag);
         }
         (Hash::of(&blob) == hash).then_some(blob)
+    }
+
+    /// Seals in place with a used nonce, and returns the tag. Before it writes the result anywhere, the caller has to prove by a
+    /// hash that these are the bytes that the segment had.
+    pub fn seal_again(&self, segment: &Segment, plain: &mut [u8]) -> [u8; TAG] {
+        seal(
+            &self.key,
+            segment.number,
+            aad(self.library, self.roll, segment.number, segment.part, segment.last),
+            plain,
+        )
     }
 }
 
@@ -109,6 +114,13 @@ impl fmt::Debug for Opener {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Opener({:?})", self.roll)
     }
+}
+
+fn seal(key: &LessSafeKey, number: u64, aad: [u8; AAD], plain: &mut [u8]) -> [u8; TAG] {
+    let tag = key
+        .seal_in_place_separate_tag(nonce(number), Aad::from(aad), plain)
+        .expect("a segment is far below the length that AES-GCM can seal");
+    tag.as_ref().try_into().expect("an AES-GCM tag has 16 bytes")
 }
 
 fn aes(secret: &[u8; 32]) -> LessSafeKey {

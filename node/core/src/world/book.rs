@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use safelight_proto::id::{CodingId, Hash, RollId, ShootId, VolumeId};
 use safelight_proto::record::{Body, Coding};
+use safelight_proto::vocabulary::Rule;
 
 use super::drive::Drive;
 use crate::place::{CodingView, Holding, RollView};
@@ -19,6 +20,8 @@ pub struct Book {
     taken: BTreeMap<(VolumeId, Hash), u64>,
     /// When its holder gave a shard up.
     dropped: BTreeMap<(VolumeId, Hash), u64>,
+    /// The least that shards have to meet: less than 3-2-1 once originals count.
+    pub floor: Rule,
     /// The roll that was stored last.
     pub newest: Option<RollId>,
     /// When somebody last asked a volume to prove what it says that it holds of a roll.

@@ -2,6 +2,7 @@
 
 mod feed;
 mod open;
+pub(crate) mod originals;
 mod sources;
 mod trouble;
 

@@ -33,7 +33,7 @@ pub enum WorkingError {
     #[error("'{shoot}' is not safe yet, or your other places do not answer, so nothing was removed")]
     NotSafeYet { shoot: String },
     #[error("the originals of {shoot} are one of its copies; nothing was removed")]
-    OriginalsCount { shoot: String, rule: String },
+    OriginalsCount { shoot: String, folder: String },
 }
 
 impl Explain for WorkingError {
@@ -46,9 +46,9 @@ impl Explain for WorkingError {
 
     fn next(&self) -> Option<Notice> {
         Some(match self {
-            Self::OriginalsCount { shoot, rule } => notice!(
+            Self::OriginalsCount { shoot, folder } => notice!(
                 "add another drive, or accept one copy less for it: {}",
-                Step::AcceptFewerCopies { rule: rule.clone(), shoot: shoot.clone() }
+                Step::AcceptFewerCopies { path: folder.clone(), shoot: shoot.clone() }
             ),
             Self::NotSafeYet { .. } => Step::Status.into(),
             Self::FolderFull { .. } => "make room on that drive, then try again".into(),

@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 use parking_lot::MutexGuard;
 use safelight_common::clutter::INCOMING;
 use safelight_common::{Failure, random, wall_millis};
+use safelight_core::files::is_frame;
 use safelight_engine::settings::working_folder;
 use safelight_folders::exclude::Exclusions;
 use safelight_folders::lineage::Author;
@@ -135,13 +136,14 @@ impl Folder {
             return Ok(Arc::clone(census));
         }
         let mut census = Census::new();
-        self.recorded(|_, item| {
+        self.recorded(|path, item| {
             if let Some(file) =
                 item.file().filter(|file| matches!(file.presence, Presence::There | Presence::Missing))
             {
                 let share = census.entry(file.shoot.clone()).or_default();
                 match file.presence {
                     Presence::There => {
+                        share.has_photos |= is_frame(path);
                         (share.files, share.bytes) = (share.files + 1, share.bytes + file.bytes)
                     }
                     _ => share.missing += 1,

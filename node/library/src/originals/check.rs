@@ -86,7 +86,7 @@ async fn period_ms(library: &Library) -> Result<Option<u64>, Failure> {
         .await?)
 }
 
-fn present(library: &Arc<Library>) -> Vec<Folder> {
+pub(super) fn present(library: &Arc<Library>) -> Vec<Folder> {
     Folder::all(library).into_iter().filter(|folder| folder.shared.is_here.load(Ordering::Relaxed)).collect()
 }
 

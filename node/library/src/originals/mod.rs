@@ -4,5 +4,6 @@
 
 pub(crate) mod card;
 pub mod check;
+pub(crate) mod find;
 mod log;
 pub mod verdict;

@@ -45,6 +45,7 @@ pub fn spawn(tasks: &mut Tasks, library: &Arc<Library>) {
         tasks.start(publish::Publisher(Arc::clone(library)));
         tasks.start(schedule::Drills::new(engine));
         tasks.start(crate::originals::check::Checker(Arc::clone(library)));
+        crate::originals::find::offer(library);
         tasks.start(lists::Mender::new(engine));
         tasks.start(pack::Packer::new(engine));
         tasks.start(browse::CacheFiller::new(library));

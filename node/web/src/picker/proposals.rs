@@ -56,7 +56,7 @@ async fn measure(path: PathBuf, protected: Vec<PathBuf>) -> Option<Proposal> {
 }
 
 pub fn size_and_path(one: &Proposal) -> String {
-    format!("{}{} in {}", if one.is_exact { "" } else { "Roughly " }, bytes(one.bytes), one.path.display())
+    format!("{}{} in {}", if one.is_exact { "" } else { "More than " }, bytes(one.bytes), one.path.display())
 }
 
 pub fn upload_time(size: u64) -> String {

@@ -41,20 +41,22 @@ pub async fn chosen(fields: &Fields, plan: &NodePlan) -> (Protection, Option<Str
         fields.all("proposed").into_iter().partition(|path| fields.contains("protect", path));
     let folders =
         Vec::from_iter(ticked.into_iter().map(std::path::PathBuf::from).filter(|path| path.is_absolute()));
-    let size: u64 = proposals(|_| false, Vec::new())
-        .await
-        .iter()
-        .filter(|one| folders.contains(&one.path))
-        .map(|one| one.bytes)
-        .sum();
+    let mut measured = proposals(|_| false, Vec::new()).await;
+    measured.retain(|one| folders.contains(&one.path));
+    let size: u64 = measured.iter().map(|one| one.bytes).sum();
+    let (more, fits) = if measured.iter().all(|one| one.is_exact) {
+        ("", "That fits")
+    } else {
+        ("more than ", "It may fit")
+    };
     let drives = plan.volumes.clone();
     let rooms = drives.into_iter().filter_map(|drive| {
         Some(Space::of(existing(&drive.path)).ok()?.free.min(drive.capacity.unwrap_or(u64::MAX)))
     });
     let room = blocking(move || rooms.max().unwrap_or(0)).await;
-    let fits = if size < room { "That fits" } else { "That does not fit, so you will need another drive" };
+    let fits = if size < room { fits } else { "That does not fit, so you will need another drive" };
     let outlook = format!(
-        "You protect {}, and your largest backup drive has {} free. {fits}. {}",
+        "You protect {more}{}, and your largest backup drive has {} free. {fits}. {}",
         bytes(size),
         bytes(room),
         upload_time(size)

@@ -149,8 +149,10 @@ fn one_laptop() {
     let bucket = |browser: &Browser| {
         _ = browser.fill("Address of the bucket", &address).fill("Key id", KEY_ID).fill("Secret key", SECRET)
     };
-    let ([silver, red], archive) =
-        ([plug("Silver", "silver", "256M"), plug("Red", "red", "2G")], cluster.place("media/Silver"));
+    let (silver, archive) = (plug("Silver", "silver", "256M"), cluster.place("media/Silver"));
+    // Drives that were formatted in the same second pass for one.
+    std::thread::sleep(std::time::Duration::from_millis(1100));
+    let red = plug("Red", "red", "2G");
     job(&archive, "Adams", 1);
     let laptop = Desk::new(&cluster, "laptop", "ada");
     let phrase = laptop.create("USB", Some("Red"));

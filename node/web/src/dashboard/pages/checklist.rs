@@ -25,9 +25,9 @@ pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
         return Ok(html! {});
     }
     let steps: [_; STEPS] = [
-        working(page),
-        second_drive(page, status),
         another_place(status),
+        second_drive(page, status),
+        working(page),
         alert(page).await?,
         kit(page, status),
     ];

@@ -64,7 +64,7 @@ pub async fn question(page: &Page) -> Shown {
             }
             small {
                 @if let Some(remedy) = &remedy { "To protect all of it, you need more. " (sentence(remedy)) " " }
-                @if !needs.is_empty() { "It fits: " (Vec::from_iter(needs.iter().map(|need| format!("{} on {}", bytes(need.bytes), need.node))).join(", ")) ". " }
+                @if !needs.is_empty() && found.iter().all(|one| one.is_exact) { "It fits: " (Vec::from_iter(needs.iter().map(|need| format!("{} on {}", bytes(need.bytes), need.node))).join(", ")) ". " }
                 (time.map_or_else(|| upload_time(size), |time| format!("The upload takes {}.", about(time))))
             }
         }

@@ -6,14 +6,12 @@ use axum::routing::{get, post};
 use futures::future::join_all;
 use maud::{Markup, html};
 use safelight_commands::overview::document::StatusDoc;
-use safelight_commands::rule::{RuleSet, RuleShow};
 use safelight_commands::serving::folders::{self, Protected};
 use safelight_commands::thin::{Thin, ThinDoc};
 use safelight_commands::working::{Working, WorkingDoc, WorkingStep};
 use safelight_common::Verdict;
 use safelight_common::units::{bytes, counted, listed};
 use safelight_platform::device::{Space, label};
-use safelight_proto::vocabulary::Rule;
 
 use super::places;
 use crate::dashboard::Routes;
@@ -72,7 +70,7 @@ async fn room(page: Page) -> Shown {
             jobs.extend(
                 census
                     .get(shoot.name())
-                    .filter(|share| share.files > 0)
+                    .filter(|share| share.has_photos)
                     .map(|share| (shoot, *share, folder.now_at.display().to_string())),
             );
         }
@@ -99,14 +97,13 @@ async fn room(page: Page) -> Shown {
 
 async fn free(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     let shoot: String = fields.required("shoot")?;
-    if fields.has("fewer") {
-        let now = page.ask(RuleShow { shoot: Some(shoot.clone()) }).await?;
-        let rule = Rule { originals: false, ..now.rule.parse().unwrap_or_default() };
-        page.ask(RuleSet { rule, spend_percent: now.spend_percent, shoot: Some(shoot.clone()) }).await?;
-    }
     let request = Working {
         folder: fields.text("folder"),
-        first: Some(WorkingStep::Free { shoots: vec![shoot.clone()], dry_run: false }),
+        first: Some(WorkingStep::Free {
+            shoots: vec![shoot.clone()],
+            dry_run: false,
+            fewer_copies: fields.has("fewer"),
+        }),
     };
     let task = Task::shown(format!("Freeing up {shoot}"), HERE, request, |done: &WorkingDoc, _| {
         let freed = done.freed.clone().unwrap_or_default();

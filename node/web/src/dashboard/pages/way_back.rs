@@ -65,7 +65,7 @@ async fn part(page: Page) -> Shown {
     let choice = FolderChoice { folder: Some(query.required("of")?), from: query.text("from"), as_of: None };
     let all = page.ask(FolderHistory { choice }).await?.folders;
     let body = html! {
-        (heading(only, "Choose from when, and where to. What is there now stays in your backup."))
+        (heading(only.rsplit('/').next().unwrap_or(only), "Choose from when, and where to. What is there now stays in your backup."))
         @for one in all.iter().take(1) { section.card.stack.narrow { (history::when_and_where(&page, one, only)) } }
     };
     page.show("Get it back", body)
