@@ -19,6 +19,10 @@ const PREFIX: &str = "SAFELIGHT";
 const VERSION: u8 = 1;
 /// Bytes of the checksum at the end.
 const CHECK: usize = 4;
+/// So much of a pasted text is searched, behind so many mentions of Safelight, for an invite in so many groups of letters.
+const MAX_PASTED_BYTES: usize = 32 << 10;
+const MAX_MENTIONS: usize = 16;
+const MAX_GROUPS: usize = 1024;
 
 /// What an invite carries.
 #[derive(Clone, PartialEq, Eq)]
@@ -95,13 +99,24 @@ fn seal(mut bytes: Vec<u8>) -> String {
     BASE32_NOPAD.encode(&bytes)
 }
 
-/// The bytes of an invite's text, however it was grouped.
+/// The bytes of the first invite in `text`, however a mail or chat has wrapped and quoted it. Its checksum tells where it ends.
 fn open(text: &str) -> Result<Vec<u8>, InviteError> {
-    let text: String = text.chars().filter(|c| !c.is_whitespace()).collect::<String>().to_ascii_uppercase();
-    let body = text.strip_prefix(PREFIX).ok_or(InviteError::NotAnInvite)?.trim_start_matches('-');
-    let mut bytes = BASE32_NOPAD.decode(body.as_bytes()).map_err(|_| InviteError::Mangled)?;
-    let sum = bytes.split_off(bytes.len().checked_sub(CHECK).ok_or(InviteError::Mangled)?);
-    if check(&bytes) == sum[..] { Ok(bytes) } else { Err(InviteError::Mangled) }
+    let (mut letters, mut ends) = (String::new(), Vec::new());
+    let text = &text[..text.floor_char_boundary(MAX_PASTED_BYTES)];
+    for word in text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()) {
+        letters.push_str(&word.to_ascii_uppercase());
+        ends.push(letters.len());
+    }
+    let starts = letters.match_indices(PREFIX).map(|(at, _)| at + PREFIX.len()).take(MAX_MENTIONS);
+    let mut bodies = starts.flat_map(|start| {
+        ends.iter().filter(move |end| **end > start).take(MAX_GROUPS).map(move |end| start..*end)
+    });
+    let found = bodies.find_map(|body| {
+        let mut bytes = BASE32_NOPAD.decode(letters[body].as_bytes()).ok()?;
+        let sum = bytes.split_off(bytes.len().checked_sub(CHECK)?);
+        (check(&bytes) == sum[..]).then_some(bytes)
+    });
+    found.ok_or(if letters.contains(PREFIX) { InviteError::Mangled } else { InviteError::NotAnInvite })
 }
 
 fn role_byte(role: Role) -> u8 {
@@ -249,6 +264,22 @@ mod tests {
         for text in ["", "7", "0000007", "+00007", "00000x", "٠٠٠٠٠٧", "000"] {
             assert_eq!(text.parse::<ShortCode>(), Err(InviteError::NoShortCode), "{text}");
         }
+    }
+
+    #[test]
+    fn an_invite_is_found_in_a_mail_or_chat() {
+        let invite = invite(Vec::new());
+        let text = invite.to_string();
+        let (head, tail) = text.split_at(70);
+        for pasted in [
+            format!("“{text}”."),
+            format!("`safelight join {text} --name nas`"),
+            format!("> Get Safelight. The code: {head}\r\n> {tail}\r\n> See you"),
+            format!("{head}=\n{tail}").replace('-', "\u{2011}"),
+        ] {
+            assert_eq!(pasted.parse().as_ref(), Ok(&invite), "{pasted}");
+        }
+        assert_eq!(format!("The code: {head}…").parse::<Invite>(), Err(InviteError::Mangled));
     }
 
     proptest! {

@@ -49,7 +49,7 @@ fn main() {
 }
 
 fn media() -> Vec<Vec<u8>> {
-    samples::all().into_iter().map(|(_, file)| file).collect()
+    samples::all().into_iter().map(|(_, file)| file).chain(samples::with_resources()).collect()
 }
 
 fn catalogs() -> Vec<Vec<u8>> {

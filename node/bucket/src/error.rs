@@ -82,6 +82,14 @@ impl BucketError {
     }
 }
 
+/// The answer to a request that Safelight can do without; nothing if the keys lack the right.
+pub(crate) fn if_allowed<T>(answer: Result<T>) -> Result<Option<T>> {
+    match answer {
+        Err(BucketError::Denied { .. }) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
 impl From<StoreError> for BucketError {
     fn from(error: StoreError) -> Self {
         Self::interrupted(error)
@@ -95,7 +103,7 @@ impl Explain for BucketError {
                 "give the provider's S3 endpoint and the bucket's name, such as https://s3.eu-central-003.backblazeb2.com/my-photos"
             }
             Self::NotBucketKeys { .. } => {
-                "give the key id and the secret on two lines, or an AWS credentials file"
+                "give the key id and the secret on two lines, or the file that the provider gave you"
             }
             Self::WrongKeys => {
                 "check the key id, the secret and the address, or make new keys at the provider"

@@ -6,7 +6,7 @@ use memchr::memmem::Finder;
 use safelight_common::{Failure, Outcome, Reporter, blocking};
 use safelight_engine::rights::RightsError;
 use safelight_library::browse::index::{self, Index, Row};
-use safelight_library::browse::search::WrittenDate;
+use safelight_library::browse::search::{WrittenDate, unquoted};
 use safelight_library::listing::date::{Period, clock, format_clock};
 use safelight_library::listing::kind::Kind;
 use safelight_library::shoots::{list_shoots, title};
@@ -117,7 +117,8 @@ impl Action for Find {
         if !app.engine.has_reading_key() {
             return Err(RightsError::VaultCannotRead.into());
         }
-        self.words = self.words.iter().flat_map(|word| split_date(word)).map(str::to_owned).collect();
+        self.words =
+            self.words.iter().flat_map(|word| split_date(unquoted(word))).map(str::to_owned).collect();
         let (mut shoots, app) = (list_shoots(&app.engine).await?, Arc::clone(app));
         blocking(move || {
             shoots

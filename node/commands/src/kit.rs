@@ -5,7 +5,9 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
+use safelight_library::store::with_store;
 use safelight_net::is_local_network;
+use safelight_proto::id::NodeId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +53,13 @@ impl Action for KitMade {
         let made = KitMadeDoc { addresses };
         Ok(Outcome::done(blocking(move || store.keep_document(KEY, &made).map(|()| made)).await?))
     }
+}
+
+/// Notes that what the last kit says of a bucket's `node` holds no longer.
+pub(crate) async fn outdate(app: &App, node: NodeId) -> Result<(), Failure> {
+    let Some(mut made) = app.engine.store.document::<Option<KitMadeDoc>>(KEY) else { return Ok(()) };
+    made.addresses.remove(&node.to_string());
+    with_store(&app.engine, move |store| store.keep_document(KEY, &made)).await
 }
 
 /// Whether the last kit that was made here would still lead to the library.

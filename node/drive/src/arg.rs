@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use safelight_common::units::understood::Interpretation;
 use safelight_platform::device::DriveName;
+use safelight_platform::path::as_typed;
 use safelight_proto::vocabulary::{Media, Site, UnknownWord};
 
 /// A parsed volume argument.
@@ -72,7 +73,7 @@ impl FromStr for VolumeArg {
         let mut parts = text.split(',');
         let path = parts.next().map(str::trim).filter(|p| !p.is_empty()).ok_or(VolumeArgError::NoPath)?;
         let mut arg =
-            Self { path: PathBuf::from(path), media: None, capacity: None, site: None, drive: None };
+            Self { path: as_typed(path.into()), media: None, capacity: None, site: None, drive: None };
         for part in parts {
             let (key, value) =
                 part.split_once('=').ok_or_else(|| VolumeArgError::UnknownPart(part.to_owned()))?;
@@ -130,6 +131,14 @@ pub fn parse_size(text: &str) -> Result<u64, NotASize> {
     };
     // A fraction of a unit is below 2^40.
     whole.checked_add(part as u64).filter(|bytes| *bytes > 0).ok_or_else(error)
+}
+
+/// Parses room for photos. A small number without a unit is refused, since nobody means bytes by it.
+pub fn parse_capacity(text: &str) -> Result<u64, String> {
+    match text.trim().parse::<f64>() {
+        Ok(number @ 0.1..100_000.0) => Err(format!("{number} needs a unit; write {number}GB or {number}TB")),
+        _ => parse_size(text).map_err(|error| error.to_string()),
+    }
 }
 
 fn once<T>(name: &'static str, slot: &mut Option<T>, value: T) -> Result<(), VolumeArgError> {

@@ -9,6 +9,7 @@ use safelight_common::clutter::is_clutter;
 use safelight_folders::tree::is_frame;
 use safelight_platform::device::{Space, label};
 use safelight_platform::fs::file::is_mount;
+use safelight_platform::path::usual_folder;
 
 use crate::cards::may_be_card;
 use crate::walk::own_data;
@@ -16,8 +17,7 @@ use crate::walk::own_data;
 /// A page waits for the size, so a folder is measured for this long at most.
 const MEASURING: Duration = Duration::from_millis(2500);
 /// Where editors make their catalogs, below the user's own folder.
-const CATALOG_FOLDERS: [&str; 5] =
-    ["Pictures", "Documents", "OneDrive/Pictures", ".config/darktable", "AppData/Local/darktable"];
+const CATALOG_FOLDERS: [&str; 4] = ["Pictures", "Documents", ".config/darktable", "AppData/Local/darktable"];
 /// Names that are looked at in each of those, the shallowest first.
 const MAX_NAMES: usize = 2000;
 /// How the names of catalogs end, and whose they are.
@@ -40,13 +40,13 @@ pub struct Proposal {
 
 /// The folders with an editor's catalog below the user's `own`, and Pictures.
 pub fn in_own_folder(own: &Path) -> Vec<PathBuf> {
-    let names = CATALOG_FOLDERS.iter().flat_map(|usual| {
-        shallowest_first(&own.join(usual).components().collect::<PathBuf>(), Vec::new()).take(MAX_NAMES)
-    });
+    let names = CATALOG_FOLDERS
+        .iter()
+        .flat_map(|usual| shallowest_first(&usual_folder(own, usual), Vec::new()).take(MAX_NAMES));
     let catalogs = names
         .filter(|entry| editor_of(entry).is_some())
         .filter_map(|entry| Some(entry.path().parent()?.to_owned()));
-    let pictures = [own.join("Pictures"), own.join("OneDrive").join("Pictures")];
+    let pictures = [own.join("Pictures"), usual_folder(own, "Pictures")];
     let mut all = Vec::from_iter(pictures.into_iter().filter(|path| path.is_dir()).chain(catalogs));
     all.sort();
     all.dedup();

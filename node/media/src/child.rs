@@ -34,8 +34,7 @@ pub fn serve() -> io::Result<()> {
             }
             Request::Marks { file_bytes } => {
                 let file = receive(&mut requests, file_bytes)?;
-                let xml = String::from_utf8_lossy(&file);
-                let marks = xml.contains("<rdf:RDF").then(|| formats::xmp::marks(&xml));
+                let marks = formats::xmp::marks(Span::new(&Memory(&file), file_bytes));
                 let facts = Examined { marks, ..Examined::default() };
                 wire::write_frame(&mut answers, &wire::encode_facts(facts))?;
             }

@@ -178,7 +178,10 @@ fn stays_inside(folder: &Path) -> io::Result<Outcome> {
     let dir = Dir::open(&inner)?;
     let names = ["plain", r"..\up", "NUL", "a:b", "C:x", "dot.", "CONIN$"];
     let made = names.iter().filter(|name| dir.create_file(OsStr::new(name)).is_ok()).count();
-    let is_inside = made > 0 && fs::read_dir(&inner)?.count() == made && fs::read_dir(folder)?.count() == 1;
+    // On exFAT, a Mac keeps the attributes of each file in a second one.
+    let is_ours = |entry: &fs::DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b"._");
+    let count = |folder: &Path| fs::read_dir(folder).map(|all| all.flatten().filter(is_ours).count());
+    let is_inside = made > 0 && count(&inner)? == made && count(folder)? == 1;
     require(is_inside, "a file was made elsewhere, or not at all").map(|()| Outcome::Holds)
 }
 

@@ -33,6 +33,39 @@ fn with_slashes(path: &[u8], separator: u8) -> Cow<'_, [u8]> {
     }
 }
 
+/// What a typed or pasted path means: without the quotes of "Copy as path" and the backslashes of a terminal, and with `~` for the
+/// user's folder, which PowerShell 5 passes on. A path that exists as it stands is kept.
+pub fn as_typed(typed: PathBuf) -> PathBuf {
+    let meant = typed.to_str().map(|text| unwrapped(text, env::home_dir().as_deref()));
+    let is_literal = || typed.exists() || cfg!(unix) && existing(&typed).to_string_lossy().contains('\\');
+    meant.filter(|meant| *meant != typed && !is_literal()).unwrap_or(typed)
+}
+
+fn unwrapped(text: &str, own: Option<&Path>) -> PathBuf {
+    const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('“', '”'), ('„', '“'), ('‘', '’')];
+    let quoted =
+        QUOTES.iter().find_map(|(open, close)| text.trim().strip_prefix(*open)?.strip_suffix(*close));
+    let path = PathBuf::from(match quoted.filter(|inner| !inner.is_empty()) {
+        Some(inner) => inner.to_owned(),
+        // Windows reads the end of "E:\My photos\" as an escaped quote.
+        None if cfg!(windows) => text.trim_end_matches('"').to_owned(),
+        None => " &()[]'!,;"
+            .chars()
+            .fold(text.to_owned(), |text, sign| text.replace(&format!("\\{sign}"), &sign.to_string())),
+    });
+    own.zip(path.strip_prefix("~").ok()).map(|(own, below)| own.iter().chain(below).collect()).unwrap_or(path)
+}
+
+/// Pictures, Documents or Desktop in the user's `own` folder, or where Windows has moved it, as into OneDrive.
+pub fn usual_folder(own: &Path, name: &str) -> PathBuf {
+    #[cfg(windows)]
+    if let Some(moved) = crate::win32::known_folder(name).filter(|_| env::home_dir().as_deref() == Some(own))
+    {
+        return moved;
+    }
+    own.join(name).components().collect()
+}
+
 /// Returns `path`, or its nearest ancestor that exists.
 pub fn existing(path: &Path) -> &Path {
     let above = path.ancestors().find(|above| above.exists());
@@ -103,5 +136,31 @@ mod tests {
         ] {
             assert_eq!(without_verbatim_prefix(given).as_deref(), written);
         }
+    }
+
+    #[test]
+    fn a_pasted_path_loses_its_wrapping() {
+        let own = Path::new("/home/ada");
+        for typed in [
+            "~/Tom & Jo",
+            "\"/home/ada/Tom & Jo\" ",
+            "“~/Tom & Jo”",
+            if cfg!(windows) { "~/Tom & Jo\"" } else { r"~/Tom\ \&\ Jo" },
+        ] {
+            assert_eq!(unwrapped(typed, Some(own)), own.join("Tom & Jo"), "{typed}");
+        }
+        for typed in ["~ada", "/a/~", "'til dawn", r"/back\slash", "-"] {
+            assert_eq!(unwrapped(typed, Some(own)), Path::new(typed));
+        }
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_folder_with_a_backslash_in_its_name_keeps_it() {
+        let top = tempfile::tempdir().unwrap();
+        let odd = top.path().join(r"a\ b");
+        assert_eq!(as_typed(odd.join("new")), top.path().join("a b/new"));
+        std::fs::create_dir(&odd).unwrap();
+        assert_eq!(as_typed(odd.join("new")), odd.join("new"));
     }
 }

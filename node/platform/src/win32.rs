@@ -61,3 +61,23 @@ pub fn process_token(rights: u32) -> io::Result<OwnedHandle> {
 pub fn is_one_of(error: &io::Error, codes: &[u32]) -> bool {
     error.raw_os_error().is_some_and(|code| codes.contains(&code.cast_unsigned()))
 }
+
+/// Where the user's Pictures, Documents or Desktop is.
+pub fn known_folder(name: &str) -> Option<std::path::PathBuf> {
+    use std::ptr::null_mut;
+
+    use windows_sys::Win32::Foundation::MAX_PATH;
+    use windows_sys::Win32::UI::Shell::{
+        CSIDL_DESKTOPDIRECTORY, CSIDL_MYPICTURES, CSIDL_PERSONAL, SHGetFolderPathW,
+    };
+    let id = match name {
+        "Pictures" => CSIDL_MYPICTURES,
+        "Documents" => CSIDL_PERSONAL,
+        "Desktop" => CSIDL_DESKTOPDIRECTORY,
+        _ => return None,
+    };
+    let mut path = [0; MAX_PATH as usize];
+    // SAFETY: it writes at most MAX_PATH units, and null means this user.
+    let result = unsafe { SHGetFolderPathW(null_mut(), id as i32, null_mut(), 0, path.as_mut_ptr()) };
+    String::from_utf16(path.split(|unit| *unit == 0).next()?).ok().filter(|_| result == 0).map(Into::into)
+}

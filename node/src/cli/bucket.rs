@@ -13,7 +13,7 @@ use safelight_commands::overview::buckets::BucketDoc;
 use safelight_common::units::{bytes, counted, plain};
 use safelight_common::{Failure, PhraseText};
 use safelight_core::shown::last_word;
-use safelight_drive::arg::parse_size;
+use safelight_drive::arg::parse_capacity;
 use safelight_engine::settings::{parse_percent, parse_span};
 
 use super::args::GlobalArgs;
@@ -79,7 +79,7 @@ pub struct AccessArgs {
 #[derive(Debug, Args)]
 pub struct TermsArgs {
     /// The most to store there and pay for, such as 2TB
-    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    #[arg(long, value_name = "SIZE", value_parser = parse_capacity)]
     capacity: Option<u64>,
     /// Lock its files for 90 days or TIME, again and again, so that no thief can erase them. Nor can you: deleted photos are paid
     /// for that much longer

@@ -26,7 +26,7 @@ pub struct FilesArgs {
     #[arg(required_unless_present = "folder", value_parser = values::shoot, add = complete::shoots())]
     shoot: Option<String>,
     /// List a working, watched or imported folder, as `history` names it
-    #[arg(long, value_name = "FOLDER", conflicts_with = "shoot")]
+    #[arg(long, value_name = "FOLDER", conflicts_with = "shoot", value_parser = super::values::folder)]
     folder: Option<String>,
     /// With --folder: that of this computer
     #[arg(long, value_name = "COMPUTER", requires = "folder")]

@@ -6,7 +6,7 @@ use safelight_commands::guests::{GuestChange, Guests};
 use safelight_commands::kit::typable_addresses;
 use safelight_common::Failure;
 use safelight_common::units::{bytes, plain};
-use safelight_drive::arg::parse_size;
+use safelight_drive::arg::parse_capacity;
 
 use super::args::GlobalArgs;
 use super::output::Shown;
@@ -25,7 +25,7 @@ enum GuestVerb {
         #[command(flatten)]
         who: GuestArg,
         /// Such as 2TB
-        #[arg(value_parser = parse_size)]
+        #[arg(value_parser = parse_capacity)]
         size: u64,
     },
     /// Ask a guest to move elsewhere within 30 days

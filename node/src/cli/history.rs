@@ -27,6 +27,7 @@ pub struct TimeArgs {
 #[command(after_help = "Example: safelight history Photos --as-of yesterday")]
 pub struct HistoryArgs {
     /// List the moments of this folder: its path, or its last name
+    #[arg(value_parser = super::values::folder)]
     folder: Option<String>,
     /// Only the folders of this computer
     #[arg(long, value_name = "COMPUTER")]

@@ -5,6 +5,7 @@ use std::{env, io};
 
 use safelight_commands::{Action, Command};
 use safelight_common::{Failure, Outcome, RawPath, VolumeName};
+use safelight_platform::path::as_typed;
 use serde::de::DeserializeOwned;
 
 use super::args::GlobalArgs;
@@ -74,7 +75,7 @@ pub fn absolute_volume(text: &str) -> Result<String, Failure> {
 
 /// The node may stand in another folder, so it gets absolute paths; their bytes and links stay as they are.
 pub fn absolute(path: &Path) -> Result<RawPath, Failure> {
-    let absolute = std::path::absolute(path);
+    let absolute = std::path::absolute(as_typed(path.to_owned()));
     absolute.map(RawPath::from).map_err(|error: io::Error| {
         Failure::usage(format!("the path {} cannot be used: {error}", path.display()))
     })

@@ -78,7 +78,7 @@ mod working;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use safelight_common::container::is_container;
 use safelight_common::screen::tell;
 use safelight_common::telemetry::{self, Detail};
@@ -90,7 +90,8 @@ use crate::run::owner::become_owner;
 /// Performs the command line `args`, the program's own name first, and says how it went.
 pub fn run(args: Vec<OsString>) -> ExitCode {
     complete::answer_shell();
-    let exit = match Cli::try_parse_from(&args) {
+    let matches = values::with_typed_paths(Cli::command()).try_get_matches_from(&args);
+    let exit = match matches.and_then(|mut matches| Cli::from_arg_matches_mut(&mut matches)) {
         Ok(cli) => perform(cli),
         // The grouped help takes a while to make, so it is made only when it may be shown.
         Err(error) => {

@@ -37,7 +37,7 @@ pub struct SalvageArgs {
     #[command(flatten)]
     time: TimeArgs,
     /// Not shoots, but this working, watched or imported folder with its own paths
-    #[arg(long, value_name = "FOLDER", conflicts_with = "name_template")]
+    #[arg(long, value_name = "FOLDER", conflicts_with = "name_template", value_parser = super::values::folder)]
     folder: Option<String>,
     /// All such folders, each in a folder of its own
     #[arg(long, conflicts_with_all = ["folder", "name_template"])]

@@ -15,7 +15,7 @@ use safelight_engine::settings::list::PAUSE;
 use safelight_platform::process::{StopSignals, ask_to_stop, detach};
 use safelight_platform::service::STARTS_AT_LOGIN;
 use safelight_platform::tray::{Choice, Mark};
-use safelight_platform::{desktop, tray};
+use safelight_platform::{desktop, host, tray};
 use safelight_store::home::{Home, HomeError};
 use safelight_web::setup::Setup;
 use serde::Deserialize;
@@ -26,7 +26,7 @@ use super::args::GlobalArgs;
 use super::here::block_on;
 use super::open::{self, serve_set_up, start_browser};
 use super::output::Shown;
-use crate::service::login::{Claim, Tray, set_start, stop_node};
+use crate::service::login::{Claim, Tray, renew_start, set_start, stop_node};
 
 /// Between two looks at the node. One that has ended is started again after as long.
 const LOOK: Duration = Duration::from_secs(15);
@@ -170,8 +170,18 @@ impl Keeper {
     async fn keep(&mut self, opens: bool) -> Result<(), Failure> {
         let mut to_open = match Home::open(&self.home) {
             Err(HomeError::HomeMissing { .. }) => self.set_up(opens).await?,
-            _ => opens.then(String::new),
+            _ => {
+                if let Err(error) = renew_start(&self.home) {
+                    tell_desktop(&Failure::from(error).told()).await;
+                }
+                opens.then(String::new)
+            }
         };
+        let home = self.home.clone();
+        thread::spawn(move || {
+            host::exclude_from_backups(&home)
+                .inspect_err(|why| tracing::warn!("Time Machine may copy the keys: {why}"))
+        });
         // At login the node may take a while to answer. After that, silence means that it has ended or hangs.
         let mut if_silent = STARTING;
         loop {

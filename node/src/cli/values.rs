@@ -1,12 +1,17 @@
 //! Words of the command line as values: parsed once, here, so that nothing behind them need doubt them.
 
+use std::any::TypeId;
 use std::net::{SocketAddr, ToSocketAddrs};
+use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 use std::{fmt, io};
 
+use clap::Command;
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use safelight_common::units::understood::Interpretation;
 use safelight_net::{Address, Endpoint};
+use safelight_platform::path::as_typed;
 use safelight_proto::vocabulary::{Role, Rule, Site};
 
 /// Longest name of a node or a shoot, in bytes.
@@ -45,6 +50,19 @@ impl fmt::Display for HostPort {
             false => write!(f, "{}:{}", self.host, self.port),
         }
     }
+}
+
+/// Has every path of `command` and its subcommands read [`as_typed`].
+pub fn with_typed_paths(command: Command) -> Command {
+    command.mut_subcommands(with_typed_paths).mut_args(|arg| {
+        let is_path = arg.get_value_parser().type_id() == TypeId::of::<PathBuf>();
+        if is_path { arg.value_parser(PathBufValueParser::new().map(as_typed)) } else { arg }
+    })
+}
+
+/// A folder by its path or last name.
+pub fn folder(text: &str) -> Result<String, String> {
+    Ok(as_typed(text.into()).display().to_string())
 }
 
 /// Where another computer is: `HOST[:PORT]`, or a multiaddr.

@@ -23,7 +23,7 @@ pub struct WorkingArgs {
     #[command(subcommand)]
     verb: Option<WorkingVerb>,
     /// A watched folder instead, by its path or last name
-    #[arg(long, global = true, value_name = "FOLDER")]
+    #[arg(long, global = true, value_name = "FOLDER", value_parser = values::folder)]
     folder: Option<String>,
 }
 

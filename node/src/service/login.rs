@@ -4,11 +4,11 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use std::{env, io, thread};
+use std::{env, fs, io, thread};
 
 use safelight_common::Failure;
 use safelight_platform::fs::file::PositionedIo;
-use safelight_platform::fs::{dir, file};
+use safelight_platform::fs::{dir, durable, file};
 use safelight_platform::path::{real, state_folder};
 use safelight_platform::process::ask_to_stop;
 use safelight_platform::service::login;
@@ -58,7 +58,16 @@ pub fn uninstall(home: &Path) -> Result<ServiceDoc, Failure> {
 
 /// Says whether Safelight is to start at the next logins.
 pub fn set_start(home: &Path, starts: bool) -> Result<(), ServiceError> {
+    let wish = if starts { home.as_os_str().as_encoded_bytes() } else { b"" };
+    durable::replace(&Tray::of(home)?.wish(), wish).map_err(refused)?;
     if starts { with_command(home, login::add) } else { login::remove().map_err(refused) }
+}
+
+/// Writes the login item again if one was asked for. It may have been refused then, and the program may have moved since.
+pub fn renew_start(home: &Path) -> Result<(), ServiceError> {
+    let is_wanted =
+        fs::read(Tray::of(home)?.wish()).is_ok_and(|wish| wish == home.as_os_str().as_encoded_bytes());
+    if is_wanted { with_command(home, login::add) } else { Ok(()) }
 }
 
 fn with_command(home: &Path, take: fn(&Path, &[&str]) -> io::Result<()>) -> Result<(), ServiceError> {
@@ -123,6 +132,11 @@ impl Tray {
     /// Where the node writes what it does.
     pub fn log(&self) -> PathBuf {
         self.lock.with_extension("log")
+    }
+
+    /// Names the one home that is to be started at login.
+    fn wish(&self) -> PathBuf {
+        self.lock.with_file_name("starts-at-login")
     }
 
     /// Nothing if another program has it.

@@ -3,7 +3,6 @@
 use std::any::Any;
 use std::fmt::Display;
 use std::num::{IntErrorKind, ParseIntError};
-use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -12,7 +11,8 @@ use axum::extract::{FromRequest, Request};
 use axum::http::Uri;
 use safelight_bucket::access::{Access, Keys};
 use safelight_common::{Failure, PhraseText, RawPath};
-use safelight_drive::arg::parse_size;
+use safelight_drive::arg::parse_capacity;
+use safelight_platform::path::as_typed;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
@@ -103,12 +103,19 @@ impl Fields {
 
     /// A folder on this computer; `~` is that of the user who runs Safelight.
     pub fn path(&self, name: &str) -> Result<RawPath, Refusal> {
-        let typed: PathBuf = self.required(name)?;
-        let path = match typed.strip_prefix("~") {
-            Ok(below) => std::env::home_dir().unwrap_or_default().join(below),
-            Err(_) => typed,
-        };
-        if path.is_absolute() { Ok(path.into()) } else { Err(wrong(name, "it has to begin with / or ~/")) }
+        let path = as_typed(self.required(name)?);
+        if path.is_absolute() {
+            Ok(path.into())
+        } else {
+            Err(wrong(
+                name,
+                if cfg!(windows) {
+                    r"it has to begin with a drive, such as E:\"
+                } else {
+                    "it has to begin with / or ~/"
+                },
+            ))
+        }
     }
 
     /// A folder with the options of [`super::forms::drive_options`], as commands take a drive.
@@ -125,7 +132,7 @@ impl Fields {
 
     /// A size such as `2TB`, in bytes.
     pub fn size(&self, name: &str) -> Result<Option<u64>, Refusal> {
-        self.text(name).map(|text| parse_size(&text).map_err(|error| wrong(name, error))).transpose()
+        self.text(name).map(|text| parse_capacity(&text).map_err(|error| wrong(name, error))).transpose()
     }
 
     pub fn bucket_keys(&self) -> Result<Keys, Refusal> {

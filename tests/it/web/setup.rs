@@ -35,7 +35,7 @@ fn the_checklist_stays_until_each_step_is_really_done() {
     until_overview(&http, "4 of 5 done", true);
 
     cluster.join("friend", &["nas"]);
-    until_overview(&http, "Yours lacks the present address of friend", true);
+    until_overview(&http, "Yours lacks the present address or keys of friend", true);
     cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
     until_overview(&http, "Finish setting up", false);
 }

@@ -7,11 +7,12 @@ use std::str::FromStr;
 use safelight_core::shown::is_unseen;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use zeroize::ZeroizeOnDrop;
+use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 use crate::error::{BucketError, Result};
 
 const MAX_KEY_BYTES: usize = 256;
+const SEVERAL: &str = "the file has several pairs of keys, and none is [default]";
 
 /// Never printed, and wiped when dropped.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema, ZeroizeOnDrop)]
@@ -30,7 +31,7 @@ fn trim(text: &str) -> &str {
 
 impl Keys {
     pub fn new(id: &str, secret: &str) -> Result<Self> {
-        let (id, secret) = (trim(id), trim(secret));
+        let [id, secret] = [id, secret].map(|text| labelled(text).map_or(trim(text), |(_, value)| value));
         let is_key =
             |key: &str| key.len() <= MAX_KEY_BYTES && key.bytes().all(|byte| byte.is_ascii_graphic());
         match () {
@@ -47,25 +48,45 @@ impl Keys {
         text.replace(&self.secret, "…").replace(&self.id, "…")
     }
 
-    /// Reads the only profile of an AWS credentials file, or its default one.
-    fn from_profiles(lines: &[&str]) -> Result<Self> {
-        let (mut profiles, mut profile) = (BTreeMap::<&str, BTreeMap<String, &str>>::new(), "default");
-        for line in lines {
+    /// Reads the only profile with keys, or the default one. Nothing if no line has a label.
+    fn from_labels(lines: &[&str]) -> Option<Result<Self>> {
+        let (mut profiles, mut profile) = (BTreeMap::<&str, BTreeMap<Label, &str>>::new(), "default");
+        for (at, line) in lines.iter().enumerate() {
             if let Some(name) = line.strip_prefix('[') {
                 profile = name.trim_end_matches(']').trim();
-            } else if let Some((name, value)) = line.trim_start_matches("export ").split_once('=') {
-                profiles.entry(profile).or_default().insert(name.trim().to_lowercase(), value);
+            }
+            // Text that is copied from a provider's page has the value below its label.
+            let below = || {
+                Label::of(line.trim_end_matches(':'))
+                    .zip(lines.get(at + 1).copied())
+                    .filter(|_| lines.len() > 2)
+            };
+            let Some((label, value)) = labelled(line).or_else(below) else { continue };
+            let is_second =
+                profiles.entry(profile).or_default().insert(label, value).is_some_and(|first| first != value);
+            // Of assignments the last counts, as for the programs that read them.
+            if is_second && !line.trim_end_matches('=').contains('=') {
+                return Some(refuse(SEVERAL));
             }
         }
-        let only = profiles.values().next().filter(|_| profiles.len() == 1);
-        let Some(values) = profiles.get("default").or(only) else {
-            return refuse("the file has several profiles, and none is [default]");
-        };
-        let value = |name: &str| values.get(name).copied().unwrap_or_default();
-        if !trim(value("aws_session_token")).is_empty() {
+        let only = Some(profiles.values().next()?).filter(|_| profiles.len() == 1);
+        Some(profiles.get("default").or(only).map_or(refuse(SEVERAL), Self::from_values))
+    }
+
+    /// Nothing unless the first line names columns for both.
+    fn from_table(lines: &[&str]) -> Option<Result<Self>> {
+        const SEPARATORS: [char; 3] = [',', ';', '\t'];
+        let cells = lines.first()?.split(SEPARATORS).zip(lines.get(1)?.split(SEPARATORS));
+        let values = BTreeMap::from_iter(cells.filter_map(|(name, value)| Some((Label::of(name)?, value))));
+        (values.len() > 1).then(|| if lines.len() > 2 { refuse(SEVERAL) } else { Self::from_values(&values) })
+    }
+
+    fn from_values(values: &BTreeMap<Label, &str>) -> Result<Self> {
+        let value = |label| values.get(&label).copied().unwrap_or_default();
+        if !trim(value(Label::SessionToken)).is_empty() {
             return refuse("they have a session token, so they expire within hours");
         }
-        Self::new(value("aws_access_key_id"), value("aws_secret_access_key"))
+        Self::new(value(Label::Id), value(Label::Secret))
     }
 }
 
@@ -73,20 +94,50 @@ impl FromStr for Keys {
     type Err = BucketError;
 
     fn from_str(text: &str) -> Result<Self> {
-        let lines: Vec<&str> = text.split(['\n', '\r']).map(trim).filter(|line| !line.is_empty()).collect();
-        match lines[..] {
-            _ if text.contains("aws_access_key_id") || text.contains("AWS_ACCESS_KEY_ID") => {
-                Self::from_profiles(&lines)
-            }
-            // What the AWS console offers for download.
-            ["Access key ID,Secret access key", row] => {
-                let (id, secret) = row.split_once(',').unwrap_or_default();
-                Self::new(id, secret)
-            }
+        let breaks: &[char] = if trim(text).starts_with('{') { &['{', ',', '}'] } else { &['\n', '\r'] };
+        let lines: Vec<&str> = text.split(breaks).map(trim).filter(|line| !line.is_empty()).collect();
+        Self::from_table(&lines).or_else(|| Self::from_labels(&lines)).unwrap_or_else(|| match lines[..] {
             [id, secret] => Self::new(id, secret),
             _ => refuse("there are not two lines"),
+        })
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Label {
+    Id,
+    Secret,
+    SessionToken,
+}
+
+impl Label {
+    /// As providers, rclone and our own kit call them.
+    fn of(text: &str) -> Option<Self> {
+        // The text may be the secret itself.
+        let mut name = Zeroizing::new(trim(text).to_ascii_lowercase());
+        name.retain(|letter| !" _-".contains(letter));
+        match ["export", "aws", "b2", "s3"]
+            .iter()
+            .fold(name.as_str(), |name, prefix| name.trim_start_matches(prefix))
+        {
+            "keyid" | "accesskey" | "accesskeyid" | "applicationkeyid" | "account" => Some(Self::Id),
+            "secret" | "secretkey" | "secretaccesskey" | "applicationkey" | "key" => Some(Self::Secret),
+            "sessiontoken" => Some(Self::SessionToken),
+            _ => None,
         }
     }
+}
+
+/// The label and value of a line, without what is left of the kit's blanks.
+fn labelled(line: &str) -> Option<(Label, &str)> {
+    let (name, value) = line.split_once(['=', ':', '\t'])?;
+    let value = trim(value);
+    let value = if value.starts_with("___") || value.ends_with("___") {
+        trim(value.trim_matches('_'))
+    } else {
+        value
+    };
+    Some((Label::of(name)?, value)).filter(|_| !value.is_empty())
 }
 
 impl fmt::Debug for Keys {
@@ -103,6 +154,13 @@ mod tests {
     fn keys_are_read_as_people_save_them() {
         for text in [
             "ID\nse/cr+et=",
+            "Key id: ID______\nSecret: ___se/cr+et=",
+            "access-key=ID\nsecret-key=se/cr+et=",
+            "keyID:\nID\nkeyName:\nphotos\napplicationKey:\nse/cr+et=",
+            "\"User Name\";\"Access Key Id\";\"Secret Access Key\"\r\nada;\"ID\";se/cr+et=",
+            "[drive]\ntype = drive\n[cloud]\ntype = s3\naccess_key_id = ID\nsecret_access_key = se/cr+et=",
+            "[cloud]\ntype = b2\naccount = ID\nkey = se/cr+et=",
+            r#"{"url":"http://nas","accessKey":"ID","secretKey":"se/cr+et="}"#,
             "\u{feff} ID \r\n\r\nse/cr+et=\r\n",
             "Access key ID,Secret access key\nID,se/cr+et=\n",
             "[b2]\n# aws_access_key_id = OLD\naws_access_key_id = ID\naws_secret_access_key=se/cr+et=",
@@ -121,6 +179,9 @@ mod tests {
             "ID",
             "a\nb\nc",
             "my id\nS",
+            "Key id: ____\nSecret: ____",
+            "Key id: A\nSecret: B\nKey id: C\nSecret: D",
+            "Access key,Secret key\nA,B\nC,D",
             "aws_access_key_id=ID",
             &format!("[a]\n{profile}[b]\n{profile}"),
             &format!("{profile}aws_session_token=T"),

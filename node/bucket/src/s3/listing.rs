@@ -60,20 +60,27 @@ impl Client {
                 is_archived: matches!(entry.get("StorageClass"), "GLACIER" | "DEEP_ARCHIVE"),
             })
         };
-        let (mut listed, lists_versions) =
-            match self.pages(request().query("versions", ""), VERSIONS, object).await {
-                Err(BucketError::NotOffered { .. }) if !self.server.lock().has_versions => {
-                    (self.pages(request().query("list-type", 2), OBJECTS, object).await?, false)
-                }
-                listed => (listed?, true),
-            };
+        let (mut listed, refusal) = match self.pages(request().query("versions", ""), VERSIONS, object).await
+        {
+            Err(refusal @ (BucketError::NotOffered { .. } | BucketError::Denied { .. }))
+                if !self.server.lock().has_versions =>
+            {
+                (self.pages(request().query("list-type", 2), OBJECTS, object).await?, Some(refusal))
+            }
+            listed => (listed?, None),
+        };
         // The server's order, newest first, decides within one second.
         listed.reverse();
         listed.sort_by_key(|object| object.written);
         let mut server = self.server.lock();
-        server.lists_versions = lists_versions;
+        server.versions_refusal = refusal;
         server.has_versions |= listed.iter().any(|object| object.version != NO_VERSION);
         Ok(listed)
+    }
+
+    /// Whether the last listing lacked versions because these keys may not see them.
+    pub fn is_denied_versions(&self) -> bool {
+        matches!(self.server.lock().versions_refusal, Some(BucketError::Denied { .. }))
     }
 
     /// Key and id of every unfinished upload.

@@ -111,7 +111,8 @@ struct Server {
     region: String,
     /// Its clock minus ours.
     clock_offset_ms: i64,
-    lists_versions: bool,
+    /// Why it does not list versions.
+    versions_refusal: Option<BucketError>,
     /// Some object has a version id, so that reading without one may give a newer version.
     has_versions: bool,
 }
@@ -130,7 +131,7 @@ impl Server {
             .build()
             .map_err(unreachable)?;
         let region = access.region.clone().unwrap_or_else(|| access.address.region().to_owned());
-        Ok(Self { access, http, region, clock_offset_ms: 0, lists_versions: true, has_versions: false })
+        Ok(Self { access, http, region, clock_offset_ms: 0, versions_refusal: None, has_versions: false })
     }
 
     fn now(&self) -> u64 {

@@ -43,7 +43,7 @@ impl Client {
     /// An id that no listing will show is of no use.
     fn version_in(&self, reply: &Reply) -> String {
         let version = header(&reply.headers, "x-amz-version-id")
-            .filter(|id| !id.is_empty() && self.server.lock().lists_versions);
+            .filter(|id| !id.is_empty() && self.server.lock().versions_refusal.is_none());
         version.unwrap_or(NO_VERSION).to_owned()
     }
 

@@ -20,6 +20,11 @@ pub(super) fn explain(action: &'static str, status: u16, reply: &Reply, keys: &K
     let region = header(&reply.headers, "x-amz-bucket-region").unwrap_or(error.get("Region"));
     match (status, code) {
         (301 | 307, "PermanentRedirect" | "TemporaryRedirect") => wrong_region(shown(region)),
+        // Garage does not use the word, and names its region in the scope that it expected.
+        (400, _) if mentions("unexpectedscope") => {
+            let expected = message.split_once(", expected").and_then(|(_, scope)| scope.split('/').nth(1));
+            wrong_region(shown(expected.unwrap_or(region)))
+        }
         (400, _) if mentions("region") => wrong_region(shown(region)),
         (401, _) | (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => BucketError::WrongKeys,
         (400, _) if mentions("credential") => BucketError::WrongKeys,
@@ -43,4 +48,23 @@ pub(super) fn explain(action: &'static str, status: u16, reply: &Reply, keys: &K
 
 fn wrong_region(region: String) -> BucketError {
     BucketError::WrongRegion { region: Some(region).filter(|region| !region.is_empty()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn garage_names_its_region() {
+        let keys = Keys::new("ID", "SECRET").unwrap();
+        for end in
+            [", expected: '20261231/attic/s3/aws4_request'</Message>", "</Message><Region>attic</Region>"]
+        {
+            let text = format!(
+                "<Error><Message>Authorization header malformed, unexpected scope: '20261231/us-east-1/s3/aws4_request'{end}</Error>"
+            );
+            let reply = Reply { headers: Default::default(), text };
+            assert_eq!(explain("list files", 400, &reply, &keys), wrong_region("attic".into()));
+        }
+    }
 }

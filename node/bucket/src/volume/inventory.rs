@@ -37,6 +37,9 @@ pub(super) struct Version {
     /// Of a found batch or shard: it has nothing more to tell the library.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_settled: bool,
+    /// Its deletion was refused when its lock was long over.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_undeletable: bool,
     /// It was written after the last listing began.
     #[serde(skip)]
     pub is_new: bool,
@@ -52,6 +55,7 @@ impl Version {
             etag: None,
             records: Vec::new(),
             is_settled: false,
+            is_undeletable: false,
             is_new: true,
         }
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::inventory::{Role, Version};
 use super::{Bucket, DAY_MS, REQUESTS_AT_ONCE};
-use crate::error::{BucketError, Result};
+use crate::error::{BucketError, Result, if_allowed};
 use crate::names::Name;
 use crate::tree::{BLOCK_BYTES, stored_len};
 
@@ -110,6 +110,7 @@ impl Bucket {
                 Err(_) => self.inventory.lock().change(name, &id, |version| {
                     let pause = now.saturating_sub(version.locked_until).min(MAX_DELETE_PAUSE_MS);
                     version.role = Role::Released(now + pause);
+                    version.is_undeletable = pause > DAY_MS;
                 }),
             }
             Ok(())
@@ -120,13 +121,22 @@ impl Bucket {
         self.save().await.and(swept)
     }
 
+    /// The bytes of the shards that the provider has refused to delete, although they have no known lock.
+    pub fn undeletable_bytes(&self) -> u64 {
+        let inventory = self.inventory.lock();
+        let refused = inventory.all().filter(|(name, version)| {
+            version.is_undeletable && matches!((name, version.role), (Name::Shard(_), Role::Released(_)))
+        });
+        refused.fold(0, |sum, (_, version)| sum.saturating_add(version.bytes))
+    }
+
     /// Aborts the uploads that this node will not go on with. Their parts are paid for, and no listing of files shows them.
     pub async fn end_abandoned_uploads(&self) -> Result<()> {
-        for (key, id) in self.client.uploads().await? {
+        for (key, id) in if_allowed(self.client.uploads().await)?.unwrap_or_default() {
             let Some(name @ (Name::Shard(hash) | Name::Probe(hash))) = Name::parse(&key) else { continue };
             let Ok(_lease) = self.lease_of(name).try_lock_owned() else { continue };
             if self.note(hash).read().await.is_none() {
-                self.client.abort_upload(&key, &id).await?;
+                if_allowed(self.client.abort_upload(&key, &id).await)?;
             }
         }
         Ok(())

@@ -18,7 +18,7 @@ use tokio::sync::OwnedMutexGuard;
 use super::inventory::Version;
 use super::note::Begun;
 use super::{Bucket, PARTS_AT_ONCE};
-use crate::error::{BucketError, Result};
+use crate::error::{BucketError, Result, if_allowed};
 use crate::names::Name;
 use crate::tree::{Tree, block_hashes, stored_len};
 
@@ -79,7 +79,7 @@ impl Bucket {
         let Ok(_lease) = self.lease_of(Name::Shard(hash)).try_lock_owned() else { return Ok(()) };
         let Some((begun, _)) = self.note(hash).read().await else { return Ok(()) };
         self.note(hash).remove().await;
-        self.client.abort_upload(&Name::Shard(hash).to_string(), &begun.id).await
+        if_allowed(self.client.abort_upload(&Name::Shard(hash).to_string(), &begun.id).await).map(drop)
     }
 }
 
@@ -95,7 +95,10 @@ impl Upload {
     async fn resume_or_begin(&self) -> Result<Begun> {
         let (bucket, client) = (&self.bucket, &self.bucket.client);
         if let Some((begun, mut hashes)) = bucket.note(self.hash).read().await {
-            let parts = self.unless_over(client.parts(&self.key(), &begun.id).await).await?;
+            let parts = self
+                .unless_over(if_allowed(client.parts(&self.key(), &begun.id).await))
+                .await?
+                .unwrap_or_default();
             let finished = parts.into_iter().filter_map(|(part, (bytes, etag))| {
                 let (hashes, range) = (hashes.remove(&part)?, self.bytes_of(part));
                 (range.start.checked_add(bytes) == Some(range.end)).then_some((part, (etag, hashes)))

@@ -28,8 +28,8 @@ use super::{BucketsDoc, NewTerms, open};
 use crate::action::Action;
 use crate::app::App;
 use crate::departure::say_retired;
-use crate::join;
 use crate::overview::buckets;
+use crate::{join, kit};
 
 /// Has this computer look after a bucket. What is not given stays as it was for a bucket of this library.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,12 +74,12 @@ impl Action for BucketAdd {
         let marker = self.marker(&app.engine, old.clone()).await?;
         match probed.lock {
             Err(error) if marker.terms.lock_ms > 0 => return Err(error.into()),
-            Err(error) if old.is_none() => reporter.notice(format!("Note that {error}.")),
             Ok(()) if old.is_none() && marker.terms.lock_ms == 0 => {
                 reporter.notice("This bucket can lock its files against a thief, if you turn that on.")
             }
             _ => {}
         }
+        probed.advice.into_iter().for_each(|sentence| reporter.notice(sentence));
         let is_same = |node: &Engine| {
             node.me == marker.node && node.name == marker.name && node.site.name() == marker.site
         };
@@ -90,6 +90,12 @@ impl Action for BucketAdd {
             app.engine.core.ask(move |node| node.manifest().members().is_removed(&marker.node)).await?;
         match app.engine.buckets().into_iter().find(|(node, _)| is_same(node) && !is_removed) {
             Some((node, tended)) => {
+                if tended.bucket.client.access().keys != self.access.keys {
+                    kit::outdate(app, node.me).await?;
+                    reporter.notice(
+                        "The keys have changed. If your recovery kit has the old ones, make a new kit.",
+                    );
+                }
                 app.tending
                     .change(&tended, client, Marker { ignored: tended.bucket.marker().ignored, ..marker })
                     .await?;

@@ -3,13 +3,15 @@
 use safelight_common::notice::{Kind, public};
 use safelight_common::units::plain;
 use safelight_common::{Notice, Step, notice};
-use safelight_platform::host::HOW_TO_SET_CLOCK;
+use safelight_platform::host::{HOW_TO_ALLOW_NETWORK, HOW_TO_SET_CLOCK};
 
 use super::document::{Finding, OwnAddress, Reached, Severity, Source};
 use crate::overview::nodes::{NodeDoc, NodeState};
 
 /// What is known.
 pub struct Facts {
+    /// No other computer belongs to the library, or is invited.
+    pub is_alone: bool,
     /// All members, this one included.
     pub nodes: Vec<NodeDoc>,
     pub own: Vec<OwnAddress>,
@@ -73,6 +75,12 @@ fn reachability(facts: &Facts) -> Option<Finding> {
     );
     let firewall = facts.own.iter().find(|own| own.reached == Reached::No && own.public);
     match firewall {
+        _ if facts.is_alone => Some(finding(
+            if facts.own.iter().any(|own| own.public) { "untried" } else { "only-here" },
+            Severity::Fine,
+            "This is your only computer, so none has to reach it. Buckets need no open port",
+            None,
+        )),
         _ if relayed() => Some(finding(
             "reachable-through-others",
             Severity::Note,
@@ -113,7 +121,11 @@ fn away(node: &str, reason: &str) -> Finding {
     let text =
         notice!("{} is not connected: {}", public(&plain(node)), Notice::part(Kind::Trace, &plain(reason)));
     let step = Step::AddressOf { node: node.into() };
-    let next = notice!("check that Safelight runs there. If its address has changed: {}", step);
+    let next = notice!(
+        "{}check that Safelight runs there. If its address has changed: {}",
+        public(&HOW_TO_ALLOW_NETWORK),
+        step
+    );
     finding("not-connected", Severity::Problem, text, Some(next))
 }
 
@@ -133,6 +145,7 @@ mod tests {
 
     fn facts(own: Vec<OwnAddress>) -> Facts {
         Facts {
+            is_alone: false,
             nodes: Vec::new(),
             own,
             names_without_address: Vec::new(),
@@ -152,6 +165,8 @@ mod tests {
         let found = first(&facts(vec![lan()]));
         assert_eq!((found.code.as_str(), found.severity), ("only-here", Severity::Problem));
         assert!(found.next.is_some_and(|next| next.contains("192.168.1.2")), "where the port has to lead");
+        let alone = first(&Facts { is_alone: true, ..facts(vec![lan()]) });
+        assert_eq!((alone.severity, alone.next), (Severity::Fine, None));
         let closed = || own("/ip6/2001:db8::1/tcp/3210", Source::Machine, true, Reached::No);
         let found = first(&facts(vec![lan(), closed()]));
         assert!(found.code == "blocked" && found.text.contains("timed out"), "{found:?}");

@@ -41,7 +41,16 @@ impl Action for Doctor {
         let missed = missed(&app.engine, &nodes).await;
         let own: Vec<OwnAddress> = app.engine.net.own_places().iter().map(own_address).collect();
         let names_without_address = unresolved(announced(&app.engine.store)).await;
-        let facts = Facts { nodes, own, names_without_address, missed, clocks, drives };
+        let is_alone = app.engine.core.ask(|node| {
+            !node.has_invited()
+                && node
+                    .manifest()
+                    .members()
+                    .iter()
+                    .all(|(id, _)| node.computer_of(*id) == node.id() || node.manifest().is_lost(id))
+        });
+        let facts =
+            Facts { is_alone: is_alone.await?, nodes, own, names_without_address, missed, clocks, drives };
         let problem = |code: &str, trouble: Notice| Finding {
             code: code.into(),
             severity: Severity::Problem,

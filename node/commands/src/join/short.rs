@@ -26,8 +26,6 @@ pub(super) enum Code {
 impl Code {
     /// Reads either form, and refuses one that has expired.
     pub fn read(text: &str) -> Result<Self, Failure> {
-        // A code from a file or a chat may bring a byte order mark or other invisible characters.
-        let text = text.replace(safelight_core::shown::is_unseen, "");
         if let Ok(short) = text.parse::<ShortInvite>() {
             check_expiry(short.expires)?;
             if short.doors.is_empty() {

@@ -54,6 +54,9 @@ pub struct BucketDoc {
     pub capacity_bytes: u64,
     /// With what is deleted and still locked.
     pub stored_bytes: u64,
+    /// The part of that which the provider refuses to delete. Only the computer that looks after it knows.
+    #[serde(default)]
+    pub undeletable_bytes: u64,
     /// The month of the figures below: `2026-12`.
     pub month: String,
     pub downloaded_bytes: u64,
@@ -167,6 +170,13 @@ impl BucketDoc {
                 public(&name),
                 public(&if self.tended_here { take.there() } else { take })
             )),
+            None if self.undeletable_bytes > 0 => Some(notice!(
+                "bucket-keeps-deleted",
+                "The provider refuses to delete {} from the bucket {}, so you go on paying for that. No photo is at risk. \
+                 Let the keys delete, or wait until its locks have run out. It is tried again each week.",
+                public(&bytes(self.undeletable_bytes)),
+                public(&name)
+            )),
             None => None,
         }
     }
@@ -174,8 +184,9 @@ impl BucketDoc {
 
 /// All buckets. Those that this computer tends are as they are this moment, others as their records say.
 pub async fn all(engine: &Engine) -> Result<Vec<BucketDoc>, Failure> {
-    let mut live = BTreeMap::new();
+    let (mut live, mut undeletable) = (BTreeMap::new(), BTreeMap::new());
     for (node, tended) in engine.buckets() {
+        undeletable.insert(node.me, tended.bucket.undeletable_bytes());
         live.extend(describe(&node, &tended).await.map(|bucket| (node.me, bucket)));
     }
     let documents = move |node: &Node| {
@@ -184,14 +195,26 @@ pub async fn all(engine: &Engine) -> Result<Vec<BucketDoc>, Failure> {
         });
         volumes
             .filter_map(|(host, info)| {
-                Some(document(node, host, info, live.get(&host).or(info.bucket.as_ref())?))
+                Some(document(
+                    node,
+                    host,
+                    info,
+                    live.get(&host).or(info.bucket.as_ref())?,
+                    undeletable.get(&host).copied().unwrap_or(0),
+                ))
             })
             .collect()
     };
     Ok(engine.core.ask(documents).await?)
 }
 
-fn document(node: &Node, host: NodeId, info: &VolumeInfo, bucket: &BucketInfo) -> BucketDoc {
+fn document(
+    node: &Node,
+    host: NodeId,
+    info: &VolumeInfo,
+    bucket: &BucketInfo,
+    undeletable_bytes: u64,
+) -> BucketDoc {
     let (volume, usage, now) = (&info.volume, bucket.usage, wall_millis());
     BucketDoc {
         name: node.name_of(&host),
@@ -218,6 +241,7 @@ fn document(node: &Node, host: NodeId, info: &VolumeInfo, bucket: &BucketInfo) -
         lock_overdue: bucket.lock_ms > 0 && (1..now + bucket.lock_ms / 2).contains(&bucket.locked_until),
         capacity_bytes: info.capacity,
         stored_bytes: usage.stored_bytes,
+        undeletable_bytes,
         month: format!("{}-{:02}", 1970 + usage.month / 12, usage.month % 12 + 1),
         downloaded_bytes: usage.downloaded_bytes,
         checked_bytes: usage.checked_bytes,

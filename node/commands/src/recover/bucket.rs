@@ -56,6 +56,9 @@ impl FromBucket {
         reporter.progress(Progress { phase: "listing what is in the bucket".into(), ..Progress::default() });
         let (client, library) = (Client::new(self.access, Default::default())?, phrase.library());
         let mut listed = client.list("").await?;
+        if client.is_denied_versions() {
+            reporter.notice("These keys see only the latest files. If somebody has erased or overwritten the bucket, use keys with the rights s3:ListBucketVersions and s3:GetObjectVersion.");
+        }
         let stored_bytes = listed.iter().fold(0u64, |sum, object| sum.saturating_add(object.bytes));
         let mut marker = Marker::find(&client, &listed, library).await.map_err(|error| {
             if error == BucketError::OtherLibrary { BucketError::NoLibrary } else { error }

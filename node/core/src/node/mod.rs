@@ -120,6 +120,10 @@ impl Node {
         self.router.invites.get(invite)
     }
 
+    pub fn has_invited(&self) -> bool {
+        self.router.invites.has_invites()
+    }
+
     /// The studios that wait for their owner's word at `now`, in milliseconds since 1970, each by its invite.
     pub fn newcomers(&self, now: u64) -> impl Iterator<Item = (&Hash, &Newcomer)> {
         self.router.invites.newcomers(now)

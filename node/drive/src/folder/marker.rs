@@ -5,6 +5,7 @@ use std::{fs, io};
 
 use safelight_common::Notice;
 use safelight_platform::device::DriveName;
+use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy};
 use safelight_platform::fs::{durable, file};
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
@@ -164,6 +165,9 @@ pub(super) fn why(path: &Path, error: &io::Error) -> Unavailable {
         io::ErrorKind::NotFound => Unavailable::Missing(path),
         io::ErrorKind::NotADirectory => Unavailable::NotADirectory(path),
         io::ErrorKind::ReadOnlyFilesystem => Unavailable::ReadOnly(path),
+        _ if is_closed_for_privacy(error) => {
+            Unavailable::Gone { path, why: explain_unreadable(error).into() }
+        }
         io::ErrorKind::PermissionDenied => Unavailable::Denied(path),
         _ => Unavailable::Gone { path, why: Notice::of_error(error) },
     }

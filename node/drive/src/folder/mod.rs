@@ -26,6 +26,7 @@ pub(crate) mod closing;
 pub(crate) mod condition;
 pub(crate) mod durable;
 pub(crate) mod failing;
+mod lock;
 pub mod marker;
 pub mod naming;
 mod outboard;

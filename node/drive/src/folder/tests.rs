@@ -500,6 +500,7 @@ async fn every_wrong_place_has_its_own_sentence() {
 }
 
 #[tokio::test]
+#[cfg_attr(windows, ignore = "Windows does not rename a folder with an open lock file")]
 async fn a_drive_that_goes_away_is_unavailable_and_nothing_is_damaged() {
     let bench = Bench::new().await;
     let bytes = content(BIG, 15);

@@ -1,7 +1,7 @@
 //! A volume on a file system: made, opened, reconciled with the ledger, accounted for, closed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -12,13 +12,13 @@ use safelight_common::{blocking, wall_millis};
 use safelight_platform::device::{Device, Space};
 use safelight_platform::fs::direct::{StillInUse, wait_for};
 use safelight_platform::fs::durable::sync_dir;
-use safelight_platform::fs::file::try_lock;
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
 use tokio_util::sync::CancellationToken;
 
 use super::condition::{Reconciled, Usage, reconcile, size_of};
 use super::durable::{LedgerRow, Reservation, ShardDraft};
+use super::lock::lock;
 use super::marker::{Folders, Marker, base, why};
 use super::outboard::remove_legacy_database;
 use crate::bao::MAX_SHARD;
@@ -169,11 +169,11 @@ impl FsVolume {
             return Err(Unavailable::OtherLibrary { path: dir, found: marker.library }.into());
         }
         let folders = Folders::of(&dir);
-        let lock = lock(&folders, &dir)?;
+        let device = Device::of(&dir).map_err(|e| why(&dir, &e))?;
+        let lock = lock(&dir, &device)?;
         remove_legacy_database(&folders);
         // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
         folders.make().map_err(|e| why(&dir, &e))?;
-        let device = Device::of(&dir).map_err(|e| why(&dir, &e))?;
         let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(&dir, e))?;
         state.bad = size_of(&folders.bad(), ".shard");
         let inner = Inner {
@@ -331,19 +331,4 @@ impl Inner {
 /// Makes `dir` absolute, since the working directory may change.
 fn absolute(dir: &Path) -> std::result::Result<PathBuf, Unavailable> {
     std::path::absolute(dir).map_err(|e| why(dir, &e))
-}
-
-fn lock(folders: &Folders, dir: &Path) -> std::result::Result<File, Unavailable> {
-    let path = folders.lock();
-    let file =
-        File::options().create(true).truncate(false).write(true).open(&path).map_err(|e| why(dir, &e))?;
-    match try_lock(&file) {
-        Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(Unavailable::InUse(dir.to_owned())),
-        Err(TryLockError::Error(error)) => {
-            // Some network file systems have no locks.
-            tracing::warn!(%error, "the volume cannot be locked against other processes");
-            Ok(file)
-        }
-    }
 }

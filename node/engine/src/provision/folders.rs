@@ -13,7 +13,7 @@ use safelight_drive::arg::VolumeArg;
 use safelight_drive::folder::marker::Marker;
 use safelight_drive::folder::naming;
 use safelight_platform::device::Space;
-use safelight_platform::fs::access::user;
+use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy, user};
 use safelight_platform::fs::file::{FileId, is_locked};
 use safelight_platform::path::{existing, real};
 use safelight_proto::id::LibraryId;
@@ -203,6 +203,9 @@ fn check_writable(path: &Path) -> Result<(), Failure> {
 fn unusable(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     match error.kind() {
+        _ if is_closed_for_privacy(error) => {
+            refused(format!("{shown} is closed")).next(explain_unreadable(error))
+        }
         ErrorKind::PermissionDenied => {
             let user = user();
             refused(format!(

@@ -5,7 +5,7 @@ use std::ops::Range;
 use chrono::{Datelike, Month, NaiveDateTime};
 use safelight_proto::catalog::{Entry, Marks};
 
-use crate::listing::date::{Period, millis};
+use crate::listing::date::{Period, millis, ordinal, readings};
 use crate::listing::kind::Kind;
 
 /// The marks of a photo, given the current version of each of its files with its time of ingest. The latest sidecar
@@ -18,18 +18,28 @@ pub fn marks_of<'a>(files: impl Iterator<Item = (&'a Entry, u64)>) -> Option<&'a
     entry.details.marks.as_deref()
 }
 
+/// A word without the quotes that people put around a phrase.
+pub fn unquoted(word: &str) -> &str {
+    Some(word.trim_matches(['"', '“', '”', '„', '«', '»'])).filter(|inner| !inner.is_empty()).unwrap_or(word)
+}
+
 /// A date as people and pages write it: "15 June 2024", "Jun 15, 2024", "June 2024", "15 June", "2024-06-15".
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WrittenDate {
-    Named { day: Option<u32>, month: u32, year: Option<u32> },
-    Numeric(Period),
+    Named {
+        day: Option<u32>,
+        month: u32,
+        year: Option<u32>,
+    },
+    /// Both days, if it can mean two.
+    Numeric(Vec<Range<i64>>),
 }
 
 impl WrittenDate {
     /// The longest date among the words, and which of them it takes. They may still be meant as words: June is also a name.
     pub fn among(words: &[impl AsRef<str>]) -> Option<(Self, Range<usize>)> {
         let word = |at: usize| Some(words.get(at)?.as_ref().trim_end_matches([',', '.']));
-        let number = |at, range: Range<u32>| word(at)?.parse().ok().filter(|number| range.contains(number));
+        let number = |at, range: Range<u32>| ordinal(word(at)?).filter(|number| range.contains(number));
         let named = |at: usize| {
             let month = word(at)?.parse::<Month>().ok()?.number_from_month();
             let before = at.checked_sub(1).and_then(|at| number(at, 1..32));
@@ -40,7 +50,9 @@ impl WrittenDate {
             Some((Self::Named { day: before.or(after), month, year }, taken))
         };
         let numeric = |at: usize| {
-            Some((Self::Numeric(word(at).filter(|word| word.contains('-'))?.parse().ok()?), at..at + 1))
+            let word = word(at).filter(|word| word.contains(['-', '.', '/']))?;
+            let spans = word.parse::<Period>().map_or_else(|_| readings(word), |period| vec![period.millis]);
+            (!spans.is_empty()).then_some((Self::Numeric(spans), at..at + 1))
         };
         (0..words.len())
             .rev()
@@ -55,7 +67,7 @@ impl WrittenDate {
                     && day.is_none_or(|day| clock.day() == day)
                     && year.is_none_or(|year| clock.year() == year as i32)
             }
-            Self::Numeric(period) => period.millis.contains(&millis(clock)),
+            Self::Numeric(spans) => spans.iter().any(|span| span.contains(&millis(clock))),
         }
     }
 }

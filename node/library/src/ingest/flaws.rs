@@ -105,7 +105,9 @@ fn shape_of(first: &[u8]) -> Shape {
     } else if let Some(bytes) = sqlite::declared_bytes(first) {
         Shape::MinBytes(bytes)
     } else if safelight_media::is_media(first)
-        || OTHER_SIGNATURES.iter().any(|known| first.starts_with(known))
+        // XMP in UTF-16.
+|| (first.iter().take(4).any(|byte| *byte == 0) && safelight_media::is_sidecar(first))
+|| OTHER_SIGNATURES.iter().any(|known| first.starts_with(known))
     {
         Shape::AnyEnd
     } else if first.iter().any(|byte| *byte < b'\t') {

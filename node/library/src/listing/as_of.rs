@@ -3,11 +3,11 @@
 use std::fmt;
 use std::str::FromStr;
 
-use chrono::{DateTime, Local, SecondsFormat, TimeDelta, TimeZone};
+use chrono::{DateTime, FixedOffset, Local, SecondsFormat, TimeDelta, TimeZone};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::date::{clock, span};
+use super::date::{ambiguity, clock, span};
 
 /// Milliseconds since 1970. What happened in that very millisecond counts. Its JSON is RFC 3339.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -34,8 +34,21 @@ impl AsOf {
         if let Ok(ago) = humantime::parse_duration(text.trim_end_matches(" ago")) {
             return now.timestamp_millis().checked_sub(ago.as_millis().try_into().ok()?);
         }
+        let text = text.to_lowercase();
+        match zone_of(&text) {
+            Some((text, zone)) => Self::read_clock(text, now.with_timezone(&zone)),
+            None => Self::read_clock(&text, now),
+        }
+    }
+
+    fn read_clock<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Option<i64> {
+        // A time alone is today's. One that is still to come may mean yesterday, so it is refused.
+        if text.find(':').is_some_and(|at| at <= 2) {
+            let latest = now.timestamp_millis() + 60_000;
+            return Self::read_clock(&format!("today {text}"), now).filter(|millis| *millis <= latest);
+        }
         let (day, time) = text.split_once(' ').unwrap_or((text, ""));
-        let day = match day {
+        let day = match day.trim_end_matches(',') {
             "today" => now.date_naive().to_string(),
             "yesterday" => (now.date_naive() - TimeDelta::days(1)).to_string(),
             date => date.to_owned(),
@@ -49,13 +62,24 @@ impl AsOf {
     }
 }
 
+/// Splits `z`, `utc` or `+02:00` off the end of a time.
+fn zone_of(text: &str) -> Option<(&str, FixedOffset)> {
+    if let Some(rest) = ["z", "utc", "gmt"].iter().find_map(|name| text.strip_suffix(name)) {
+        return Some((rest, FixedOffset::east_opt(0)?));
+    }
+    let (rest, zone) = text.split_at(text.rfind(['+', '-']).filter(|at| text[..*at].contains(':'))?);
+    Some((rest, zone.parse().or_else(|_| format!("{zone}:00").parse()).ok()?))
+}
+
 impl FromStr for AsOf {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
         let millis = Self::read(text.trim(), Local::now()).and_then(|millis| millis.try_into().ok());
         millis.map(Self).ok_or_else(|| {
-            format!("'{text}' is no time; write 2026-11-21, \"2026-11-21 14:30\", yesterday or \"2h ago\"")
+            ambiguity(text).unwrap_or(format!(
+                "'{text}' is no time; write 2026-11-21, \"2026-11-21 14:30\", yesterday or \"2h ago\""
+            ))
         })
     }
 }
@@ -95,11 +119,16 @@ mod tests {
             ("2026-11-21T09:30", "2026-11-21T07:30:59.999Z"),
             ("2026-11-21T09:30:05Z", "2026-11-21T09:30:05.999Z"),
             ("2026-11-21T09:30:05.250Z", "2026-11-21T09:30:05.250Z"),
+            ("Yesterday", "2026-11-20T21:59:59.999Z"),
+            ("20.11.2026 14:30Z", "2026-11-20T14:30:59.999Z"),
+            ("2026-11-20T14:30-05:00", "2026-11-20T19:30:59.999Z"),
+            ("9:30Z", "2026-11-21T09:30:59.999Z"),
             ("2h ago", "2026-11-21T08:00:00.000Z"),
         ] {
             assert_eq!(read(typed).as_deref(), Some(meant), "{typed}");
         }
-        for typed in ["", "soon", "21.11.2026", "2026-13", "9999999y"] {
+        assert_eq!(read("14:30"), None);
+        for typed in ["", "soon", "6/7/2026", "2026-13", "9999999y"] {
             assert!(typed.parse::<AsOf>().is_err(), "{typed}");
         }
     }

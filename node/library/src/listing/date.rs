@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::str::FromStr;
 
-use chrono::{DateTime, FixedOffset, Local, Months, NaiveDate, NaiveDateTime, TimeDelta};
+use chrono::{DateTime, FixedOffset, Local, Month, Months, NaiveDate, NaiveDateTime, TimeDelta};
 use safelight_proto::catalog::Entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -72,18 +72,78 @@ impl FromStr for Period {
             .filter(|all| !all.is_empty() && !text.trim().is_empty())
             .map(|millis| Self { text: text.to_owned(), millis });
         period.ok_or_else(|| {
-            format!("'{text}' is no date; write 2026, 2026-11, 2026-11-21 or 2026-06..2026-08")
+            ambiguity(from).or(ambiguity(to)).unwrap_or(format!(
+                "'{text}' is no date; write 2026, 2026-11, 2026-11-21 or 2026-06..2026-08"
+            ))
         })
     }
 }
 
 /// All the time that a date stands for; an empty one for all there is.
 pub(super) fn span(date: &str) -> Option<Range<i64>> {
-    if date.trim().is_empty() {
-        return Some(i64::MIN..i64::MAX);
+    match &readings(date)[..] {
+        [only] => Some(only.clone()),
+        _ => date.trim().is_empty().then_some(i64::MIN..i64::MAX),
     }
-    let parts: Vec<u32> =
-        date.trim().split(['-', ' ', 'T', ':']).map(|part| part.parse().ok()).collect::<Option<_>>()?;
+}
+
+/// Names both days that a date such as 6/7/2026 can mean.
+pub(super) fn ambiguity(date: &str) -> Option<String> {
+    let both: [Range<i64>; 2] = readings(date).try_into().ok()?;
+    let [one, other] = both.map(|span| clock(span.start).format("%-d %B %Y"));
+    Some(format!("'{date}' can mean {one} or {other}; write the month's name"))
+}
+
+/// What a date can mean, with its year first or last, and perhaps a time behind it. With dots the day comes before the month.
+pub(crate) fn readings(date: &str) -> Vec<Range<i64>> {
+    let Some((mut parts, month_at)) = numbers(date) else { return Vec::new() };
+    let Some(year_at @ 0..3) = parts.iter().position(|part| *part >= 1000) else { return Vec::new() };
+    parts[..=year_at].reverse();
+    let mut all =
+        Vec::from_iter(span_of(&parts).filter(|_| month_at.is_none_or(|at| at.abs_diff(year_at) == 1)));
+    let has_dots = date.trim().trim_start_matches(char::is_numeric).starts_with('.');
+    if year_at == 2 && month_at.map_or(!has_dots, |at| at == 0) {
+        parts.swap(1, 2);
+        all.extend(span_of(&parts));
+    }
+    all.dedup();
+    all
+}
+
+/// The numbers in a date, and which of them was the name of a month.
+fn numbers(date: &str) -> Option<(Vec<u32>, Option<usize>)> {
+    let date = date.trim().to_lowercase();
+    let half =
+        [("am", 0), ("pm", 12)].into_iter().find_map(|(name, hours)| Some((date.strip_suffix(name)?, hours)));
+    let (mut parts, mut month_at) = (Vec::new(), None);
+    let words =
+        half.map_or(&*date, |(date, _)| date).split(|c: char| c.is_whitespace() || "-:./,".contains(c));
+    for word in words.filter(|word| !["", "at", "of"].contains(word)) {
+        if let Ok(month) = word.parse::<Month>() {
+            month_at = Some(parts.len());
+            parts.push(month.number_from_month());
+        } else if let Some(number) = ordinal(word) {
+            parts.push(number);
+        } else {
+            let (day, hour) = word.split_once('t')?;
+            parts.extend([ordinal(day)?, ordinal(hour)?]);
+        }
+    }
+    if let Some((_, hours)) = half {
+        let hour = parts.get_mut(3)?;
+        *hour = *hour % 12 + hours;
+    }
+    Some((parts, month_at))
+}
+
+/// 13 for "13" and "13th".
+pub(crate) fn ordinal(word: &str) -> Option<u32> {
+    let digits = ["st", "nd", "rd", "th"].iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word);
+    digits.parse().ok().filter(|_| !digits.starts_with('+'))
+}
+
+/// From the year down to the second, as far as they are given.
+fn span_of(parts: &[u32]) -> Option<Range<i64>> {
     let part = |at: usize, otherwise| parts.get(at).copied().unwrap_or(otherwise);
     let year = Some(part(0, 0)).filter(|year| (1000..=9999).contains(year))?;
     let start = NaiveDate::from_ymd_opt(year as i32, part(1, 1), part(2, 1))?.and_hms_opt(
@@ -126,8 +186,34 @@ mod tests {
             assert!(has(period, "2024-12-31T23:59:59") && !has(period, "2025"), "{period}");
         }
         assert!(has("2024..", "2999") && !has("2024..", "2023-12-31"));
-        for text in ["", "24", "2024-13", "2025..2024", "today", "21.11.2026", "2024-1-1-1-1-1-1"] {
+        for text in ["", "24", "2024-13", "2025..2024", "today", "11.21.2026", "21.11.26", "2024-1-1-1-1-1-1"]
+        {
             assert!(text.parse::<Period>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_day_is_read_as_people_write_it_or_both_meanings_are_named() {
+        for text in [
+            "13.06.2026",
+            "13. 6. 2026",
+            "6/13/2026",
+            "13/6/2026",
+            "2026/06/13",
+            "2026:06:13",
+            "13th of June 2026",
+            "JUN 13, 2026",
+        ] {
+            assert_eq!(span(text), span("2026-06-13"), "{text}");
+        }
+        for (text, meant) in [
+            ("June 2026", "2026-06"),
+            ("6.7.2026", "2026-07-06"),
+            ("June 7 2026 at 2:30 PM", "2026-06-07 14:30"),
+            ("6/6/2026", "2026-06-06"),
+        ] {
+            assert_eq!(span(text), span(meant), "{text}");
+        }
+        assert!("6/7/2026..".parse::<Period>().unwrap_err().contains("6 July 2026 or 7 June 2026"));
     }
 }

@@ -17,6 +17,7 @@ const ORIENTATION: u16 = 0x112;
 const MODIFIED: u16 = 0x132;
 const ARTIST: u16 = 0x13b;
 const XMP: u16 = 0x2bc;
+const IPTC: u16 = 0x83bb;
 const SHOT_DIRECTORY: u16 = 0x8769;
 const GPS_DIRECTORY: u16 = 0x8825;
 const MAKER_NOTE: u16 = 0x927c;
@@ -82,6 +83,7 @@ pub fn read_block<'a>(block: Span<'a>, found: &mut Findings<'a>) -> Option<Vec<D
     let orientation = main.number(ORIENTATION).filter(|value| (1..=8).contains(value));
     fill(&mut found.orientation, orientation.map(|value| value as u8));
     fill(&mut found.xmp, main.span(XMP));
+    fill(&mut found.iptc, main.span(IPTC));
     fill(&mut found.position, main.child(GPS_DIRECTORY).and_then(|gps| position(&gps)));
     // Some cameras put the shot's tags into the main directory.
     for shot in main.child(SHOT_DIRECTORY).iter().chain([&main]) {

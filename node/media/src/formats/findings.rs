@@ -26,6 +26,7 @@ pub struct Findings<'a> {
     pub is_raw: bool,
     pub is_cut_short: bool,
     pub xmp: Option<Span<'a>>,
+    pub iptc: Option<Span<'a>>,
     pub marks: Option<Marks>,
     pub pictures: Vec<Picture<'a>>,
 }

@@ -2,8 +2,8 @@
 
 use std::iter;
 
-use super::exif;
 use super::tiff::Directory;
+use super::{exif, photoshop};
 use crate::formats::findings::{Findings, PREVIEW_BYTES_MAX, Picture, PictureData, fill, size};
 use crate::span::Span;
 
@@ -19,6 +19,7 @@ const SHAPE_TOLERANCE: f64 = 0.02;
 pub const START_OF_SCAN: u8 = 0xda;
 const APP1: u8 = 0xe1;
 const APP2: u8 = 0xe2;
+const APP13: u8 = 0xed;
 
 pub fn read<'a>(file: Span<'a>, found: &mut Findings<'a>) -> Option<()> {
     found.pixels = viewable_size(file);
@@ -43,6 +44,10 @@ fn read_metadata<'a>(jpeg: Span<'a>, found: &mut Findings<'a>) {
     let find =
         |name: &[u8]| segments(jpeg).filter(|(kind, _)| *kind == APP1).find_map(|(_, body)| body.after(name));
     fill(&mut found.xmp, find(b"http://ns.adobe.com/xap/1.0/\0"));
+    let resources = segments(jpeg)
+        .filter(|(kind, _)| *kind == APP13)
+        .find_map(|(_, body)| body.after(b"Photoshop 3.0\0"));
+    fill(&mut found.iptc, resources.and_then(|all| photoshop::resource(all, photoshop::IPTC)));
     if let Some(block) = find(b"Exif\0").and_then(|rest| rest.skip(1)) {
         exif::read_block(block, found);
     }

@@ -14,6 +14,7 @@ pub mod length;
 mod maker_note;
 mod movie;
 mod mts;
+mod photoshop;
 mod png;
 mod raf;
 mod riff;
@@ -49,8 +50,11 @@ pub fn read(file: Span) -> Findings {
         reader(file, &mut found);
         xmp::read(&mut found);
     } else if xmp::is_sidecar(&first) {
-        found.marks = xmp::text_of(file).map(|xml| xmp::marks(&xml));
+        found.marks = xmp::marks(file);
+    } else if first.starts_with(b"8BPS") {
+        photoshop::read(file, &mut found);
     }
+    photoshop::add_keywords(&mut found);
     found.is_cut_short = length::check_for(&first).is_some_and(|check| check(file).is_none());
     found
 }

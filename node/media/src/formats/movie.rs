@@ -3,7 +3,7 @@
 use super::boxes::{all, children, find};
 use super::cr3::with_uuid;
 use super::{orientation_of_turn, xmp};
-use crate::formats::findings::{Findings, fill, size, text};
+use crate::formats::findings::{Findings, fill, size, text, tidy};
 use crate::span::Span;
 use crate::{Taken, date};
 
@@ -63,13 +63,15 @@ fn read_value(key: &[u8], value: Option<Span>, found: &mut Findings) -> Option<(
 }
 
 fn read_sony_xml(file: Span, found: &mut Findings) -> Option<()> {
-    let xml = find(find(file, &[b"meta"])?.skip(4)?, &[b"xml "])?.head(XML_BYTES_MAX).bytes()?;
-    let xml = String::from_utf8_lossy(&xml);
-    let attribute = |element, name| xmp::property(xml.split_once(element)?.1.split_once('>')?.0, name);
-    fill(&mut found.taken, attribute("<CreationDate ", "value").and_then(|text| date::parse(&text)));
-    fill(&mut found.make, attribute("<Device ", "manufacturer"));
-    fill(&mut found.model, attribute("<Device ", "modelName"));
-    fill(&mut found.lens, attribute("<Lens ", "modelName"));
+    let xml = xmp::text_of(find(find(file, &[b"meta"])?.skip(4)?, &[b"xml "])?.head(XML_BYTES_MAX))?;
+    let xml = roxmltree::Document::parse(&xml).ok()?;
+    let attribute = |element: &str, name: &str| {
+        tidy(xml.descendants().find(|node| node.has_tag_name(element))?.attribute(name)?)
+    };
+    fill(&mut found.taken, attribute("CreationDate", "value").and_then(|text| date::parse(&text)));
+    fill(&mut found.make, attribute("Device", "manufacturer"));
+    fill(&mut found.model, attribute("Device", "modelName"));
+    fill(&mut found.lens, attribute("Lens", "modelName"));
     Some(())
 }
 

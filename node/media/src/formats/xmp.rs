@@ -1,5 +1,7 @@
-//! XMP in a sidecar or inside a file: its marks, and what the EXIF lacks. Properties are found by their usual names,
-//! without an XML parser.
+//! XMP in a sidecar or inside a file: its marks, and what the EXIF lacks.
+
+use roxmltree::{Document, Node};
+use safelight_platform::secrets::decode_text;
 
 use crate::formats::findings::{Findings, fill, tidy};
 use crate::span::Span;
@@ -8,32 +10,37 @@ use crate::{Marks, date};
 /// Lightroom writes keywords after its masks, which can take megabytes.
 const XMP_BYTES_MAX: u64 = 16 << 20;
 pub const KEYWORDS_MAX: usize = 100;
+/// By their usual prefixes, which also hold where a writer has not declared them.
+const NAMESPACES: [(&str, &str); 10] = [
+    ("x", "adobe:ns:meta/"),
+    ("rdf", "http://www.w3.org/1999/02/22-rdf-syntax-ns#"),
+    ("xmp", "http://ns.adobe.com/xap/1.0/"),
+    ("xap", "http://ns.adobe.com/xap/1.0/"),
+    ("dc", "http://purl.org/dc/elements/1.1/"),
+    ("exif", "http://ns.adobe.com/exif/1.0/"),
+    ("exifEX", "http://cipa.jp/exif/1.0/"),
+    ("aux", "http://ns.adobe.com/exif/1.0/aux/"),
+    ("tiff", "http://ns.adobe.com/tiff/1.0/"),
+    ("photoshop", "http://ns.adobe.com/photoshop/1.0/"),
+];
 
 pub fn is_sidecar(first_bytes: &[u8]) -> bool {
-    let first = String::from_utf8_lossy(&first_bytes[..first_bytes.len().min(super::MAGIC_BYTES as usize)]);
-    first.trim_start_matches('\u{feff}').trim_start().starts_with('<')
-        && ["<?xpacket", "<x:xmpmeta", "<x:xapmeta"].iter().any(|start| first.contains(start))
+    let first = decode_text(&first_bytes[..first_bytes.len().min(super::MAGIC_BYTES as usize)]);
+    first.trim_start().starts_with('<')
+        && ["<?xpacket", ":xmpmeta", ":xapmeta", ":RDF"].iter().any(|start| first.contains(start))
 }
 
-pub fn text_of(xmp: Span) -> Option<String> {
-    Some(String::from_utf8_lossy(&xmp.head(XMP_BYTES_MAX).bytes()?).into_owned())
-}
-
-pub fn marks(xml: &str) -> Marks {
-    let text = |names: [&str; 2]| names.iter().find_map(|name| property(xml, name));
-    let rating = text(["xmp:Rating", "xap:Rating"]).and_then(|rating| rating.parse::<f32>().ok());
-    let keywords = element(xml, "dc:subject").into_iter().flat_map(texts).filter_map(unescape);
-    Marks {
-        stars: rating.map_or(0, |rating| rating.clamp(0.0, 5.0) as u8),
-        label: text(["xmp:Label", "xap:Label"]),
-        keywords: keywords.take(KEYWORDS_MAX).collect(),
-    }
+/// Nothing for what is no XMP, so that a broken sidecar takes no stars away.
+pub fn marks(xmp: Span) -> Option<Marks> {
+    let is_root = |node: Node| ["xmpmeta", "xapmeta", "RDF"].contains(&node.tag_name().name());
+    Document::parse(&text_of(xmp)?).ok().filter(|xml| xml.descendants().any(is_root)).as_ref().map(marks_in)
 }
 
 pub fn read(found: &mut Findings) -> Option<()> {
     let xml = text_of(found.xmp?)?;
-    found.marks = Some(marks(&xml)).filter(|marks| *marks != Marks::default());
-    let text = |names: &[&str]| names.iter().find_map(|name| property(&xml, name));
+    let xml = Document::parse(&xml).ok()?;
+    found.marks = Some(marks_in(&xml)).filter(|marks| *marks != Marks::default());
+    let text = |names: &[&str]| names.iter().find_map(|name| value(&xml, name));
     let date = |names: &[&str]| date::parse(&text(names)?);
     if let Some(stated) = date(&["exif:DateTimeOriginal", "photoshop:DateCreated"]) {
         let taken = found.taken.get_or_insert(stated);
@@ -51,54 +58,42 @@ pub fn read(found: &mut Findings) -> Option<()> {
     Some(())
 }
 
-/// The value of an attribute, or the first text within an element.
-pub fn property(xml: &str, name: &str) -> Option<String> {
-    let value = if let Some((_, rest)) = xml.split_once(&format!("{name}=")) {
-        let quote = rest.chars().next().filter(|quote| matches!(quote, '"' | '\''))?;
-        rest.split(quote).nth(1)?
-    } else {
-        texts(element(xml, name)?).next()?
-    };
-    unescape(value)
+/// XML in UTF-8 or UTF-16 below a root that declares the usual prefixes, without its padding and the zeros that cameras leave in it.
+pub fn text_of(xml: Span) -> Option<String> {
+    let text = decode_text(&xml.head(XMP_BYTES_MAX).bytes()?).replace(|letter| letter < ' ', " ");
+    let end = text.find("<?xpacket end").or(text.rfind('>').map(|at| at + 1))?;
+    let text = text.get(text.find('<')?..end)?;
+    let text = if text.starts_with("<?xml") { text.split_once("?>")?.1 } else { text };
+    let prefixes = NAMESPACES.map(|(prefix, uri)| format!(" xmlns:{prefix}='{uri}'")).concat();
+    Some(format!("<root{prefixes}>{text}</root>"))
 }
 
-/// The content of the first element of this name, which may have attributes.
-fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
-    let start = format!("<{name}");
-    let mut rests = xml.match_indices(&start).map(|(at, _)| &xml[at + start.len()..]);
-    let rest = rests.find(|rest| rest.starts_with(|c: char| c == '>' || c.is_whitespace()))?;
-    Some(rest.split_once('>')?.1.split_once(&format!("</{name}>"))?.0)
-}
-
-/// The texts between tags.
-fn texts(xml: &str) -> impl Iterator<Item = &str> {
-    let mut parts = xml.split('<');
-    let first = parts.next();
-    let others = parts.filter_map(|part| Some(part.split_once('>')?.1));
-    first.into_iter().chain(others).filter(|text| !text.trim().is_empty())
-}
-
-fn unescape(value: &str) -> Option<String> {
-    let character = |name: &str| match name {
-        "lt" => Some('<'),
-        "gt" => Some('>'),
-        "quot" => Some('"'),
-        "apos" => Some('\''),
-        "amp" => Some('&'),
-        _ => char::from_u32(match name.strip_prefix("#x") {
-            Some(hex) => u32::from_str_radix(hex, 16).ok()?,
-            None => name.strip_prefix('#')?.parse().ok()?,
-        }),
-    };
-    let mut parts = value.split('&');
-    let mut text = parts.next()?.to_owned();
-    for part in parts {
-        let (first, rest) = part
-            .split_once(';')
-            .and_then(|(name, rest)| Some((character(name)?, rest)))
-            .unwrap_or(('&', part));
-        text.push(first);
-        text.push_str(rest);
+fn marks_in(xml: &Document) -> Marks {
+    let rating = value(xml, "xmp:Rating").and_then(|rating| rating.parse::<f32>().ok());
+    Marks {
+        stars: rating.map_or(0, |rating| rating.clamp(0.0, 5.0) as u8),
+        label: value(xml, "xmp:Label"),
+        keywords: values(xml, "dc:subject").unwrap_or_default(),
     }
-    tidy(&text)
+}
+
+fn value(xml: &Document, name: &str) -> Option<String> {
+    values(xml, name)?.into_iter().next()
+}
+
+/// The texts of a property, which is an attribute or an element.
+fn values(xml: &Document, name: &str) -> Option<Vec<String>> {
+    let (prefix, local) = name.split_once(':')?;
+    let name = (NAMESPACES.iter().find(|(usual, _)| *usual == prefix)?.1, local);
+    // A pantry has the properties of other files, which were placed in this one.
+    let is_own = |node: &Node| node.ancestors().all(|above| above.tag_name().name() != "Pantry");
+    let node =
+        xml.descendants().filter(|node| node.has_attribute(name) || node.has_tag_name(name)).find(is_own)?;
+    let own_text = |node: Node| {
+        tidy(&String::from_iter(node.children().filter(Node::is_text).filter_map(|text| text.text())))
+    };
+    Some(match node.attribute(name) {
+        Some(text) => Vec::from_iter(tidy(text)),
+        None => node.descendants().filter_map(own_text).take(KEYWORDS_MAX).collect(),
+    })
 }

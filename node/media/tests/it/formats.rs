@@ -82,9 +82,28 @@ fn marks_are_read_from_sidecars_and_from_inside_a_file() {
     for file in [xmp.as_bytes(), &samples::marked_mp4()] {
         assert_eq!(examine_bytes(file).marks.as_ref(), Some(&marks));
     }
-    assert_eq!(examiner().marks(format!("<rdf:RDF>{xmp}").as_bytes()), Some(marks));
+    assert_eq!(examiner().marks(xmp.as_bytes()), Some(marks));
     assert_eq!(examiner().marks(b"as shot"), None);
     assert_eq!(examine_bytes(b"<x:xmpmeta xmp:Rating='-1'/>").marks, Some(Marks::default()));
+}
+
+#[test]
+fn xmp_is_read_as_xml() {
+    let xmp = "\u{feff}<?xml version='1.0'?><m:xmpmeta xmlns:m='adobe:ns:meta/' xmlns:a='http://ns.adobe.com/xap/1.0/'>\
+        <!-- xmp:Rating='1' --><Pantry a:Rating='2'/><rdf:Description a:Rating = '5'>\
+        <dc:subject><rdf:Bag><rdf:li><![CDATA[<Zoë>]]></rdf:li></rdf:Bag></dc:subject></rdf:Description></m:xmpmeta>";
+    let marks = Some(Marks { stars: 5, label: None, keywords: vec!["<Zoë>".into()] });
+    let wide = |unit: fn(u16) -> [u8; 2]| Vec::from_iter(xmp.encode_utf16().flat_map(unit));
+    for file in [xmp.into(), wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
+        assert_eq!(examine_bytes(&file).marks, marks);
+        assert_eq!(examine_bytes(&file[..file.len() - 20]).marks, None);
+    }
+}
+
+#[test]
+fn keywords_in_iptc_and_stars_in_a_psd_count() {
+    let marks = |stars| Some(Marks { stars, label: None, keywords: vec!["Zoë".into(), "veil".into()] });
+    assert_eq!(samples::with_resources().map(|file| examine_bytes(&file).marks), [marks(0), marks(3)]);
 }
 
 const HEADER_IN_UTC: Taken = Taken { offset_minutes: None, is_utc: true, ..TAKEN };

@@ -13,7 +13,7 @@ pub const DEFLATE: usize = 8;
 pub const PACK_BITS: usize = 32773;
 pub const PROFILE_SEGMENT: &[u8] = b"\xff\xe2\0\x14ICC_PROFILE\0\x01\x01wide";
 pub const XMP: &str = "<?xpacket begin=''?><x:xmpmeta><xmp:RatingPercent>75</xmp:RatingPercent><xmp:Rating>4</xmp:Rating>\
-    <a xmp:Label=\"Gr&#252;n\"/><dc:subject xmlns:dc='x'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
+    <a xmp:Label=\"Gr&#252;n\"/><dc:subject xml:lang='en'><rdf:Bag>\n<rdf:li>R&amp;B</rdf:li><rdf:li>a > b</rdf:li>\
     </rdf:Bag></dc:subject></x:xmpmeta>";
 
 macro_rules! join {
@@ -382,4 +382,14 @@ pub fn all() -> Vec<(&'static str, Vec<u8>)> {
         ("Samsung MP4", samsung_mp4(b"+0200")),
     ];
     join![dated(), others]
+}
+
+/// The beginnings of a JPEG and of a PSD, with keywords in IPTC.
+pub fn with_resources() -> [Vec<u8>; 2] {
+    let all = b"8BIM\x04\x04\0\0\0\0\0\x11\x1c\x02\x19\0\x03Zo\xeb\x1c\x02\x19\0\x04veil\x008BIM\x04\x24\0\0\0\0\0\x1b<x:xmpmeta xmp:Rating='3'/>\0";
+    let length = all.len() as u8;
+    [
+        [&b"\xff\xd8\xff\xed\0"[..], &[length + 16], b"Photoshop 3.0\0", all].concat(),
+        [&b"8BPS\0\x01"[..], &[0; 27], &[length], all].concat(),
+    ]
 }

@@ -92,10 +92,15 @@ impl Device {
         format!("{DRIVES}{}", all.join("+"))
     }
 
+    /// Whether this and `other`, both looked at just now, are unmounted together.
+    pub fn is_one_file_system(&self, other: &Self) -> bool {
+        self.filesystem == other.filesystem
+    }
+
     /// Whether it is certain that this and `other`, both looked at just now, are lost together.
     pub fn shares_a_drive(&self, other: &Self) -> bool {
         let mut unique = self.drives.iter().filter(|drive| drive.unique);
-        self.filesystem == other.filesystem
+        self.is_one_file_system(other)
             || !self.disks.is_disjoint(&other.disks)
             || unique.any(|drive| other.drives.contains(drive))
     }

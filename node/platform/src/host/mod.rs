@@ -6,12 +6,33 @@
 mod sys;
 
 use std::io;
+use std::path::Path;
+use std::process::Command;
+
+use crate::tool::output_of;
 
 /// What people type or click to have this machine set its clock by itself.
 pub const HOW_TO_SET_CLOCK: &str = match cfg!(target_os = "linux") {
     true => "timedatectl set-ntp true",
     false => "let the computer set its time automatically, in its settings under Date & Time",
 };
+
+/// What keeps computers at home apart on this system, as the beginning of some advice.
+pub const HOW_TO_ALLOW_NETWORK: &str = if cfg!(windows) {
+    "in Settings, Network & internet, make your own network a private one, and allow Safelight through the firewall. If that is so, "
+} else if cfg!(target_os = "macos") {
+    "allow Safelight in System Settings, Privacy & Security, Local Network. If that is so, "
+} else {
+    ""
+};
+
+/// Keeps `folder` out of Time Machine, whose drive is often not encrypted.
+pub fn exclude_from_backups(folder: &Path) -> Result<(), String> {
+    if !cfg!(target_os = "macos") {
+        return Ok(());
+    }
+    output_of(Command::new("/usr/bin/tmutil").arg("addexclusion").arg(folder)).map(drop)
+}
 
 /// The machine's name.
 pub fn name() -> String {

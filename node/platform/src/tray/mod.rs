@@ -2,6 +2,8 @@
 
 #[cfg(any(test, not(target_os = "linux")))]
 mod picture;
+#[cfg(target_os = "macos")]
+mod reopen;
 #[cfg(not(target_os = "linux"))]
 mod shell;
 

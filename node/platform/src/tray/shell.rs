@@ -41,7 +41,7 @@ pub fn show(mut step: impl FnMut(Option<Choice>) -> Option<(Mark, &'static str)>
                 .and_then(|()| tray.set_tooltip(Some(format!("Safelight: {text}"))));
             shown = set.ok().map(|()| (mark, text));
         }
-        wait_for_events();
+        let is_reopened = wait_for_events();
         let is_click = |event: &TrayIconEvent| {
             matches!(
                 event,
@@ -57,7 +57,7 @@ pub fn show(mut step: impl FnMut(Option<Choice>) -> Option<(Mark, &'static str)>
                     .find(|(item, _)| event.id == item.id())
                     .map_or(Choice::Open, |(_, time)| Choice::Pause(time)),
             ),
-            Err(_) => is_clicked.then_some(Choice::Open),
+            Err(_) => (is_clicked || is_reopened).then_some(Choice::Open),
         };
     }
     Ok(())
@@ -67,9 +67,10 @@ fn icon(mark: Mark) -> io::Result<Icon> {
     Icon::from_rgba(picture::of(mark), picture::SIZE, picture::SIZE).map_err(io::Error::other)
 }
 
+/// Returns a function that handles events for a moment, and says whether somebody has opened the running app again.
 #[cfg(windows)]
 #[expect(unsafe_code, reason = "calls the Windows API")]
-fn event_loop() -> io::Result<impl Fn()> {
+fn event_loop() -> io::Result<impl Fn() -> bool> {
     use std::ptr::{null, null_mut};
 
     use windows_sys::Win32::UI::WindowsAndMessaging::{
@@ -85,12 +86,13 @@ fn event_loop() -> io::Result<impl Fn()> {
             TranslateMessage(&message);
             DispatchMessageW(&message);
         }
+        false
     })
 }
 
 #[cfg(target_os = "macos")]
 #[expect(unsafe_code, reason = "reads a constant of Foundation")]
-fn event_loop() -> io::Result<impl Fn()> {
+fn event_loop() -> io::Result<impl Fn() -> bool> {
     use objc2::MainThreadMarker;
     use objc2::rc::autoreleasepool;
     use objc2_app_kit::{NSApplication, NSApplicationActivationPolicy, NSEventMask};
@@ -100,6 +102,7 @@ fn event_loop() -> io::Result<impl Fn()> {
     let app = NSApplication::sharedApplication(main);
     // No icon in the Dock.
     app.setActivationPolicy(NSApplicationActivationPolicy::Accessory);
+    let delegate = super::reopen::Delegate::of(&app);
     app.finishLaunching();
     // SAFETY: Foundation has set it before `main`, and never changes it.
     let mode = unsafe { NSDefaultRunLoopMode };
@@ -112,5 +115,6 @@ fn event_loop() -> io::Result<impl Fn()> {
                 app.sendEvent(&event);
             }
         });
+        delegate.take_reopened()
     })
 }

@@ -7,9 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use notify::event::ModifyKind;
 use notify::{Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher};
 use parking_lot::Mutex;
+use safelight_proto::vocabulary::Media;
 
 use super::Changed;
 use super::events::Folders;
+use crate::device::Device;
 
 #[derive(Default)]
 pub struct Listener {
@@ -49,6 +51,11 @@ impl Heard {
 impl Listener {
     /// Watches anew each time, since a watch ends when its drive is unplugged. The one before ends after that, so nothing is missed.
     pub fn listen<'a>(&self, top: &Path, below: impl Iterator<Item = &'a Path>) -> bool {
+        // Windows does not eject a drive that is being watched.
+        if cfg!(windows) && Device::of(top).is_ok_and(|device| device.media == Some(Media::Usb)) {
+            *self.watcher.lock() = None;
+            return false;
+        }
         self.heard.lock().folders =
             Folders { top: top.to_owned(), below: below.map(Path::to_owned).collect() };
         let heard = Arc::clone(&self.heard);

@@ -62,7 +62,7 @@ pub struct RestoreArgs {
     #[command(flatten)]
     time: TimeArgs,
     /// A working, watched or imported folder with its own paths, as `history` names it
-    #[arg(long, value_name = "FOLDER", group = "by_folder", conflicts_with_all = BY_SHOOT)]
+    #[arg(long, value_name = "FOLDER", group = "by_folder", conflicts_with_all = BY_SHOOT, value_parser = super::values::folder)]
     folder: Option<String>,
     /// All such folders, each in a folder of its own
     #[arg(long, group = "by_folder", conflicts_with_all = BY_SHOOT)]

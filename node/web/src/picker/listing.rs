@@ -4,7 +4,7 @@ use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use axum::Json;
 use safelight_platform::device::label;
-use safelight_platform::path::existing;
+use safelight_platform::path::{existing, usual_folder};
 use serde::Serialize;
 
 use super::mounts::{mounts, name_of};
@@ -16,6 +16,7 @@ const MAX_ENTRIES: usize = 50_000;
 const MAX_FOLDERS: usize = 1_000;
 /// Folders in the user's own that the dialog starts with, where they exist.
 const USUAL: [&str; 3] = ["Pictures", "Desktop", "Documents"];
+const OF_THE_SYSTEM: [&str; 3] = ["system volume information", "$recycle.bin", "lost+found"];
 
 #[derive(Default, Serialize)]
 pub struct Listing {
@@ -56,7 +57,7 @@ pub async fn list(query: Fields) -> Json<Listing> {
 async fn places() -> Vec<Folder> {
     let own = std::env::home_dir().unwrap_or_default();
     let usual = probe(&own, |own| {
-        let below = USUAL.map(|name| (name, own.join(name)));
+        let below = USUAL.map(|name| (name, usual_folder(own, name)));
         let all = below.into_iter().chain([("Home", own.to_owned())]).filter(|(_, path)| path.is_dir());
         all.filter_map(|(name, path)| Folder::new(name.into(), &path)).collect::<Vec<_>>()
     });
@@ -66,6 +67,9 @@ async fn places() -> Vec<Folder> {
 
 fn below(asked: &Path) -> Listing {
     let path = existing(asked);
+    if path.is_relative() {
+        return Listing { note: Some("This drive is not connected."), ..Listing::default() };
+    }
     let text = |path: &Path| path.display().to_string();
     let here = Listing {
         path: text(path),
@@ -82,7 +86,9 @@ fn below(asked: &Path) -> Listing {
     };
     let paths: Vec<PathBuf> = entries.iter().filter(is_folder).map(|entry| entry.path()).collect();
     let mut folders: Vec<_> = paths.iter().filter_map(|path| Folder::new(label(path), path)).collect();
-    folders.retain(|folder| !folder.name.starts_with('.'));
+    folders.retain(|folder| {
+        !folder.name.starts_with('.') && !OF_THE_SYSTEM.contains(&&*folder.name.to_lowercase())
+    });
     folders.sort_by_cached_key(|folder| folder.name.to_lowercase());
     let is_cut = entries.len() == MAX_ENTRIES || folders.len() > MAX_FOLDERS;
     folders.truncate(MAX_FOLDERS);

@@ -36,6 +36,10 @@ impl Invites {
         Self { invites }
     }
 
+    pub(crate) fn has_invites(&self) -> bool {
+        !self.invites.is_empty()
+    }
+
     pub(crate) fn get(&self, invite: &Hash) -> Option<&InviteState> {
         self.invites.get(invite)
     }

@@ -106,6 +106,10 @@ fn errors(schemas: &mut SchemaGenerator) -> Vec<Value> {
         resolve::NameError,
         checkout::error::WorkingError,
         safelight_commands::thin::ThinError,
+        safelight_commands::guests::GuestError,
+        safelight_commands::takeover::TakeoverError,
+        safelight_library::folders::FolderError,
+        safelight_bucket::BucketError,
     ]
 }
 

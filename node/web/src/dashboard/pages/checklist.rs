@@ -9,6 +9,8 @@ use safelight_commands::overview::volumes::VolumeState;
 use safelight_commands::recover::former::former_studios;
 use safelight_commands::serving::facts;
 use safelight_commands::serving::folders::protected;
+use safelight_common::blocking;
+use safelight_platform::service::{STARTS_AT_LOGIN, login};
 use safelight_proto::vocabulary::Rule;
 
 use super::settings::alerts;
@@ -34,7 +36,14 @@ pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
     let watcher = is_alone(status).then(|| watcher(page));
     let all = STEPS + watcher.iter().len();
     let left: Vec<Markup> = steps.into_iter().chain(watcher).flatten().collect();
+    let lacks_login_item = STARTS_AT_LOGIN && blocking(login::find).await.is_none();
     Ok(html! {
+        @if lacks_login_item {
+            p.card.hint {
+                "Safelight does not start by itself, so nothing is backed up after a restart. On a Mac, move it into Applications and open it there. "
+                "If this note stays, type " code { "safelight service install" } "."
+            }
+        }
         @if !left.is_empty() {
             section #checklist .card.stack.hint {
                 div.row { h2 { "Finish setting up" } small.end { (all - left.len()) " of " (all) " done" } }
@@ -118,9 +127,10 @@ fn kit(page: &Page, status: &StatusDoc) -> Option<Markup> {
             "The recovery kit",
             "One page with your words and the addresses that a recovery asks for.".into(),
         ),
-        KitState::Lacks(names) => {
-            ("A new recovery kit", format!("Yours lacks the present address of {}.", names.join(", ")))
-        }
+        KitState::Lacks(names) => (
+            "A new recovery kit",
+            format!("Yours lacks the present address or keys of {}.", names.join(", ")),
+        ),
     };
     Some(step(name, &about, "Make the recovery kit", "/settings/phrase#kit"))
 }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use maud::{Markup, html};
-use safelight_library::browse::search::WrittenDate;
+use safelight_library::browse::search::{WrittenDate, unquoted};
 use safelight_library::listing::date::Date;
 use safelight_library::spelling::contains_loosely;
 use safelight_proto::catalog::Marks;
@@ -24,7 +24,7 @@ pub struct Search {
 
 impl Search {
     pub fn of(fields: &Fields) -> Self {
-        let words = fields.exact("q").split_whitespace().map(str::to_owned).collect();
+        let words = fields.exact("q").split_whitespace().map(unquoted).map(str::to_owned).collect();
         Self { culled: fields.has("culled"), ..Self::new(words, fields.exact("stars").parse().unwrap_or(0)) }
     }
 
