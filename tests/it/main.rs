@@ -15,6 +15,7 @@ mod catalogs;
 mod damage;
 mod deletion;
 mod drill;
+mod pasted;
 mod photos;
 mod repair;
 mod restart;

@@ -1,18 +1,17 @@
 //! `kit`: the recovery kit. The command line and the dashboard print the same text.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use safelight_common::{Failure, Outcome, Reporter, blocking};
-use safelight_library::store::with_store;
 use safelight_net::is_local_network;
-use safelight_proto::id::NodeId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::action::Action;
 use crate::app::App;
+use crate::last_kit::{KEY, KitMadeDoc};
 use crate::overview::document::StatusDoc;
 use crate::overview::nodes::{NodeDoc, NodeState};
 use crate::status::{Shoots, snapshot};
@@ -28,19 +27,9 @@ pub struct KitDoc {
     pub out: Option<String>,
 }
 
-/// Under which the store has what the last kit says.
-const KEY: &str = "recovery-kit";
-
 /// Notes that a kit was made just now, so that the overview asks for another only when its addresses are out of date.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KitMade {}
-
-/// What a kit says.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct KitMadeDoc {
-    /// By node id, the addresses of each computer and bucket that work from anywhere.
-    pub addresses: BTreeMap<String, Vec<String>>,
-}
 
 impl Action for KitMade {
     type Document = KitMadeDoc;
@@ -53,13 +42,6 @@ impl Action for KitMade {
         let made = KitMadeDoc { addresses };
         Ok(Outcome::done(blocking(move || store.keep_document(KEY, &made).map(|()| made)).await?))
     }
-}
-
-/// Notes that what the last kit says of a bucket's `node` holds no longer.
-pub(crate) async fn outdate(app: &App, node: NodeId) -> Result<(), Failure> {
-    let Some(mut made) = app.engine.store.document::<Option<KitMadeDoc>>(KEY) else { return Ok(()) };
-    made.addresses.remove(&node.to_string());
-    with_store(&app.engine, move |store| store.keep_document(KEY, &made)).await
 }
 
 /// Whether the last kit that was made here would still lead to the library.

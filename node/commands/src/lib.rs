@@ -31,6 +31,7 @@ pub mod invite;
 pub mod join;
 pub mod kit;
 pub mod landing;
+pub mod last_kit;
 mod library_actions;
 pub mod links;
 pub mod lockout;

@@ -18,9 +18,11 @@ use safelight_library::checkout::folder::Folder;
 use safelight_library::journal::lineage;
 use safelight_library::remedy::drive_label;
 use safelight_library::store::with_store;
+use safelight_library::workers::has_backlog;
 use safelight_platform::device::mounted;
 use safelight_proto::id::{NodeId, VolumeId};
 use safelight_proto::record::Leaver;
+use safelight_store::Store;
 
 use crate::action::Action;
 use crate::app::App;
@@ -85,10 +87,26 @@ impl Mover {
                 .filter(|(_, since)| since.abs_diff(wall_millis()) < SHOWN_MS)
                 .map(|(id, _)| node.name_of(&id))
         });
-        Ok(heir.await?.map(|name| match Handover::of(&self.app) {
+        let (heir, given) = (heir.await?, Handover::of(&self.app));
+        if heir.is_some() && given.is_some() {
+            self.retire_when_done().await?;
+        }
+        Ok(heir.map(|name| match given {
             None => notice!("hand-over", "{} replaces this computer. If you asked for that, give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
             Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until that one says that you may wipe it", public(&plain(&name))),
         }))
+    }
+
+    /// A retired computer stores nothing, so it stays on for as long as somebody still works on it.
+    async fn retire_when_done(&self) -> Result<(), Failure> {
+        let App { engine, library, .. } = &*self.app;
+        if library.backlog.document(None).files > 0 || with_store(engine, Store::has_unpublished).await? {
+            say_retired(engine, Leaver::Node(engine.me), false).await?;
+        } else if !has_backlog(library) && engine.core.ask(|node| movable(node, node.id()).is_empty()).await?
+        {
+            say_retired(engine, Leaver::Node(engine.me), true).await?;
+        }
+        Ok(())
     }
 
     async fn predecessors(&self) -> Result<Vec<Other>, Failure> {
@@ -139,10 +157,10 @@ impl Mover {
                 None => take_drive(&app, &given, *volume, &reporter).await?,
             });
         }
-        if movable.is_empty() && !retire(&app, studio, &reporter).await? {
+        if movable.is_empty() && !catch_up(&app, studio, &reporter).await? {
             steps.push(notice!(
                 "moving",
-                "Leave {} on, and do not wipe it yet: what it keeps is being copied",
+                "Leave {} on, and do not wipe it yet: not all of its work is elsewhere. Its overview tells more",
                 old
             ));
         }
@@ -157,7 +175,7 @@ impl Mover {
         if steps.is_empty() && is_near && given.has_guests {
             steps.push(notice!("moving", "Your photos have left {}, but it kept backups for others. Wipe it only once it lists none of them: {}", old, Step::Guests.there()));
         } else if steps.is_empty() && is_near {
-            steps.push(notice!("You may wipe {} now: all that Safelight protected there is here, too. Its other files are not", old).coded(MAY_WIPE));
+            steps.push(notice!("You may wipe {} now: all that Safelight protected there is here, too. Its other files, and those that you left out, are not", old).coded(MAY_WIPE));
         }
         Ok(steps)
     }
@@ -215,17 +233,16 @@ async fn take_drive(
 }
 
 /// Returns whether the old studio is needed no longer. Then what was saved there since the takeover is missing here.
-async fn retire(app: &Arc<App>, studio: NodeId, reporter: &Reporter) -> Result<bool, Failure> {
+async fn catch_up(app: &Arc<App>, studio: NodeId, reporter: &Reporter) -> Result<bool, Failure> {
     let is_caught_up = app.engine.store.document::<Option<[u8; 32]>>(CAUGHT_UP) == Some(studio.0);
-    if !is_caught_up {
-        say_retired(&app.engine, Leaver::Node(studio), true).await?;
-    }
     let is_retired = app
         .engine
         .core
         .ask(move |node| node.condition(&studio) == Some(Condition::Retired) && node.missing_catalogs() == 0)
         .await?;
-    if is_retired && !is_caught_up {
+    if !is_retired && is_caught_up {
+        with_store(&app.engine, |store| store.keep_document(CAUGHT_UP, &None::<[u8; 32]>)).await?;
+    } else if is_retired && !is_caught_up {
         Box::pin(Takeover { studio: Some(studio.to_string()), ..Takeover::default() }.perform(app, reporter))
             .await?;
         with_store(&app.engine, move |store| store.keep_document(CAUGHT_UP, &studio.0)).await?;

@@ -66,7 +66,7 @@ impl Action for Retire {
     }
 }
 
-/// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then that one retires it.
+/// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then it retires once they have moved.
 async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure> {
     let engine = &app.engine;
     let asked = engine

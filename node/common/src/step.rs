@@ -106,6 +106,7 @@ steps! {
     NamingHelp => "naming --help",
     WorkingFolder => "config working.folder FOLDER",
     RestoreWorking => "working restore",
+    RestoreShoot => "working restore SHOOT",
     ForgetWorking => "working forget",
     History => "history",
     AcceptChanges => "watch accept",

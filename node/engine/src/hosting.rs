@@ -22,6 +22,8 @@ use crate::workers::housekeeping::publish_node_record;
 
 /// Each has its library's manifest in memory.
 pub const MAX_GUESTS: usize = 8;
+/// A guest has 30 days to find another place.
+pub const NOTICE_MS: u64 = 30 * 24 * 3600 * 1000;
 /// The first guest listens so many ports above the host, past those of the pages.
 const PORT_OFFSET: u16 = 10;
 /// Under which a guest's store has its port. Recovery kits name it.

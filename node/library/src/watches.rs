@@ -204,6 +204,8 @@ pub struct Share {
     pub files: u64,
     pub bytes: u64,
     pub missing: u64,
+    /// Photos whose last save looks damaged.
+    pub damaged: u64,
     pub has_photos: bool,
 }
 
@@ -214,6 +216,8 @@ pub struct Shared {
     pub(crate) adding: Mutex<()>,
     /// It was found at the last try.
     pub(crate) is_here: AtomicBool,
+    /// It was not, although a drive was mounted in its place.
+    pub(crate) is_gone: AtomicBool,
     /// Where, if that was not at its own path.
     pub(crate) moved_to: Mutex<Option<PathBuf>>,
     /// A person has said that its present changes are meant.

@@ -42,12 +42,17 @@ pub struct JoinArgs {
 }
 
 pub fn join(args: JoinArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
-    match &args.code {
-        Some(code) if Home::open(&global.home()?).is_ok_and(|home| home.is_locked().unwrap_or(false)) => {
-            host(code, args.node, global)
+    if let Some(code) = &args.code
+        && Home::open(&global.home()?).is_ok_and(|home| home.is_locked().unwrap_or(false))
+    {
+        if args.node.volumes.iter().any(|volume| volume.contains("capacity=")) {
+            return host(code, args.node, global);
         }
-        _ => Ok(Shown::done(enter(args, global)?, page)),
+        tell(
+            "To keep that library's backup as a guest, give one folder with a limit, as in /photos/Anna,capacity=2TB.",
+        );
     }
+    Ok(Shown::done(enter(args, global)?, page))
 }
 
 /// Where Safelight runs already, the other library becomes a guest. It is called after its folder.

@@ -7,7 +7,7 @@ use safelight_engine::provision::make::NodePlan;
 use safelight_proto::vocabulary::Site;
 
 use super::args::GlobalArgs;
-use super::question::{ask_for, typed_path};
+use super::question::ask_for;
 use super::values;
 
 /// Who and where a new node is.
@@ -83,7 +83,7 @@ impl NewNodeArgs {
 
 fn ask_folder() -> Result<String, Failure> {
     ask_for("Which folder is to keep the photos? Best on a drive of its own:", None, |typed| {
-        if typed.is_empty() { Err("A folder is needed".into()) } else { Ok(typed_path(typed)) }
+        if typed.is_empty() { Err("A folder is needed".into()) } else { values::folder(typed) }
     })
 }
 

@@ -48,16 +48,6 @@ pub fn ask_for<T>(
     }
 }
 
-/// A path as it is typed, or as a terminal writes it for a folder that was dropped on it: in quotes, or with marked spaces.
-pub fn typed_path(typed: &str) -> String {
-    for quote in ['\'', '"'] {
-        if let Some(path) = typed.strip_prefix(quote).and_then(|rest| rest.strip_suffix(quote)) {
-            return path.to_owned();
-        }
-    }
-    typed.replace("\\ ", " ")
-}
-
 fn answer() -> Result<String, Failure> {
     let mut answer = String::new();
     let read = io::stdin().lock().take(MAX_ANSWER).read_line(&mut answer);

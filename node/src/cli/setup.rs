@@ -15,7 +15,7 @@ use super::init::{InitArgs, create};
 use super::join::{JoinArgs, ask_code, enter};
 use super::new_node::NewNodeArgs;
 use super::output::Shown;
-use super::question::{ask_for, say, typed_path};
+use super::question::{ask_for, say};
 use super::service;
 use crate::service::{MACHINE_HOME, Scope, Service};
 use crate::setup::SetupDoc;
@@ -194,7 +194,7 @@ fn chosen(typed: &str, choices: &[DriveChoice]) -> Result<Vec<String>, String> {
             folders.ok_or_else(|| format!("There are only the numbers 1 to {}", choices.len()))
         }
         Ok(_) => Err("A folder is needed".into()),
-        Err(_) => Ok(vec![typed_path(typed)]),
+        Err(_) => Ok(vec![super::values::folder(typed)?]),
     }
 }
 

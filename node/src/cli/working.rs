@@ -5,7 +5,7 @@ use clap::{Args, Subcommand};
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
 use safelight_common::Failure;
 use safelight_common::clutter::SET_ASIDE;
-use safelight_common::units::{bytes, counted, plain};
+use safelight_common::units::{bytes, counted, plain, quoted};
 use safelight_library::checkout::account::CopiedDoc;
 use safelight_library::folders::back::ChangesDoc;
 use safelight_library::folders::free::FreedDoc;
@@ -110,7 +110,12 @@ fn went_back(changes: &ChangesDoc) -> String {
     text + &paths(UNAVAILABLE, &changes.unavailable)
 }
 
-fn freed(freed: &FreedDoc) -> String {
+fn freed(freed: &FreedDoc, working: &WorkingDoc) -> String {
+    let folder = if working.is_watched {
+        format!(" --folder {}", quoted(working.folder.as_ref()))
+    } else {
+        String::new()
+    };
     let (files, size) = (counted(freed.files, "file", "files"), bytes(freed.bytes));
     let damaged = "Some files could not be rebuilt from their pieces. Keep them, and check your drives: safelight verify\n";
     paths("These stay", &freed.kept)
@@ -118,7 +123,7 @@ fn freed(freed: &FreedDoc) -> String {
         + &match freed.dry_run {
             true => format!("That would remove {files} and free {size}. Nothing was changed.\n"),
             false => format!(
-                "Removed {files}, which frees {size}. The library keeps them.\nTo bring them back to where they were: safelight working restore SHOOT\n"
+                "Removed {files}, which frees {size}. The library keeps them.\nTo bring them back to where they were: safelight working restore SHOOT{folder}\n"
             ),
         }
 }
@@ -126,7 +131,7 @@ fn freed(freed: &FreedDoc) -> String {
 fn page(working: &WorkingDoc) -> String {
     let mut text: String =
         working.changes.iter().map(went_back).chain(working.copied.iter().map(copied)).collect();
-    text.extend(working.freed.iter().map(freed));
+    text.extend(working.freed.iter().map(|done| freed(done, working)));
     text += &never_kept(&working.left_out);
     text +=
         &paths("This drive cannot hold these names, so the files came back under others", &working.renamed);

@@ -7,7 +7,7 @@ use safelight_core::place::{LossRates, Planner, Topology, evaluate_roll};
 use safelight_core::world::DAY;
 use safelight_core::world::book::Wish;
 use safelight_proto::id::{RollId, VolumeId};
-use safelight_proto::vocabulary::{Role, Rule};
+use safelight_proto::vocabulary::Role;
 
 use super::{Drive, counted, lying, view};
 use crate::checkers::simulation::Simulation;

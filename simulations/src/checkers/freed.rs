@@ -7,7 +7,6 @@ use safelight_core::world::book::Book;
 use safelight_core::world::drive::Drive;
 use safelight_core::world::machine::Machine;
 use safelight_proto::id::{Hash, RollId, VolumeId};
-use safelight_proto::vocabulary::Rule;
 
 use super::view;
 

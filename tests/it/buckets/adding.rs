@@ -5,6 +5,7 @@ use std::fs;
 use super::proxy::{Fault, has};
 use super::server::{KEY_ID, SECRET, Server};
 use super::{NEW, check, recover, wedding};
+use crate::support::photos::one;
 use crate::support::process::{Job, command};
 use crate::support::terminal::Terminal;
 use crate::support::{Cluster, assert_same, warns};
@@ -114,4 +115,40 @@ fn a_provider_without_versions_will_do() {
     let card = wedding(&cluster);
     check(&cluster).done();
     assert_same(&card, &cluster.restore_all("studio", "back", &["--without", "studio"]).join("Wedding"));
+}
+
+#[test]
+fn list_get_put_and_delete_are_enough_and_what_is_not_deleted_is_told() {
+    let Some(server) = Server::start() else { return };
+    let deny = |more: &'static str| {
+        server.proxy.set(move |line| {
+            let is_denied = ["version", "retention", "GET upload", more].iter().any(|words| has(line, words));
+            is_denied.then_some(Fault::Refuse(403, "AccessDenied", "Access Denied"))
+        });
+    };
+    deny("DELETE upload");
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["ssd", "usb"]);
+    let added = cluster.ask("studio", &server.add_words("photos", &NEW));
+    assert!(
+        ["ListBucketVersions", "ListMultipartUploadParts", "AbortMultipartUpload"]
+            .iter()
+            .all(|right| added.err.contains(right)),
+        "{added:#?}"
+    );
+    let card = wedding(&cluster);
+    check(&cluster).done();
+
+    deny("DELETE");
+    one(&cluster.place("test"), "A.CR3", 7, 20_000_000);
+    cluster.ingest("studio", &cluster.place("test"), "Test");
+    cluster.until_safe("studio", "Test");
+    for (key, value) in [("quarantine", "1s"), ("brake", "0%")] {
+        cluster.ask("studio", &words!["config", key, value]).done();
+    }
+    cluster.ask("studio", &words!["delete", "Test"]).done();
+    cluster.until("studio", "it is told", |status| warns(status, "refuses to delete"));
+    cluster.burn("studio");
+    recover(&cluster, &server, "new", &[]).done();
+    assert_same(&card, &cluster.place("back-new/Wedding"));
 }

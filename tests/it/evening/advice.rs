@@ -3,7 +3,10 @@
 use super::until_advised;
 use crate::buckets::server::Server;
 use crate::support::Cluster;
+use crate::support::drive::system;
+use crate::support::eventually;
 use crate::support::photos::one;
+use crate::trees::Plugged;
 use crate::words;
 
 fn take_card(cluster: &Cluster) {
@@ -41,4 +44,19 @@ fn a_bucket_is_allowed_more_and_no_drive_is_bought_for_it() {
     until_advised(&cluster, "raise the limit of the bucket photos to 0.2 GB");
     cluster.ask("studio", &words!["bucket", "set", "--capacity", "0.2GB", "photos"]).done();
     cluster.until_safe("studio", "Smith");
+}
+
+#[test]
+fn an_idle_backup_drive_can_be_unmounted_and_is_asked_for() {
+    let mut cluster = Cluster::new();
+    let (usb, image) = (cluster.volume("studio", "usb"), cluster.place("image"));
+    let Some(_drive) = Plugged::at(&usb, &image, "ext4") else { return };
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.join("friend", &["nas"]);
+    super::protect(&cluster, &cluster.place("Jobs"));
+    eventually(|| system("umount", &[usb.to_str().expect("text")]));
+    one(&cluster.place("Jobs"), "Baker/1.CR3", 9, 100_000);
+    until_advised(&cluster, "plug in");
+    let _again = Plugged::at(&usb, &image, "ext4");
+    cluster.until_safe("studio", "Baker");
 }

@@ -1,12 +1,44 @@
 //! A new laptop, while the old one works.
 
-use super::protect;
+use super::{laptop, protect};
 use crate::buckets::NEW;
 use crate::buckets::server::Server;
 use crate::support::photos::one;
 use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
 use crate::trees::Plugged;
 use crate::words;
+
+fn take_over(cluster: &mut Cluster, parts: &[&str]) {
+    cluster.join_studio("new", &["ssd"]);
+    cluster.start("new");
+    eventually(|| {
+        let told = cluster.ask("new", &words!["takeover", "studio"]).out;
+        parts.iter().all(|part| told.contains(part)).then_some(()).ok_or(told)
+    });
+}
+
+#[test]
+fn work_on_the_old_laptop_is_stored_after_it_has_handed_over() {
+    let mut cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    take_over(&mut cluster, &["Jobs"]);
+    cluster.ask("new", &words!["watch", "remove", jobs]).done();
+    cluster.until("studio", "it asks", |status| warns(status, "new replaces this computer"));
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "usb")]).done();
+    let until_retired = || {
+        cluster.until("new", "the old one is empty", |status| {
+            column(&status["nodes"], "state").contains(&"retired".into())
+        })
+    };
+    until_retired();
+    one(&jobs, "Late/1.CR3", 9, 100_000);
+    cluster.until_safe("new", "Late");
+    until_retired();
+    cluster.kill("studio");
+    assert_same(&tree(&jobs), &cluster.restore_all("new", "back", &[]));
+}
 
 #[test]
 fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
@@ -28,13 +60,7 @@ fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
     let uploaded = photos();
     drop(drive);
 
-    cluster.join_studio("new", &["ssd"]);
-    cluster.start("new");
-    eventually(|| {
-        Some(cluster.ask("new", &words!["takeover", "studio"]).out)
-            .filter(|told| told.contains("Moved Silver") && told.contains("thinning"))
-            .ok_or("not heard yet".into())
-    });
+    take_over(&mut cluster, &["Moved Silver", "thinning"]);
     let status = cluster.until("new", "it waits for the old one", |status| warns(status, "confirm it there"));
     assert_eq!(status["buckets"][0]["tended_here"], false);
     cluster.until("studio", "it asks", |status| warns(status, "new replaces this computer"));

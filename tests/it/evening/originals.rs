@@ -13,7 +13,7 @@ use crate::reused::work_in;
 use crate::support::clock::start_days_ahead;
 use crate::support::folders::not_backed_up;
 use crate::support::photos::one;
-use crate::support::{assert_same, disk, eventually, tree};
+use crate::support::{Cluster, assert_same, disk, eventually, tree};
 use crate::trees::Plugged;
 use crate::words;
 
@@ -147,6 +147,51 @@ fn a_new_backup_drive_is_filled_from_the_originals_that_are_sound() {
         downloaded(&cluster.until("studio", "it is mended", |status| status["verdict"] == "safe")) - before;
     assert!((3_000_000..12_000_000).contains(&fetched), "{fetched} of 22 MB");
     assert_same(&went, &cluster.restore_all("studio", "back", &["--without", "cloud"]).join("Baker"));
+}
+
+#[test]
+fn rot_is_still_rot_after_its_job_is_renamed() {
+    let mut cluster = laptop();
+    let [silver, image] = ["media/Silver", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&silver, &image, "ext4") else { return };
+    protect(&cluster, &silver);
+    let went = tree(&silver.join("Adams"));
+    cluster.stop("studio");
+    let _drive = rot(drive, &silver, &image, "Adams/2.CR3");
+    cluster.start("studio");
+    for (old, new) in [("Adams", "Adams edited"), ("Adams edited", "Adams done")] {
+        fs::rename(silver.join(old), silver.join(new)).expect("renamed");
+        cluster.until("studio", "it is reported there", |status| {
+            status["shoots"][0]["verdict"] == "at-risk"
+                && status.to_string().contains(&format!("{new}/2.CR3"))
+        });
+    }
+    cluster.ask("studio", &words!["working", "restore", "--folder", silver]).done();
+    assert_same(&went, &silver.join("Adams done"));
+    assert!(!silver.join("Adams").exists() && !silver.join("Adams edited").exists());
+}
+
+#[test]
+fn originals_that_were_emptied_or_removed_are_no_copy() {
+    let cluster = laptop();
+    let [work, card] = ["work", "card"].map(|name| cluster.place(name));
+    one(&card, "DCIM/A.CR3", 1, 300_000);
+    work_in(&cluster, "studio", &work);
+    let ingest = words!["ingest", card, "--shoot", "Hotel", "--wait", "safe"];
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
+    let photo = work.join(tree(&work).into_keys().next().expect("its copy"));
+    fs::write(&photo, "").expect("emptied");
+    until_advised(&cluster, "put the files back");
+    cluster.ask("studio", &words!["verify"]).exit(3);
+    cluster.ask("studio", &words!["working", "restore"]).done();
+    cluster.until_safe("studio", "Hotel");
+    fs::remove_file(&photo).expect("removed");
+    cluster.until("studio", "that is recorded", |_| {
+        cluster.ask("studio", &words!["working"]).json()["files"] == 0
+    });
+    assert_eq!(cluster.ask("studio", &ingest).exit(3)["safe_to_format"], false);
+    cluster.ask("studio", &words!["working", "restore", "Hotel"]).done();
+    assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
 }
 
 /// Changes three bytes of `file` behind the file system's back, and plugs its drive in again.

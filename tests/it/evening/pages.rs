@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use super::{laptop, protect};
+use super::{laptop, protect, until_advised};
 use crate::support::http::Http;
-use crate::support::photos::differences;
+use crate::support::photos::{differences, one};
 use crate::support::{Tree, eventually, tree};
 
 #[track_caller]
@@ -49,4 +49,45 @@ fn a_job_that_was_deleted_or_freed_is_found_and_comes_back() {
     assert!(tree(&jobs).is_empty());
     put_back();
     send("/settings/room/thin", &[("apply", "true")], "Keep all versions from now on");
+}
+
+#[test]
+fn a_folder_that_is_gone_is_no_copy_and_comes_back_by_a_button() {
+    let cluster = laptop();
+    let (jobs, pages) = (cluster.place("Jobs"), Http::of(&cluster, "studio"));
+    protect(&cluster, &jobs);
+    let went = tree(&jobs);
+    fs::rename(&jobs, cluster.place("bin")).expect("moved");
+    until_advised(&cluster, "put its files back");
+    until_page(&pages, "/", "Put all its files back here");
+    let sent = pages.post("/settings/folders/anew", &[("watched", jobs.to_str().expect("text"))]);
+    until_page(&pages, sent.header("location"), "<em>ready");
+    assert_eq!(differences(&went, &jobs), [""; 0]);
+    cluster.until_safe("studio", "Adams");
+}
+
+#[test]
+fn folders_that_a_new_computer_had_not_fetched_outlive_it() {
+    let mut cluster = laptop();
+    protect(&cluster, &cluster.place("Jobs"));
+    cluster.burn("studio");
+    fs::remove_dir_all(cluster.place("Jobs")).expect("burnt");
+    for node in ["second", "third"] {
+        cluster
+            .ask(
+                node,
+                &[
+                    cluster.recover_words(node, &cluster.address("friend")),
+                    cluster.volume_words(node, &["ssd", "usb"]),
+                ]
+                .concat(),
+            )
+            .done();
+        cluster.start(node);
+        until_page(&Http::of(&cluster, node), "/", "Jobs");
+        one(&cluster.place(node), "A.CR3", node.len() as u64, 1000);
+        cluster.ingest(node, &cluster.place(node), node);
+        cluster.until_safe(node, node);
+        cluster.burn(node);
+    }
 }

@@ -102,7 +102,7 @@ pub fn command<S: AsRef<OsStr>>(home: Option<&Path>, args: &[S]) -> Command {
     // A command that forgets its --home must not find the home of whoever runs the tests.
     command.envs(["HOME", "USERPROFILE"].map(|name| (name, "/nonexistent")));
     if let Some(home) = home {
-        command.arg("--home").arg(home);
+        command.arg("--home").arg(home).env("XDG_STATE_HOME", home.with_file_name("state"));
     }
     command
 }

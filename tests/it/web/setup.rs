@@ -30,9 +30,9 @@ fn the_checklist_stays_until_each_step_is_really_done() {
     until_overview(&http, "no message has arrived", true);
     http.post("/settings/alerts/test", &[]);
     http.post("/settings/kit", &[("phrase", "not the words")]);
-    until_overview(&http, "3 of 5 done", true);
+    until_overview(&http, "3 of 6 done", true);
     http.post("/settings/kit", &[("phrase", &fs::read_to_string(cluster.phrase()).unwrap())]);
-    until_overview(&http, "4 of 5 done", true);
+    until_overview(&http, "4 of 6 done", true);
 
     cluster.join("friend", &["nas"]);
     until_overview(&http, "Yours lacks the present address or keys of friend", true);

@@ -29,7 +29,7 @@ use crate::action::Action;
 use crate::app::App;
 use crate::departure::say_retired;
 use crate::overview::buckets;
-use crate::{join, kit};
+use crate::{join, last_kit};
 
 /// Has this computer look after a bucket. What is not given stays as it was for a bucket of this library.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -91,7 +91,7 @@ impl Action for BucketAdd {
         match app.engine.buckets().into_iter().find(|(node, _)| is_same(node) && !is_removed) {
             Some((node, tended)) => {
                 if tended.bucket.client.access().keys != self.access.keys {
-                    kit::outdate(app, node.me).await?;
+                    last_kit::outdate(app, node.me).await?;
                     reporter.notice(
                         "The keys have changed. If your recovery kit has the old ones, make a new kit.",
                     );

@@ -8,12 +8,10 @@ use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
+use safelight_engine::hosting::NOTICE_MS;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-/// A guest has 30 days to find another place.
-pub const NOTICE_MS: u64 = 30 * 24 * 3600 * 1000;
 
 /// `guests`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -4,9 +4,8 @@ use safelight_common::notice::public;
 use safelight_common::units::{moment, plain, rfc3339};
 use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
+use safelight_engine::hosting::NOTICE_MS;
 use safelight_proto::vocabulary::Role;
-
-use crate::guests::document::NOTICE_MS;
 
 /// Nodes that nobody who counts has let in any more: whether they are known is for the owner to say.
 pub fn cut_off(node: &Node) -> impl Iterator<Item = Notice> {

@@ -20,6 +20,7 @@ use crate::archive::{NeedDoc, needs};
 use crate::overview::links::Speeds;
 use crate::takeover::TakeoverDoc;
 use crate::takeover::folders::FormerFolder;
+use crate::watch::folder_named;
 use crate::withdrawn::change_document;
 
 /// Under which the store has the folders that were proposed, and are not to be protected.
@@ -31,6 +32,7 @@ pub struct Protected {
     pub now_at: PathBuf,
     pub state: WatchState,
     pub holds_damage: bool,
+    pub is_gone: bool,
 }
 
 pub fn protected(app: &App) -> Vec<Protected> {
@@ -38,6 +40,7 @@ pub fn protected(app: &App) -> Vec<Protected> {
         now_at: folder.now_at(),
         state: app.library.watches.course(&folder.target()),
         holds_damage: folder.holds_damage(),
+        is_gone: folder.is_gone(),
         path: folder.path,
     };
     Folder::all(&app.library).into_iter().map(describe).collect()
@@ -45,6 +48,11 @@ pub fn protected(app: &App) -> Vec<Protected> {
 
 pub async fn census(app: &App, folder: &Path) -> Result<Arc<Census>, Failure> {
     Folder::at(&app.library, folder).with(Folder::census).await
+}
+
+/// See [`Folder::make_anew`].
+pub async fn make_anew(app: &App, folder: &str) -> Result<(), Failure> {
+    folder_named(&app.library, folder)?.with(Folder::make_anew).await
 }
 
 pub fn declined(app: &App) -> BTreeSet<String> {

@@ -22,6 +22,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
+use super::folders::{self, FormerFolder};
 use super::handover::{self, Handover};
 use super::unsent;
 use crate::accounts::Roster;
@@ -71,6 +72,14 @@ impl Parts {
         }
         if let Some(keep) = thinning::Chosen::of(store).keep {
             parts.put(thinning::KEY.into(), &keep);
+        }
+        let awaited = Vec::from_iter(
+            FormerFolder::all(store)
+                .into_iter()
+                .filter(|one| one.now_at.is_none() && one.here(store).is_none()),
+        );
+        if !awaited.is_empty() {
+            parts.put(folders::KEY.into(), &awaited);
         }
         if !roster.people.is_empty() {
             parts.put(PEOPLE.into(), roster);

@@ -15,7 +15,8 @@ use serde_json::Value;
 use super::copy::Parts;
 use crate::withdrawn::change_document;
 
-const KEY: &str = "former-folders";
+/// In the set-up it has only those that are not here yet: this computer may be lost before they are.
+pub(super) const KEY: &str = "former-folders";
 
 /// Reads as a [`WatchedFolder`] does, also with a path of another system.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -47,7 +48,7 @@ impl FormerFolder {
             .into_iter()
             .flatten()
             .filter_map(|one| Self::deserialize(one).ok());
-        working.into_iter().chain(watched).collect()
+        working.into_iter().chain(watched).chain(parts.get::<Vec<Self>>(KEY).unwrap_or_default()).collect()
     }
 
     /// Notes it, and passes its bequest on to its path here. Blocks.

@@ -161,6 +161,39 @@ pub fn has_rotted(record: &FileItem, now: &FileItem) -> bool {
         && record.hash != now.hash
 }
 
+/// The rotten photos that lie at new paths: old path and record, by the new one. A photo that was not known to be rotten shows it
+/// by its time of change, which stays when only its folder is renamed.
+pub fn moved_rot<'a>(
+    scan: &'a Scan,
+    settling: &Settling,
+    moves: &Moves<'_>,
+) -> BTreeMap<&'a [u8], (&'a [u8], &'a FileItem)> {
+    let mut gone = BTreeMap::<_, Vec<_>>::new();
+    for (path, file) in files(&scan.recorded).filter(|(path, file)| is_frame(path) && file.other.is_none()) {
+        if !scan.found.contains_key(path) && !moves.left.contains(&path[..]) {
+            gone.entry((file.bytes, file.modified_ns)).or_default().push((&path[..], file));
+        }
+    }
+    let new =
+        scan.changed.iter().filter(|path| scan.record(path).is_none() && !moves.from.contains_key(&path[..]));
+    new.filter_map(|path| {
+        let now = &settling.reading(path).filter(|now| !now.is_known)?.file;
+        let is_it = |(old, file): &mut (&[u8], &FileItem)| {
+            let has_name = last_name(old) == last_name(path);
+            let is_untouched = file.presence == Presence::There
+                && file.changed_ns.is_some()
+                && file.changed_ns == now.changed_ns;
+            if has_rotted(file, now) {
+                has_name || file.head == now.head
+            } else {
+                has_name && is_untouched && file.hash != now.hash
+            }
+        };
+        Some((&path[..], gone.get_mut(&(now.bytes, now.modified_ns))?.extract_if(.., is_it).next()?))
+    })
+    .collect()
+}
+
 /// Whether the doubt about a file is recent, or waits for an answer.
 pub fn counts(file: &FileItem, now_ms: u64) -> bool {
     file.doubt

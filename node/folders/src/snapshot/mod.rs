@@ -11,7 +11,7 @@ use safelight_proto::id::Hash;
 use safelight_proto::journal::{Doubt, FileItem, Item, Presence, Suspicion};
 
 pub use self::damage::rotten;
-use self::damage::{Damage, counts, has_rotted, has_shrunk};
+use self::damage::{Damage, counts, has_rotted, has_shrunk, moved_rot};
 use self::moves::Moves;
 use crate::disk::Found;
 use crate::lineage::Author;
@@ -57,6 +57,7 @@ pub struct Snapshot {
 
 pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot {
     let moves = Moves::find(scan, settling);
+    let rot = if cx.is_trusted { Default::default() } else { moved_rot(scan, settling, &moves) };
     let damage = Damage::find(scan, settling, &moves, cx);
     let is_churn =
         |path: &[u8]| package(path).is_some_and(|own| scan.found.contains_key(own)) && !is_frame(path);
@@ -66,8 +67,13 @@ pub fn snapshot(scan: &Scan, settling: &Settling, cx: &Context<'_>) -> Snapshot 
     let many_went = !cx.is_trusted && gone.count() >= (cx.files / 2).clamp(FEW_GONE, MANY_GONE);
     let is_asking = many_went || files(&scan.recorded).any(|(_, file)| file.presence == Presence::Missing);
     let mut next = Next { scan, settling, cx, moves, damage, many_went, result: Snapshot::default() };
+    next.result.held.extend(rot.keys().map(|path| path.to_vec()));
     let ready = next.ready();
     next.keep_sound_states();
+    for (new, (old, file)) in rot {
+        next.set(old, None);
+        next.set(new, Some(rotten(file, cx.now_ms)));
+    }
     // Files leave before any arrives, since two may have changed places.
     for path in &ready {
         if let Some(&(old, _)) = next.moves.from.get(path) {
@@ -144,6 +150,7 @@ impl<'a> Next<'a> {
     fn is_kept(&mut self, path: &Path, now: &Reading) -> bool {
         let mishap = self.damage.doubted.get(&path[..]).filter(|kind| self.damage.is_mishap(**kind));
         if mishap == Some(&Suspicion::Damaged)
+            || self.result.held.contains(path)
             || self.scan.record(path).is_some_and(|file| has_rotted(file, &now.file))
         {
             self.result.held.insert(path.clone());

@@ -9,18 +9,18 @@ use std::sync::atomic::Ordering;
 use parking_lot::MutexGuard;
 use safelight_common::clutter::INCOMING;
 use safelight_common::{Failure, random, wall_millis};
-use safelight_core::files::is_frame;
 use safelight_engine::settings::working_folder;
 use safelight_folders::exclude::Exclusions;
 use safelight_folders::lineage::Author;
 use safelight_folders::names::NameRules;
 use safelight_folders::scan::{Scan, Scope, scan};
-use safelight_folders::tree::{Edits, Tree, parent};
+use safelight_folders::tree::{Edits, Tree, is_frame, looks_damaged, parent};
 use safelight_folders::view::{confined, latest};
 use safelight_folders::wanted::{inherit, on_another_drive};
 use safelight_folders::whereabouts::Identity;
 use safelight_platform::device::has_windows_names;
 use safelight_platform::fs::access::is_closed_for_privacy;
+use safelight_platform::fs::file::is_mount;
 use safelight_platform::path::real;
 use safelight_proto::id::HistoryId;
 use safelight_proto::journal::{Item, Presence};
@@ -144,6 +144,7 @@ impl Folder {
                 match file.presence {
                     Presence::There => {
                         share.has_photos |= is_frame(path);
+                        share.damaged += u64::from(is_frame(path) && looks_damaged(file));
                         (share.files, share.bytes) = (share.files + 1, share.bytes + file.bytes)
                     }
                     _ => share.missing += 1,
@@ -232,6 +233,7 @@ impl Folder {
             Bequest::keep(self.store(), heir, None)?;
         }
         self.shared.is_here.store(true, Ordering::Relaxed);
+        self.shared.is_gone.store(false, Ordering::Relaxed);
         Ok(mounted)
     }
 
@@ -282,7 +284,26 @@ impl Folder {
         Ok(self.state()?.place.filter(place::is_unplugged).map(|place| place.seen_ms))
     }
 
+    /// Whether it was deleted or moved, or its drive was replaced. Never blocks.
+    pub fn is_gone(&self) -> bool {
+        self.shared.is_gone.load(Ordering::Relaxed)
+    }
+
+    /// Makes a folder that is gone again, with all its files missing.
+    pub fn make_anew(&self) -> Result<(), Failure> {
+        if self.mount(false).is_err() && self.is_gone() {
+            std::fs::create_dir_all(&self.path).map_err(|_| self.gone())?;
+            self.mount(true)?;
+        }
+        Ok(())
+    }
+
     fn gone(&self) -> Failure {
+        let place = self.state().ok().and_then(|state| state.place);
+        let is_gone = place.is_some_and(|place| {
+            !place.is_share && place.top.as_path() == real(&self.path) && is_mount(place.drive.as_path())
+        });
+        self.shared.is_gone.store(is_gone, Ordering::Relaxed);
         let path = self.path.display().to_string();
         *self.shared.moved_to.lock() = None;
         if self.is_working() {

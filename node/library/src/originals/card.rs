@@ -59,8 +59,9 @@ pub async fn lack(
         )
         .offering(Step::AddVolume),
         false => notice!(
-            "Take the card in with a working folder that is plugged in and has room: {}",
-            Step::WorkingFolder
+            "Take the card in with a working folder that is plugged in and has room: {}. If you have removed its files there, put the shoot back: {}",
+            Step::WorkingFolder,
+            Step::RestoreShoot
         ),
     };
     let absent = with_store(engine, move |store| count_absent(store, &folders, wanted)).await?;
@@ -118,13 +119,15 @@ fn count_absent(
     wanted: HashMap<u64, Hash>,
 ) -> Result<u64, StoreError> {
     let mut absent = BTreeSet::from_iter(wanted.values());
+    // Who removes all of a card has not culled it.
+    let (contents, mut is_any_there) = (absent.clone(), false);
     for (id, place) in folders {
         store.each_record(*id, |path, item| {
             let Some(file) = item.file() else { return ControlFlow::Continue(()) };
             let meant = [Some(&file.hash), wanted.get(&lineage::id(file))]
                 .into_iter()
                 .flatten()
-                .find(|hash| absent.contains(hash));
+                .find(|hash| absent.contains(hash) || (!is_any_there && contents.contains(hash)));
             let is_there = || {
                 file.presence == Presence::There
                     && file.doubt.is_none()
@@ -132,9 +135,10 @@ fn count_absent(
             };
             if let Some(hash) = meant.filter(|_| file.presence == Presence::Removed || is_there()) {
                 absent.remove(hash);
+                is_any_there |= file.presence == Presence::There;
             }
-            if absent.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            if absent.is_empty() && is_any_there { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })?;
     }
-    Ok(absent.len() as u64)
+    Ok(if is_any_there { absent } else { contents }.len() as u64)
 }

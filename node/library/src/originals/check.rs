@@ -10,7 +10,7 @@ use safelight_common::units::{counted, plain};
 use safelight_common::{Failure, Progress, Reporter, Signal, timing, wall_millis};
 use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_folders::snapshot::rotten;
-use safelight_folders::tree::{Edits, Path, file_at, package, parent};
+use safelight_folders::tree::{Edits, Path, file_at, is_frame, looks_damaged, package, parent};
 use safelight_platform::fs::direct::read_through;
 use safelight_platform::fs::file::{open_without_waiting, why_not_to_read};
 use safelight_proto::id::Hash;
@@ -60,8 +60,11 @@ pub async fn check_now(library: &Arc<Library>, reporter: &Reporter) -> Result<bo
     for folder in Folder::all(library) {
         let name = plain(&folder.now_at().display().to_string());
         match check(&folder, Some(reporter)).await? {
-            None => reporter
-                .notice(format!("The originals in {name} were not all read. Is their drive plugged in?")),
+            None => {
+                is_sound &= !folder.is_gone();
+                reporter
+                    .notice(format!("The originals in {name} were not all read. Is their drive plugged in?"))
+            }
             Some(0) if !folder.holds_damage() => {
                 reporter.notice(format!("The originals in {name} are sound."))
             }
@@ -171,6 +174,9 @@ enum Finding {
 
 /// Records a rotten file as missing, so that its good state stays the latest. Blocks.
 fn examine(folder: &Folder, drive: &Drive, path: Path, file: &FileItem) -> Result<Finding, Failure> {
+    if is_frame(&path) && looks_damaged(file) {
+        return Ok(Finding::Rotten);
+    }
     let at = drive.at(&path);
     let read = hash_from_drive(&at);
     // A catalog's record is of a copy with its log applied.

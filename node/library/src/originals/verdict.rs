@@ -31,6 +31,7 @@ struct Holder {
     path: PathBuf,
     device: String,
     is_overdue: bool,
+    is_gone: bool,
 }
 
 /// Why originals are no copy, and what helps.
@@ -66,6 +67,7 @@ impl Originals {
             all.folders.push(Holder {
                 path: folder.now_at(),
                 device,
+                is_gone: folder.is_gone(),
                 is_overdue: log.age_ms() > TRUST_PERIOD_MS,
             });
         }
@@ -99,12 +101,21 @@ impl Judge<'_> {
     ) -> Result<u64, Box<Lack>> {
         let mut files = 0;
         for (at, share, unread) in names.iter().filter_map(|name| self.originals.shares.get(name)).flatten() {
-            let Holder { path, is_overdue, .. } = &self.originals.folders[*at];
-            let (why, remedy) = if share.missing > 0 {
+            let Holder { path, is_overdue, is_gone, .. } = &self.originals.folders[*at];
+            let (why, remedy) = if *is_gone {
+                (
+                    "the folder with its originals is gone".into(),
+                    notice!(
+                        "plug in the drive with {}, or put its files back from the overview. If you do without that folder, stop protecting it: {}",
+                        path,
+                        Step::Watches
+                    ),
+                )
+            } else if share.missing + share.damaged > 0 {
                 (
                     format!(
                         "{} missing or damaged",
-                        counted(share.missing, "of its originals is", "of its originals are")
+                        counted(share.missing + share.damaged, "of its originals is", "of its originals are")
                     ),
                     notice!(
                         "put the files back into {}: {}",

@@ -10,12 +10,13 @@ use safelight_common::{Failure, RawPath};
 use safelight_core::shown::plain as quoted;
 use safelight_engine::names::normal_name;
 use safelight_library::cards::CardDoc;
+use safelight_platform::path::as_typed;
 
 use crate::cli::args::GlobalArgs;
 use crate::cli::client::{Client, read};
 use crate::cli::home::absolute;
 use crate::cli::progress::Display;
-use crate::cli::question::{ask, ask_for, say, typed_path};
+use crate::cli::question::{ask, ask_for, say};
 use crate::cli::values;
 
 /// The cards that are plugged in, or what a person names instead; and what is known of them.
@@ -33,7 +34,7 @@ pub fn find(client: &Client, global: &GlobalArgs) -> Result<(Vec<RawPath>, Vec<C
             .next("safelight ingest FOLDER --shoot NAME"));
     }
     say("No memory card is plugged into this computer.")?;
-    let there = |typed: &str| match PathBuf::from(typed_path(typed)) {
+    let there = |typed: &str| match as_typed(PathBuf::from(typed)) {
         path if path.exists() => Ok(path),
         _ => Err(format!("'{typed}' is not there. Is the card mounted?")),
     };

@@ -37,7 +37,7 @@ impl State {
     }
 
     /// The node itself, or the tender of a bucket's node.
-    pub(super) fn computer_of(&self, node: NodeId) -> NodeId {
+    pub fn computer_of(&self, node: NodeId) -> NodeId {
         self.bucket_nodes().find(|(id, ..)| *id == node).map_or(node, |(.., bucket)| bucket.tender)
     }
 

@@ -216,7 +216,7 @@ fn preview(done: &WorkingDoc, page: &Page, asked: &Fields) -> Markup {
     }
 }
 
-async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
+pub(super) async fn refill(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     working::set(&page, &fields).await?;
     let restore = WorkingRestore { first: fields.all("begin"), ..WorkingRestore::default() };
     Task::shown(

@@ -14,7 +14,7 @@ use safelight_library::listing::as_of::AsOf;
 use safelight_library::watches::WatchedFolder;
 use safelight_platform::device::label;
 
-use super::history::REFILL;
+use super::history::{REFILL, refill};
 use crate::dashboard::Routes;
 use crate::dashboard::page::{Page, Shown};
 use crate::dashboard::task::{Asked, Task, act};
@@ -25,10 +25,11 @@ use crate::picker::proposals::{proposals, size_and_path, upload_time};
 use crate::widgets::item;
 
 pub const PROTECT: &str = "/settings/folders/protect";
+const ANEW: &str = "/settings/folders/anew";
 const DECLINE: &str = "/settings/folders/decline";
 
 pub fn routes() -> Routes {
-    Router::new().route(PROTECT, act(protect)).route(DECLINE, post(decline))
+    Router::new().route(PROTECT, act(protect)).route(DECLINE, post(decline)).route(ANEW, post(anew))
 }
 
 /// Brings up each photo drive and catalog until the owner has answered.
@@ -84,17 +85,20 @@ pub fn folders(page: &Page) -> Markup {
     }
 }
 
-fn line(page: &Page, Protected { now_at, state, holds_damage, .. }: &Protected) -> Markup {
+fn line(page: &Page, Protected { now_at, state, holds_damage, is_gone, .. }: &Protected) -> Markup {
     let path = now_at.display().to_string();
     let seen = match (state.unplugged_since_ms, &state.problem) {
         (Some(ms), _) => format!("Unplugged, last seen on {}", AsOf(ms).local()),
+        _ if *is_gone => "Gone: it was moved or deleted, or this is another drive".into(),
         (_, Some(_)) => "Not backed up at present".into(),
         _ => format!("Here now, with {}", counted(state.tally.found, "file", "files")),
     };
     let files = counted(state.missing, "file", "files");
     html! {
         (item(label(now_at), format!("{seen} · {path}")))
-        @if state.missing > 0 && state.unplugged_since_ms.is_none() {
+        @if *is_gone {
+            (page.button("Put all its files back here", ANEW, &[("watched", &path)]))
+        } @else if state.missing > 0 && state.unplugged_since_ms.is_none() {
             (page.button(&if *holds_damage { format!("Repair {files}") } else { format!("Put {files} back") }, REFILL, &[("watched", &path)]))
         }
     }
@@ -108,4 +112,9 @@ fn protect(fields: &Fields) -> Asked {
 async fn decline(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
     folders::decline(page.app(), fields.all("folder")).await?;
     Ok(Redirect::to("/"))
+}
+
+async fn anew(page: Page, fields: Fields) -> Result<Redirect, Refusal> {
+    folders::make_anew(page.app(), &fields.required::<String>("watched")?).await?;
+    refill(page, fields).await
 }
