@@ -34,6 +34,9 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:12
     timeout-minutes: 240
+    env:
+      # Debian 12's client would ask for 1.41, which the runners' engine refuses.
+      DOCKER_API_VERSION: "1.44"
     steps:
       - run: apt-get update && apt-get install --yes bzip2 ca-certificates docker.io g++ git python3-pip
       - uses: actions/checkout@v4
@@ -62,8 +65,23 @@ jobs:
           name: downloads
           path: target/downloads
 
-  release:
+  # The tests build with MSVC, and the download with MinGW.
+  installed:
     needs: downloads
+    runs-on: windows-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: downloads
+      - name: Install it, and play the demo
+        run: |
+          $folder = "$env:RUNNER_TEMP\Safelight"
+          (Start-Process (Get-Item *-windows-setup.exe).FullName "/S /D=$folder" -PassThru).WaitForExit()
+          & "$folder\safelight.exe" demo
+
+  release:
+    needs: installed
     runs-on: macos-latest
     timeout-minutes: 60
     permissions:

@@ -39,6 +39,7 @@ fn main() {
         ("message", messages()),
         ("shard", blocks()),
         ("invite", invites()),
+        ("bucket", bucket()),
     ] {
         let folder = corpus.join(target);
         fs::create_dir_all(&folder).expect("a folder for the corpus");
@@ -50,6 +51,24 @@ fn main() {
 
 fn media() -> Vec<Vec<u8>> {
     samples::all().into_iter().map(|(_, file)| file).chain(samples::with_resources()).collect()
+}
+
+fn bucket() -> Vec<Vec<u8>> {
+    let ids = format!(
+        r#""library":"{LIBRARY}","volume":"{}","node":"{NODE}","replaces":"{NODE}""#,
+        "ab".repeat(16)
+    );
+    let terms = r#""capacity":5,"lock_ms":0,"whole":true,"checks_percent":1"#;
+    let texts = [
+        "https://photos.s3.eu-west-1.amazonaws.com/a%20b",
+        "http://[::1]:9000/photos/2026",
+        "[default]\naws_access_key_id = ID\nSecret: S",
+        "Access key,Secret key\nID,S",
+        "<?xml version='1.0'?><a><b><Key>&lt;</Key></b><LastModified>2026-01-01T00:00:00Z</LastModified></a>",
+        &format!("shards/{HASH}.shard"),
+        &format!(r#"{{"format":1,"name":"a","site":"b",{ids},{terms}}}"#),
+    ];
+    texts.map(Vec::from).into()
 }
 
 fn catalogs() -> Vec<Vec<u8>> {

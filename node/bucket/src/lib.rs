@@ -7,6 +7,7 @@
 
 pub mod access;
 mod error;
+pub mod fuzzing;
 pub mod marker;
 mod names;
 pub mod probe;

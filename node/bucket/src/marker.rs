@@ -63,7 +63,7 @@ impl Marker {
         serde_json::to_string_pretty(self).expect("a marker is plain JSON")
     }
 
-    fn parse(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         let marker: Self = serde_json::from_slice(bytes).ok()?;
         let is_name = |text: &str| {
             !text.trim().is_empty() && text.len() <= NAME_BYTES && !text.contains(char::is_control)

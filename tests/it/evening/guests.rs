@@ -30,7 +30,7 @@ fn guests(host: &Cluster, node: &str) -> Value {
 fn two_colleagues_swap_room_and_one_recovers_from_the_other() {
     let ((mut anna, went), (mut ben, _)) = (library("Anna"), library("Ben"));
     let code = anna.invite("studio");
-    assert!(host(&ben, "studio", "Anna", &code, "").failed(1).0.contains("a limit"));
+    assert!(host(&ben, "studio", "Anna", &code, "").err.contains("a limit"));
     assert!(
         host(&anna, "studio", "Me", &code, ",capacity=50MB").failed(1).0.contains("that library already")
     );

@@ -6,7 +6,7 @@ mod listing;
 mod objects;
 mod refusal;
 mod sign;
-mod xml;
+pub(crate) mod xml;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

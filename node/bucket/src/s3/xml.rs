@@ -10,7 +10,7 @@ use crate::error::{BucketError, Result};
 const MAX_DEPTH: i32 = 32;
 
 #[derive(Debug, Default)]
-pub(super) struct Element {
+pub(crate) struct Element {
     pub name: String,
     fields: BTreeMap<String, String>,
     pub entries: Vec<Element>,
@@ -35,13 +35,13 @@ impl Element {
     }
 
     /// A date in milliseconds since 1970; zero if there is none.
-    pub(super) fn millis(&self, field: &str) -> u64 {
+    pub(crate) fn millis(&self, field: &str) -> u64 {
         chrono::DateTime::parse_from_rfc3339(self.get(field))
             .map_or(0, |date| date.timestamp_millis().max(0) as u64)
     }
 }
 
-pub(super) fn parse(text: &str) -> Result<Element> {
+pub(crate) fn parse(text: &str) -> Result<Element> {
     let mut depth = 0;
     for tag in text.split('<').skip(1) {
         let (head, rest) = tag.split_once('>').unwrap_or_default();
