@@ -120,6 +120,7 @@ steps! {
     WatchJobs { folder } => format!("watch add --shoot-per-folder {}", last_word(folder)),
     AcceptInFolder { path } => format!("watch accept {path}"),
     RefillFolder { path } => format!("working restore --folder {path}"),
+    RefillFile { path, file } => format!("working restore --folder {path} {}", option("--only", file)),
     ForgetInFolder { path } => format!("working forget --folder {path}"),
     RestoreFolder { path, time } => format!("restore --folder {path} --as-of {time} --to DIR"),
     Versions { shoot, file } => format!("versions -- {} {}", quoted(shoot), quoted(file)),

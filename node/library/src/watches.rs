@@ -199,13 +199,13 @@ pub struct Watches {
 pub type Census = BTreeMap<String, Share>;
 
 /// One shoot's files in one folder.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Share {
     pub files: u64,
     pub bytes: u64,
     pub missing: u64,
-    /// Photos whose last save looks damaged.
-    pub damaged: u64,
+    /// A photo whose last save looks damaged.
+    pub damaged: Option<Vec<u8>>,
     pub has_photos: bool,
 }
 

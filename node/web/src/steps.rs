@@ -48,14 +48,14 @@ pub fn page_of(step: &Step) -> Option<(&'static str, &'static str)> {
         Trash => ("See the trash", "/trash"),
         ReleaseBrake => ("Confirm it", "/trash"),
         Undelete => ("Take photos back", "/trash"),
-        Restore | RestoreAll => ("Bring photos back", "/recover"),
+        Restore | RestoreAll | RefillFile { .. } => ("Bring photos back", "/recover"),
         Drill { .. } => ("Rehearse a loss", "/recover"),
         SupportBundle => ("Get a report", "/settings"),
         Links | EndLink => ("See your links", "/links"),
         History | RestoreFolder { .. } | RefillFolder { .. } | RestoreWorking => {
             ("Bring files back", "/recover/history")
         }
-        ForgetWorking | ForgetInFolder { .. } => ("I removed them myself", "/recover/history"),
+        ForgetWorking | ForgetInFolder { .. } => ("I did that myself", "/recover/history"),
         AcceptChanges | AcceptInFolder { .. } => ("Accept the changes", "/recover/history"),
         Versions { .. } => ("See your shoots", "/shoots"),
         Setting { key } if key.starts_with("web.") || key.starts_with("gateway.") => {

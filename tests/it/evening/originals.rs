@@ -181,16 +181,14 @@ fn originals_that_were_emptied_or_removed_are_no_copy() {
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     let photo = work.join(tree(&work).into_keys().next().expect("its copy"));
     fs::write(&photo, "").expect("emptied");
-    until_advised(&cluster, "put the files back");
+    until_advised(&cluster, "delete it there and bring it back");
     cluster.ask("studio", &words!["verify"]).exit(3);
-    cluster.ask("studio", &words!["working", "restore"]).done();
-    cluster.until_safe("studio", "Hotel");
     fs::remove_file(&photo).expect("removed");
     cluster.until("studio", "that is recorded", |_| {
         cluster.ask("studio", &words!["working"]).json()["files"] == 0
     });
     assert_eq!(cluster.ask("studio", &ingest).exit(3)["safe_to_format"], false);
-    cluster.ask("studio", &words!["working", "restore", "Hotel"]).done();
+    cluster.ask("studio", &words!["working", "restore", "--only", photo]).done();
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
 }
 

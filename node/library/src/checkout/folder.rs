@@ -144,7 +144,9 @@ impl Folder {
                 match file.presence {
                     Presence::There => {
                         share.has_photos |= is_frame(path);
-                        share.damaged += u64::from(is_frame(path) && looks_damaged(file));
+                        if is_frame(path) && looks_damaged(file) {
+                            share.damaged = Some(path.to_vec());
+                        }
                         (share.files, share.bytes) = (share.files + 1, share.bytes + file.bytes)
                     }
                     _ => share.missing += 1,

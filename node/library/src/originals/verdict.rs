@@ -59,7 +59,7 @@ impl Originals {
             for (shoot, share) in census.iter() {
                 all.shares.entry(normal_name(shoot)).or_default().push((
                     at,
-                    *share,
+                    share.clone(),
                     log.unread.get(shoot).map(|path| text(path)),
                 ));
             }
@@ -111,16 +111,27 @@ impl Judge<'_> {
                         Step::Watches
                     ),
                 )
-            } else if share.missing + share.damaged > 0 {
+            } else if share.missing > 0 {
                 (
                     format!(
                         "{} missing or damaged",
-                        counted(share.missing + share.damaged, "of its originals is", "of its originals are")
+                        counted(share.missing, "of its originals is", "of its originals are")
                     ),
                     notice!(
                         "put the files back into {}: {}",
                         path,
                         Step::RefillFolder { path: quoted(path) }
+                    ),
+                )
+            } else if let Some(file) = &share.damaged {
+                (
+                    "one of its originals looks damaged".into(),
+                    notice!(
+                        "check {} in {}. If it does not open, delete it there and bring it back: `{}`. If it is fine: `{}`",
+                        text(file),
+                        path,
+                        Step::RefillFile { path: quoted(path), file: text(file) },
+                        Step::ForgetInFolder { path: quoted(path) }
                     ),
                 )
             } else if let Some(file) = unread {

@@ -228,7 +228,7 @@ fn three_places_and_a_new_computer() {
         .see("You may wipe tower");
     assert!(new.look("moved").clicks.take() + old.browser.clicks.take() <= 8);
     assert_same(&went, &new.own.join("Pictures"));
-    fs::remove_dir_all({ old }.own).unwrap();
+    fs::remove_dir_all({ old }.own.join("Pictures")).unwrap();
     new.burn();
     Desk::new(&cluster, "attic", "ada").recover(
         &phrase,

@@ -8,7 +8,7 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use safelight_commands::history::{FolderHistory, HistoryDoc, MomentDoc};
 use safelight_commands::serving::facts;
-use safelight_commands::serving::folders::protected;
+use safelight_commands::serving::folders::{census, protected};
 use safelight_commands::watch::WatchAccept;
 use safelight_commands::watch::WatchList;
 use safelight_commands::working::{Working, WorkingDoc, WorkingRestore, WorkingStep};
@@ -78,6 +78,15 @@ async fn folders(page: Page) -> Shown {
                 }
             }
         }
+        @for one in protected(page.app()).iter().filter(|_| alarms.is_empty()) {
+            @if let Some(file) = census(page.app(), &one.path).await?.values().find_map(|share| share.damaged.as_ref()) {
+                @let path = one.now_at.display().to_string();
+                section.card.stack.hint {
+                    p { (String::from_utf8_lossy(file)) " in " (path) " looks damaged. If it does not open, delete it there and " a href="/recover" { "bring it back" } "." }
+                    (page.button("I did that myself", REFILL, &[("watched", &path), ("forget", "yes")]))
+                }
+            }
+        }
         @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
             section.card.stack.hint {
                 p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }
@@ -90,7 +99,7 @@ async fn folders(page: Page) -> Shown {
                 p { (counted(one.missing, "file is", "files are")) " missing in " (path) ". Your library still has them." }
                 div.row {
                     (page.button("Put them back", REFILL, &[("watched", &path)]))
-                    (page.button("I removed them myself", REFILL, &[("watched", &path), ("forget", "yes")]))
+                    (page.button("I did that myself", REFILL, &[("watched", &path), ("forget", "yes")]))
                 }
             }
         }

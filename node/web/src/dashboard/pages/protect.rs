@@ -79,7 +79,12 @@ pub fn folders(page: &Page) -> Markup {
             section #protected .card.stack {
                 div.row { h2 { "Protected folders" } a.end.soft href="/settings/folders#watch" { "Protect another" } }
                 @if all.is_empty() { p.soft { "None yet, so your edits and catalogs are not backed up." } }
-                ul.list { @for one in &all { li { (line(page, one)) } } }
+                ul.list {
+                    @for one in &all { li { (line(page, one)) } }
+                    @for (former, _) in folders::awaited(page.app()).iter().filter(|(_, here)| here.is_none()) {
+                        li { (item(&former.path, "From your old computer. It is not here yet.")) a.button href="/recover#folders" { "Fetch it" } }
+                    }
+                }
             }
         }
     }

@@ -71,7 +71,7 @@ async fn room(page: Page) -> Shown {
                 census
                     .get(shoot.name())
                     .filter(|share| share.has_photos)
-                    .map(|share| (shoot, *share, folder.now_at.display().to_string())),
+                    .map(|share| (shoot, share.clone(), folder.now_at.display().to_string())),
             );
         }
     }
