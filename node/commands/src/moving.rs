@@ -92,7 +92,7 @@ impl Mover {
             self.retire_when_done().await?;
         }
         Ok(heir.map(|name| match given {
-            None => notice!("hand-over", "{} replaces this computer. If you asked for that, give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
+            None => notice!("hand-over", "{} replaces this computer. If you asked for that, stop sorting and culling here, and give it your backup drives and buckets: {}", public(&plain(&name)), Step::HandOver { node: engine.name.clone() }),
             Some(_) => notice!("moving", "Work on {} from now on. Leave this computer on until that one says that you may wipe it", public(&plain(&name))),
         }))
     }

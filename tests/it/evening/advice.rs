@@ -60,3 +60,13 @@ fn an_idle_backup_drive_can_be_unmounted_and_is_asked_for() {
     let _again = Plugged::at(&usb, &image, "ext4");
     cluster.until_safe("studio", "Baker");
 }
+
+#[test]
+fn a_card_asks_for_the_only_backup_drive() {
+    let cluster = Cluster::easily_safe();
+    cluster.ask("studio", &words!["volume", "eject", cluster.volume("studio", "hdd")]).done();
+    one(&cluster.place("card"), "A.CR3", 1, 1000);
+    cluster
+        .ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Hotel"])
+        .refused(&["no backup drive is plugged"]);
+}

@@ -192,6 +192,42 @@ fn originals_that_were_emptied_or_removed_are_no_copy() {
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
 }
 
+#[test]
+fn going_back_to_a_time_after_a_loss_leaves_the_files_missing() {
+    let cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    fs::rename(&jobs, cluster.place("dead")).and_then(|()| fs::create_dir(&jobs)).expect("replaced");
+    cluster.ask("studio", &words!["watch", "add", jobs, "--shoot-per-folder"]).json();
+    assert_eq!(
+        cluster.ask("studio", &words!["working", "restore", "--folder", jobs, "--as-of", "today"]).exit(3)["missing"],
+        3
+    );
+    cluster.ask("studio", &words!["working", "restore", "--folder", jobs]).json();
+    assert_same(&tree(&cluster.place("dead")), &jobs);
+}
+
+#[test]
+fn a_job_is_not_freed_while_one_of_its_two_backups_is_damaged() {
+    let cluster = laptop();
+    let jobs = cluster.place("Jobs");
+    protect(&cluster, &jobs);
+    let shard = disk::shards(&cluster.volume("studio", "usb"))
+        .into_iter()
+        .max_by_key(|path| path.metadata().expect("there").len())
+        .expect("a piece");
+    fs::File::options()
+        .write(true)
+        .open(&shard)
+        .and_then(|file| file.write_all_at(b"rot", 100_000))
+        .expect("written");
+    cluster.ask("studio", &words!["config", "limit.down", "100kB"]).done();
+    cluster
+        .ask("studio", &words!["working", "free", "Adams", "--folder", jobs, "--fewer-copies"])
+        .refused(&["not safe"]);
+    assert_eq!(tree(&jobs).len(), 3);
+}
+
 /// Changes three bytes of `file` behind the file system's back, and plugs its drive in again.
 fn rot(drive: Plugged, mount: &Path, image: &Path, file: &str) -> Option<Plugged> {
     let photo = fs::read(mount.join(file)).expect("there");

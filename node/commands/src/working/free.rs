@@ -11,6 +11,7 @@ use safelight_library::checkout::account::text;
 use safelight_library::checkout::error::WorkingError;
 use safelight_library::checkout::folder::Folder;
 use safelight_library::checkout::{Checkout, Manner};
+use safelight_library::folders::back::Chosen;
 use safelight_library::folders::free::{FreedDoc, free};
 use safelight_library::layout::Members;
 use safelight_library::listing::Listing;
@@ -31,6 +32,37 @@ pub(super) async fn free_shoots(
     fewer_copies: bool,
     reporter: &Reporter,
 ) -> Result<FreedDoc, Failure> {
+    let safe = safe_shoots(folder, shoots, fewer_copies).await?;
+    let own = safe.clone();
+    let chosen: Chosen =
+        Arc::new(move |_, item| item.file().is_some_and(|file| own.iter().any(|shoot| shoot.has(file))));
+    // With no copy to spare, damage that only reading shows has to count before anything goes.
+    if fewer_copies && !dry_run {
+        free(&Checkout::begin(folder, Manner::Rehearsal, reporter).await?, Arc::clone(&chosen)).await?;
+        safe_shoots(folder, shoots, fewer_copies).await?;
+    }
+    let checkout =
+        Checkout::begin(folder, if dry_run { Manner::Rehearsal } else { Manner::Asked }, reporter).await?;
+    let strays = folder
+        .with(move |folder| {
+            folder.recorded(|_, item| {
+                item.file().is_some_and(|file| {
+                    file.presence == Presence::There
+                        && safe.iter().any(|shoot| shoot.is_named_by(file) && !shoot.has(file))
+                })
+            })
+        })
+        .await?;
+    let mut freed = free(&checkout, chosen).await?;
+    freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
+    Ok(freed)
+}
+
+async fn safe_shoots(
+    folder: &Folder,
+    shoots: &[String],
+    fewer_copies: bool,
+) -> Result<Vec<Members>, Failure> {
     let (engine, mut safe) = (&folder.library.engine, Vec::new());
     let all = list_shoots(engine).await?;
     // A computer that has just come back has not told yet what it knows.
@@ -58,24 +90,5 @@ pub(super) async fn free_shoots(
             [true, _] => {}
         }
     }
-    let checkout =
-        Checkout::begin(folder, if dry_run { Manner::Rehearsal } else { Manner::Asked }, reporter).await?;
-    let named = safe.clone();
-    let strays = folder
-        .with(move |folder| {
-            folder.recorded(|_, item| {
-                item.file().is_some_and(|file| {
-                    file.presence == Presence::There
-                        && named.iter().any(|shoot| shoot.is_named_by(file) && !shoot.has(file))
-                })
-            })
-        })
-        .await?;
-    let mut freed = free(
-        &checkout,
-        Arc::new(move |_, item| item.file().is_some_and(|file| safe.iter().any(|shoot| shoot.has(file)))),
-    )
-    .await?;
-    freed.kept.extend(strays.keys().map(|path| format!("{}: the shoot does not have it", text(path))));
-    Ok(freed)
+    Ok(safe)
 }

@@ -13,7 +13,7 @@ use safelight_common::units::counted;
 use safelight_common::{Failure, Notice, Outcome, Reporter, Step, notice};
 use safelight_core::files::is_litter;
 
-use safelight_folders::tree::{files, is_within, package};
+use safelight_folders::tree::{files, is_missing, is_within, package};
 use safelight_library::checkout::account::{CopiedDoc, text};
 
 use safelight_library::checkout::folder::Folder;
@@ -245,11 +245,16 @@ impl WorkingRestore {
                 ))
                 .next(Step::History));
             }
+            // A time after a mishap is no answer to it: what was missing then, and still is, stays missing.
+            let gaps = at.gaps(engine).await?;
+            let open = folder
+                .with(move |folder| folder.recorded(|path, item| gaps.contains_key(path) && is_missing(item)))
+                .await?;
             return go_back(
                 &Checkout::begin(folder, manner, reporter).await?,
                 &at,
                 then,
-                Arc::new(move |path, _| is_meant(path)),
+                Arc::new(move |path, _| is_meant(path) && !open.contains_key(path)),
             )
             .await;
         }

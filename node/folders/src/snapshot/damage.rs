@@ -162,7 +162,7 @@ pub fn has_rotted(record: &FileItem, now: &FileItem) -> bool {
 }
 
 /// The rotten photos that lie at new paths: old path and record, by the new one. A photo that was not known to be rotten shows it
-/// by its time of change, which stays when only its folder is renamed.
+/// by its time of change, which stays when only its folder is renamed, or by its head, where an edit that keeps length and date would be.
 pub fn moved_rot<'a>(
     scan: &'a Scan,
     settling: &Settling,
@@ -180,14 +180,10 @@ pub fn moved_rot<'a>(
         let now = &settling.reading(path).filter(|now| !now.is_known)?.file;
         let is_it = |(old, file): &mut (&[u8], &FileItem)| {
             let has_name = last_name(old) == last_name(path);
-            let is_untouched = file.presence == Presence::There
-                && file.changed_ns.is_some()
-                && file.changed_ns == now.changed_ns;
-            if has_rotted(file, now) {
-                has_name || file.head == now.head
-            } else {
-                has_name && is_untouched && file.hash != now.hash
-            }
+            let is_untouched = file.changed_ns.is_some() && file.changed_ns == now.changed_ns;
+            let is_known = has_rotted(file, now);
+            (is_known || file.presence == Presence::There && file.hash != now.hash)
+                && (file.head == now.head || has_name && (is_known || is_untouched))
         };
         Some((&path[..], gone.get_mut(&(now.bytes, now.modified_ns))?.extract_if(.., is_it).next()?))
     })

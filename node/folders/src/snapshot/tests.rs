@@ -56,3 +56,28 @@ fn the_first_of_many_damaged_files_is_held_with_the_others() {
     assert_eq!(play(&[(0, 1), (500, 12), (1000, 12), (1500, 12)]), [(0, 0), (0, 0), (0, 0), (0, 12)]);
     assert_eq!(play(&[(0, 1), (1000, 1)]), [(0, 0), (1, 0)], "a single one is kept");
 }
+
+#[test]
+fn a_sorted_photo_with_its_length_date_and_head_but_other_bytes_has_rotted() {
+    let sorted = |file: FileItem| {
+        let (mut scan, mut settling, none) = (Scan::default(), Settling::default(), &BTreeSet::new());
+        let [old, new] = ["1.CR3", "best/first.CR3"].map(Path::from);
+        scan.recorded.insert(old.clone(), Item::File(photo(1)));
+        scan.found.insert(new.clone(), Found::File(Stat::default()));
+        scan.changed.extend([old, new.clone()]);
+        settling.observe(&scan, 0, 0);
+        settling.note(&new, Some(Reading { file, is_flawed: false, is_known: false, is_stored: false }));
+        let author = Author { run: 1, nonce: 1 };
+        let next = snapshot(
+            &scan,
+            &settling,
+            &Context { author, now_ms: 0, files: 1, frames: 1, sound: none, lost: none, is_trusted: false },
+        );
+        (next.to_store.len(), next.edits.get(&new).cloned().flatten())
+    };
+    assert_eq!(
+        sorted(FileItem { hash: photo(2).hash, ..photo(1) }),
+        (0, Some(Item::File(rotten(&photo(1), 0))))
+    );
+    assert_eq!(sorted(FileItem { modified_ns: 1, ..photo(2) }), (1, None), "an edit of its metadata");
+}

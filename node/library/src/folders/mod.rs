@@ -165,6 +165,17 @@ impl FolderAt {
         with_store(engine, move |store| Ok(at.view(store.tree(at.history.id, at.mark.id)?))).await
     }
 
+    /// The paths that were empty then only because their files were missing.
+    pub async fn gaps(&self, engine: &Engine) -> Result<Tree, Failure> {
+        let (id, moment) = (self.history.id, self.mark.id);
+        let mut tree = with_store(engine, move |store| store.tree(id, moment)).await?;
+        tree.retain(|_, item| {
+            !self.has_missing
+                && item.file().is_some_and(|file| file.presence == Presence::Missing && file.other.is_none())
+        });
+        Ok(tree)
+    }
+
     async fn inherited_damage(&self, engine: &Engine) -> Result<Tree, Failure> {
         let follows = self.history.follows;
         with_store(engine, move |store| inherited_damage(store, follows)).await

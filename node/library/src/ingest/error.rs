@@ -29,6 +29,8 @@ pub enum IngestError {
         "every drive of this computer is being retired and takes nothing new; what was stored before stays stored"
     )]
     DrivesRetired,
+    #[error("no backup drive is plugged into this computer, so nothing new can be stored")]
+    DrivesAway,
     #[error("this computer does not belong to the library any more, so these photos are not in it")]
     NotAMember,
 }
@@ -47,6 +49,7 @@ impl Explain for IngestError {
             Self::DrivesRetired => {
                 "keep the card. Add a drive, or take it in on another computer if this one is leaving".into()
             }
+            Self::DrivesAway => "keep the card, plug your backup drive in, and try again".into(),
             Self::NotAMember => "keep the card, and take it in on another computer".into(),
             _ => return None,
         })

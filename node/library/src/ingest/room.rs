@@ -63,12 +63,17 @@ impl Worker {
         self.broken.union(&self.crowded).copied().collect()
     }
 
-    /// Retired drives may have plenty of room, so "no room" would mislead.
-    fn check_not_retired(&self) -> Result<(), Failure> {
+    /// Retired and unplugged drives may have plenty of room, so "no room" would mislead.
+    fn check_some_drive_takes(&self) -> Result<(), Failure> {
+        let volumes = &self.library.engine.volumes;
+        let ids = volumes.ids();
         let are_all_leaving =
             |node: &Node| !node.ledger().is_empty() && node.ledger().keys().all(|id| node.is_leaving(id));
         match self.runtime.block_on(self.library.engine.core.ask(are_all_leaving))? {
             true => Err(IngestError::DrivesRetired.into()),
+            false if !ids.is_empty() && ids.iter().all(|id| volumes.get(id).is_none()) => {
+                Err(IngestError::DrivesAway.into())
+            }
             false => Ok(()),
         }
     }
@@ -83,7 +88,7 @@ impl Worker {
         if len <= room {
             return Ok(());
         }
-        self.check_not_retired()?;
+        self.check_some_drive_takes()?;
         let Outflow { staged_bytes, free_elsewhere, .. } = self.outflow()?;
         // A vault cannot delete the beginning of a file that does not get whole.
         let coming = if self.library.engine.has_reading_key() {
@@ -150,7 +155,7 @@ impl Worker {
             }));
         }
         if ground.is_empty() {
-            self.check_not_retired()?;
+            self.check_some_drive_takes()?;
         }
         ground.coming = coming;
         Ok(ground)
