@@ -112,7 +112,7 @@ impl Explain for BucketError {
             Self::WrongClock { .. } => "set this computer's date, time and time zone",
             Self::NoSuchBucket => "check the name, or create the bucket at the provider",
             Self::Denied { .. } => {
-                "check that the account is paid, and that the keys may list, read, write and delete"
+                "check that the account is paid, and that the keys may list, read, write and delete. For a lock they also set retention"
             }
             Self::SpendingCap { .. } => "raise the cap at the provider",
             Self::ProviderBusy { .. } | Self::WrongBytes => "if it lasts, ask the provider",

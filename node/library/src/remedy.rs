@@ -40,6 +40,19 @@ pub fn cheapest(
                 step
             ));
         }
+        Remedy::Free { .. } | Remedy::Add(_) => {
+            // A bucket that refuses its keys offers no room, and mending that costs nothing.
+            let refusing = node.manifest().each_volume().find_map(|(host, info)| {
+                let is_meant = info.free == 0 && node.counts(&host) && !node.is_leaving(&info.volume);
+                Some((node.name_of(&host), info.bucket.as_ref()?.problem.as_ref().filter(|_| is_meant)?))
+            });
+            if let Some((name, problem)) = refusing {
+                return Some(
+                    notice!("first see to the bucket {}: {}", public(&name), public(problem))
+                        .offering(Step::Buckets),
+                );
+            }
+        }
         _ => {}
     }
     Some(advise(&remedy))

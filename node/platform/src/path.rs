@@ -5,6 +5,8 @@ use std::ffi::{OsStr, OsString};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::{env, io};
 
+use percent_encoding::percent_decode_str;
+
 /// The name with these bytes; the inverse of [`OsStr::as_encoded_bytes`].
 #[cfg(unix)]
 pub fn from_bytes(bytes: &[u8]) -> &OsStr {
@@ -43,6 +45,11 @@ pub fn as_typed(typed: PathBuf) -> PathBuf {
 
 fn unwrapped(text: &str, own: Option<&Path>) -> PathBuf {
     const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('“', '”'), ('„', '“'), ('‘', '’')];
+    // A terminal puts a space behind a folder that is dropped on it.
+    let text = Some(text.trim_end()).filter(|rest| !rest.is_empty() && !rest.ends_with('\\')).unwrap_or(text);
+    if let Some(encoded) = text.strip_prefix(if cfg!(windows) { "file:///" } else { "file://" }) {
+        return from_vec(percent_decode_str(encoded).collect()).into();
+    }
     let quoted =
         QUOTES.iter().find_map(|(open, close)| text.trim().strip_prefix(*open)?.strip_suffix(*close));
     let path = PathBuf::from(match quoted.filter(|inner| !inner.is_empty()) {
@@ -142,13 +149,14 @@ mod tests {
     fn a_pasted_path_loses_its_wrapping() {
         let own = Path::new("/home/ada");
         for typed in [
-            "~/Tom & Jo",
+            "~/Tom & Jo ",
             "\"/home/ada/Tom & Jo\" ",
             "“~/Tom & Jo”",
             if cfg!(windows) { "~/Tom & Jo\"" } else { r"~/Tom\ \&\ Jo" },
         ] {
             assert_eq!(unwrapped(typed, Some(own)), own.join("Tom & Jo"), "{typed}");
         }
+        assert!(unwrapped("file:///home/Tom%20Jo", None).ends_with("home/Tom Jo"));
         for typed in ["~ada", "/a/~", "'til dawn", r"/back\slash", "-"] {
             assert_eq!(unwrapped(typed, Some(own)), Path::new(typed));
         }

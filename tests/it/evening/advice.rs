@@ -1,6 +1,8 @@
 //! Advice that can be followed, the cheapest first.
 
 use super::until_advised;
+use crate::buckets::NEW;
+use crate::buckets::proxy::Fault;
 use crate::buckets::server::Server;
 use crate::support::Cluster;
 use crate::support::drive::system;
@@ -69,4 +71,14 @@ fn a_card_asks_for_the_only_backup_drive() {
     cluster
         .ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Hotel"])
         .refused(&["no backup drive is plugged"]);
+}
+
+#[test]
+fn refused_keys_are_mended_before_a_drive_is_bought() {
+    let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };
+    cluster.found("studio", &["ssd", "usb"]);
+    cluster.ask("studio", &server.add_words("photos", &NEW)).done();
+    server.proxy.set(|_| Some(Fault::Refuse(403, "InvalidAccessKeyId", "")));
+    take_card(&cluster);
+    until_advised(&cluster, "does not accept the keys");
 }

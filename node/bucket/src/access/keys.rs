@@ -59,7 +59,7 @@ impl Keys {
             let below = || {
                 Label::of(line.trim_end_matches(':'))
                     .zip(lines.get(at + 1).copied())
-                    .filter(|_| lines.len() > 2)
+                    .filter(|(_, value)| lines.len() > 2 && !value.contains(':'))
             };
             let Some((label, value)) = labelled(line).or_else(below) else { continue };
             let is_second =
@@ -160,6 +160,7 @@ mod tests {
             "\"User Name\";\"Access Key Id\";\"Secret Access Key\"\r\nada;\"ID\";se/cr+et=",
             "[drive]\ntype = drive\n[cloud]\ntype = s3\naccess_key_id = ID\nsecret_access_key = se/cr+et=",
             "[cloud]\ntype = b2\naccount = ID\nkey = se/cr+et=",
+            r#"{"AccessKey":{"UserName":"a","AccessKeyId":"ID","SecretAccessKey":"se/cr+et="}}"#,
             r#"{"url":"http://nas","accessKey":"ID","secretKey":"se/cr+et="}"#,
             "\u{feff} ID \r\n\r\nse/cr+et=\r\n",
             "Access key ID,Secret access key\nID,se/cr+et=\n",

@@ -1,7 +1,7 @@
 //! What people ask of working, watched and imported folders, and of their histories.
 //!
 //! - Into the folder itself, by a checkout: [`refill`], [`back`], [`free`].
-//! - Into another folder: [`export`], [`everything`].
+//! - Into the folder: [`export`], [`everything`].
 //!
 //! A moment names each file by its content, so it holds whatever becomes of shoots.
 

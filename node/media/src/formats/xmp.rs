@@ -58,9 +58,14 @@ pub fn read(found: &mut Findings) -> Option<()> {
     Some(())
 }
 
-/// XML in UTF-8 or UTF-16 below a root that declares the usual prefixes, without its padding and the zeros that cameras leave in it.
+/// XML in UTF-8, UTF-16 or Latin-1 below a root that declares the usual prefixes, without its padding and the zeros that cameras leave in it.
 pub fn text_of(xml: Span) -> Option<String> {
-    let text = decode_text(&xml.head(XMP_BYTES_MAX).bytes()?).replace(|letter| letter < ' ', " ");
+    let bytes = xml.head(XMP_BYTES_MAX).bytes()?;
+    let mut text = decode_text(&bytes);
+    if text.split_once('>')?.0.to_uppercase().contains("ISO-8859-1") && str::from_utf8(&bytes).is_err() {
+        *text = bytes.into_iter().map(char::from).collect();
+    }
+    let text = text.replace(|letter| letter < ' ', " ");
     let end = text.find("<?xpacket end").or(text.rfind('>').map(|at| at + 1))?;
     let text = text.get(text.find('<')?..end)?;
     let text = if text.starts_with("<?xml") { text.split_once("?>")?.1 } else { text };

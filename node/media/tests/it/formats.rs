@@ -94,7 +94,9 @@ fn xmp_is_read_as_xml() {
         <dc:subject><rdf:Bag><rdf:li><![CDATA[<Zoë>]]></rdf:li></rdf:Bag></dc:subject></rdf:Description></m:xmpmeta>";
     let marks = Some(Marks { stars: 5, label: None, keywords: vec!["<Zoë>".into()] });
     let wide = |unit: fn(u16) -> [u8; 2]| Vec::from_iter(xmp.encode_utf16().flat_map(unit));
-    for file in [xmp.into(), wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
+    let latin =
+        xmp.replace("?>", " encoding='iso-8859-1'?>").chars().skip(1).map(|letter| letter as u8).collect();
+    for file in [xmp.into(), latin, wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
         assert_eq!(examine_bytes(&file).marks, marks);
         assert_eq!(examine_bytes(&file[..file.len() - 20]).marks, None);
     }

@@ -27,12 +27,7 @@ fn shoots_are_looked_through_sent_restored_moved_and_deleted() {
         .look("recover")
         .click("Start the rehearsal")
         .see("The rehearsal passed");
-    browser
-        .click("Overview")
-        .click("Recover")
-        .click("I need a folder as it was")
-        .see("Go back to")
-        .look("history");
+    browser.click("Overview").click("Recover").click("A whole folder").see("Go back to").look("history");
     browser
         .click("Overview")
         .see("Last proven")

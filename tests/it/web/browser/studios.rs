@@ -128,7 +128,7 @@ impl<'a> Desk<'a> {
     fn recover(&self, phrase: &str, way_in: impl Fn(&Browser) -> &Browser, went: &Tree) {
         way_in(self.browser.click("Recover a library").fill("Your 24 words", phrase));
         self.describe("studio", "USB").click("Find my library").see("Every shoot can come back");
-        self.look("found").click("Bring all my folders back").see("Your folders are back");
+        self.look("found").click("Put all my folders back").see("Your folders are back");
         assert!(self.look("back").clicks.take() <= 6);
         assert_same(went, &self.own.join("Pictures"));
     }
@@ -222,7 +222,7 @@ fn three_places_and_a_new_computer() {
     new.browser.see("fetch your other folders");
     new.look("steps")
         .click("Bring photos back")
-        .click("Bring all my folders back")
+        .click("Put all my folders back")
         .see("Your folders are back")
         .click("Overview")
         .see("You may wipe tower");

@@ -114,7 +114,7 @@ fn ended(which: &str, card: &Card, done: &IngestDoc, judged: &CardVerdict, again
                 @if !(is_whole && is_safe) { (again) }
             }
         }
-        (failed_files("Not taken in. Try another card reader", &done.files_failed))
+        (failed_files("Not taken in. If they cannot be read, try another card reader", &done.files_failed))
     }
 }
 

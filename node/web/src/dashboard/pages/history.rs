@@ -90,7 +90,7 @@ async fn folders(page: Page) -> Shown {
         @if let Some(state) = working.as_ref().filter(|state| state.missing > 0 && alarms.is_empty()) {
             section.card.stack.hint {
                 p { (counted(state.missing, "file is", "files are")) " missing in the working folder. Your library still has them." }
-                (page.button("Put them back", REFILL, &[]))
+                div.row { (page.button("Put them back", REFILL, &[])) (page.button("I did that myself", REFILL, &[("forget", "yes")])) }
             }
         }
         @for one in watched.iter().filter(|one| one.missing > 0) {
@@ -150,9 +150,9 @@ pub fn when_and_where(page: &Page, history: &HistoryDoc, only: &str) -> Markup {
     page.form(RESTORE, &|form| html! {
         (form.hidden("of", &history.folder)) (form.hidden("from", &history.node)) (form.hidden("only", only))
         div.row { (form.select("From when", "time", &times, "")) (form.input("Or the end of any day", "day").kind("date").optional()) }
-        (picker::folder(form.input("Into another folder", "folder").optional().hint(hint)))
+        (picker::folder(form.input("Into the folder", "folder").optional().hint(hint)))
         div.row {
-            button.button.main[here.is_none()] { "Make a copy there" }
+            button.button.main[here.is_none()] { "Restore a copy there" }
             @if let Some(here) = &here {
                 (form.hidden("watched", &here.display().to_string()))
                 (form.hidden("own", if history.is_own { "yes" } else { "" }))

@@ -102,7 +102,7 @@ pub async fn folders_form(page: &Page) -> Shown {
                         None => (picker::folder(form.input(was, &field(at)).value(to.display()).optional().hint(hint))),
                     }
                 }
-                button.button.main { "Bring all my folders back" }
+                button.button.main { "Put all my folders back" }
             })) }
         }
     })

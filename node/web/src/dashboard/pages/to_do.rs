@@ -86,6 +86,7 @@ fn not_backed_up(page: &Page, backlog: &BacklogDoc) -> Markup {
                         li {
                             (item(&gap.path, html! { @if gap.files > 1 { (number(gap.files)) " files. " } (sentence(&gap.reason)) }))
                             (details(&gap.reason, false))
+                            @if page.is_owner() && gap.reason.code() == "original-damaged" { a.button.main href="/recover/history" { "Repair it" } }
                             @if page.is_owner() { (page.button("Leave out", LEAVE_OUT, &[("path", &gap.path)])) }
                         }
                     }
