@@ -67,7 +67,9 @@ impl FsVolume {
                 *one = Err(error);
             }
         }
-        self.settle(placed).await
+        let settled = self.settle(placed).await;
+        self.0.state().unproven.clear();
+        settled
     }
 
     /// That a shard's name is durable and its file reads back as it is to be.
@@ -99,7 +101,11 @@ impl FsVolume {
                 Ok(())
             }
             false => {
+                // Its room must not look free in between.
+                let _alone = inner.reserving.lock();
                 let named = file::rename(&sealed.path, inner.folders.shard(hash));
+                inner.state().unproven.insert(hash, len);
+                drop(sealed);
                 named.map_err(|error| inner.fail(hash, error))
             }
         };
@@ -132,6 +138,7 @@ impl FsVolume {
                 (Ok((hash, len)), Ok(Ok(()))) => {
                     let mut state = self.0.state();
                     state.held.insert(hash, len);
+                    state.unproven.remove(&hash);
                     state.released.remove(&hash);
                     Ok(Durable::new(hash, len))
                 }

@@ -701,3 +701,14 @@ proptest! {
         });
     }
 }
+
+#[tokio::test]
+async fn a_shard_takes_its_room_while_it_is_read_back() {
+    let (Bench { dir: _dir, volume }, bytes) = (Bench::new().await, content(BIG, 21));
+    volume.set_capacity(BIG as u64 + 1);
+    let mut finishing = Box::pin(volume.finish(vec![(draft(&volume, &bytes), Hash::of(&bytes))]));
+    while tokio::time::timeout(std::time::Duration::ZERO, &mut finishing).await.is_err() {
+        assert!(volume.reserve(2).is_err());
+    }
+    assert_eq!(volume.usage().unwrap().room, 1);
+}

@@ -65,7 +65,7 @@ pub(super) struct Inner {
     /// The most that shards may take, in bytes.
     capacity: AtomicU64,
     reserved: Arc<AtomicU64>,
-    reserving: Mutex<()>,
+    pub(super) reserving: Mutex<()>,
     drafts: AtomicU64,
     _lock: File,
 }
@@ -75,6 +75,8 @@ pub(super) struct Inner {
 pub(super) struct State {
     /// Shards the ledger counts, or is about to, and their lengths.
     pub(super) held: BTreeMap<Hash, u64>,
+    /// Shards that have their names and are being read back, and their lengths.
+    pub(super) unproven: BTreeMap<Hash, u64>,
     /// What has come of shards being received, once it was verified in this process.
     pub(super) partial: BTreeMap<Hash, Groups>,
     /// Shards being received at this moment.
@@ -249,15 +251,15 @@ impl FsVolume {
     /// Returns the used and free space.
     pub fn usage(&self) -> Result<Usage> {
         let space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
-        let (shards, bad) = {
+        let (shards, unproven, bad) = {
             let state = self.0.state();
-            (state.held.values().sum::<u64>(), state.bad)
+            (state.held.values().sum::<u64>(), state.unproven.values().sum::<u64>(), state.bad)
         };
         // A shard being received has its full length from the start.
         let receiving = size_of(&self.0.folders.drafts(), ".part");
         let reserved = self.0.reserved.load(Ordering::Relaxed) + receiving;
         let by_disk = space.free.saturating_sub(RESERVE.min(space.total / 50));
-        let by_capacity = self.0.capacity.load(Ordering::Relaxed).saturating_sub(shards + bad);
+        let by_capacity = self.0.capacity.load(Ordering::Relaxed).saturating_sub(shards + unproven + bad);
         let room = by_disk.min(by_capacity).saturating_sub(reserved);
         Ok(Usage { shards, bad, reserved, room, space })
     }

@@ -28,8 +28,9 @@ use crate::fetch::originals::Resealer;
 use crate::fetch::{Fault, Feed, Proof, ReadPriority, RollSources, Source, Spans, open, roll_sources};
 use crate::transfer::set_aside;
 
-/// Sources that fail are left out of the next attempt; so many attempts are made.
+/// Sources that fail are left out of the next attempt; so many attempts are made, and one more after a passing fault.
 const ATTEMPTS: usize = 4;
+const RECONNECTING: Duration = Duration::from_secs(2);
 const STOPPED: &str = "it was stopped";
 
 /// A feeder that has given less than so many bytes a second, after this time, is given up for the shard's own holder.
@@ -92,7 +93,8 @@ async fn try_remake(
     let mut remaking = Remaking::new(engine, remake.clone(), ReadPriority { urgent, paced: true }, watch);
     remaking.originals = originals;
     let mut bad: BTreeSet<(VolumeId, Hash)> = BTreeSet::new();
-    for _ in 0..ATTEMPTS {
+    let mut is_first_hiccup = true;
+    for _ in 0..=ATTEMPTS {
         let known =
             engine.core.ask(move |node| roll_sources(node, &roll)).await.map_err(|e| e.to_string())?;
         let known = known.ok_or("the roll is not known here yet")?;
@@ -113,6 +115,11 @@ async fn try_remake(
                 && let Some(volume) = engine.volumes.get(&source.volume)
             {
                 set_aside(engine, &volume, source.hash).await;
+            }
+            // Two nodes that have dialled each other lose their connection for a moment.
+            if matches!(fault, Fault::Passing(_)) && std::mem::take(&mut is_first_hiccup) {
+                tokio::time::sleep(RECONNECTING).await;
+                break;
             }
             bad.insert((source.volume, source.hash));
         }
