@@ -178,6 +178,7 @@ class Studio:
 
 def usage(node):
     """MiB of its own memory, and open files."""
+    must(node.process.poll() is None, f"{node.name} has ended with {node.process.returncode}")
     process = Path(f"/proc/{node.process.pid}")
     kib = (process / "status").read_text().split("RssAnon:")[1].split()[0]
     return int(kib) // 1024, len(os.listdir(process / "fd"))
