@@ -151,6 +151,7 @@ machine_has() {
     shm) [[ -d /dev/shm && -e /proc/mounts ]] ;;
     docker) docker version ;;
     micromamba) micromamba --version ;;
+    windows) false ;;
     photos) [[ -d $photos/card ]] ;;
     releases) [[ -d $releases ]] ;;
     advisories) [[ -d $advisories/crates ]] ;;

@@ -11,6 +11,8 @@ use std::thread;
 #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "most tests that skip need Linux"))]
 pub fn skip(needs: &[&str], why: impl Display) {
     let (test, why) = (thread::current(), why.to_string().replace('\n', " "));
+    // Nothing installs tools under Wine.
+    let needs = if cfg!(windows) { &["windows"] } else { needs };
     let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(" ")) };
     let line = format!("!!! SKIPPED: {}: {why}{needs}\n", test.name().unwrap_or("a test"));
     // Not `eprintln!`, which the harness hides when the test passes. One write keeps the line whole.

@@ -92,7 +92,9 @@ fn what_a_laptop_moves_or_deletes_on_the_road_follows_the_packing() {
     assert_same(&keepers[2], &back.join("Hasty"));
     let halves = ["Weekend", "Sunday"].into_iter().flat_map(|shoot| tree(&back.join(shoot)));
     assert_eq!(keepers[1], halves.collect());
-    cluster.until("studio", "no erased list is waited for", |status| !warns(status, "on their way here"));
+    cluster.until("studio", "no erased list is waited for", |status| {
+        !warns(status, "not reached this computer")
+    });
     cluster.until("studio", "neither moved nor erased files are in the trash", |_| {
         trash(&cluster, "studio").iter().all(|line| line["shoot"] != "Smiht")
     });

@@ -1,6 +1,7 @@
 //! Every file of an archive is accounted for, and an import counts in the verdict until all of it is in.
 
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
@@ -66,6 +67,7 @@ fn photos_at_every_level_become_shoots_and_the_rest_is_left_out_by_a_rule() {
     assert_eq!(tally(&as_one), [2, 5, 3, 0], "of a card the bin is taken, too");
 }
 
+#[cfg(unix)]
 #[test]
 fn what_cannot_be_read_is_named_until_it_is_in() {
     let mut cluster = Cluster::easily_safe();
@@ -125,6 +127,7 @@ fn a_card_that_was_stopped_is_not_made_up_for_by_the_next_card() {
     assert_eq!(cluster.status("studio")["verdict"], "safe");
 }
 
+#[cfg(unix)]
 #[test]
 fn what_failed_of_a_card_is_named_until_any_later_ingest_has_it() {
     let mut cluster = Cluster::easily_safe();
@@ -154,6 +157,7 @@ fn what_failed_of_a_card_is_named_until_any_later_ingest_has_it() {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_card_is_not_made_up_for_by_its_twin_in_one_ingest_and_a_choice_outlasts_the_next_try() {
     let cluster = Cluster::easily_safe();

@@ -40,6 +40,7 @@ fn until_named(cluster: &Cluster, names: &[&str]) {
     cluster.until("studio", "they are named", |status| not_backed_up(status) == names);
 }
 
+#[cfg(unix)]
 #[test]
 fn unreadable_files_are_told_in_every_way_until_the_owner_leaves_them_out() {
     let ((mut cluster, folders), alerts, pings) = (studio(), WebServer::start(), WebServer::start());
@@ -91,6 +92,7 @@ fn restless_locked_and_hidden_files_are_named() {
     until_named(&cluster, &[]);
 }
 
+#[cfg(unix)]
 #[test]
 fn what_was_deleted_from_the_library_is_named_and_does_not_come_back_by_itself() {
     let (cluster, [tether, job]) = studio();

@@ -261,6 +261,7 @@ fn names_that_mean_nothing_are_refused() {
     assert!(!to.exists(), "nothing is made for a shoot that is not there");
 }
 
+#[cfg(unix)]
 #[test]
 fn names_that_collide_or_climb_stay_inside_the_target() {
     let cluster = alone();

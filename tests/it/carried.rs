@@ -1,8 +1,8 @@
 //! A copy of a vault's drive is carried to another computer, and the drive itself goes on counting.
 
 use std::path::PathBuf;
-use std::process::Command;
 
+use crate::support::disk::copy_all;
 use crate::support::photos::handful;
 use crate::support::{Cluster, warns};
 use crate::words;
@@ -17,8 +17,7 @@ fn with_a_shoot() -> Cluster {
 
 fn copy_the_nas(cluster: &Cluster, node: &str) -> PathBuf {
     let copy = cluster.volume(node, "usb");
-    let copied = Command::new("cp").arg("-a").arg(cluster.volume("friend", "nas")).arg(&copy).status();
-    assert!(copied.unwrap().success());
+    copy_all(&cluster.volume("friend", "nas"), &copy);
     copy
 }
 

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::json;
 
 use crate::support::process::{Job, command};
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::support::{Cluster, Reply, photos};
 use crate::words;
@@ -284,6 +285,7 @@ fn what_is_missing_is_named_where_nobody_can_be_asked() {
     assert!(!cluster.home("studio").exists() && !cluster.phrase().exists(), "nothing was made");
 }
 
+#[cfg(unix)]
 #[test]
 fn on_a_terminal_it_asks_for_what_is_missing() {
     let cluster = Cluster::new();

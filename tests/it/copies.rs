@@ -2,6 +2,7 @@
 //! only looks like it, a restart or a backup that takes the place of a computer that is gone, goes on.
 
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::{MetadataExt, chown};
 use std::process::Command;
 use std::thread;
@@ -11,7 +12,7 @@ use serde_json::Value;
 
 use crate::skip::skip;
 use crate::support::cluster::DEADLINE;
-use crate::support::disk::files;
+use crate::support::disk::{copy_all, files};
 use crate::support::photos::handful;
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, Tree, assert_same, warns};
@@ -42,8 +43,7 @@ fn with_photos(seed: u64) -> (Cluster, Tree) {
 
 /// Copies the home of a node that does not run.
 fn copy_home(cluster: &Cluster, from: &str, to: &str) {
-    let copied = Command::new("cp").arg("-a").args([cluster.home(from), cluster.home(to)]).status();
-    assert!(copied.expect("cp").success());
+    copy_all(&cluster.home(from), &cluster.home(to));
 }
 
 /// Waits until a node has ended by itself, and gives its exit code.
@@ -115,6 +115,7 @@ fn a_copied_home_that_is_started_elsewhere_ends_and_everybody_is_told() {
     {
         assert!(said.to_lowercase().contains(&words.to_lowercase()), "no '{words}' in: {said}");
     }
+    #[cfg(target_os = "linux")]
     waits_in_a_container(&cluster, "copy");
     for node in ["studio", "friend"] {
         cluster.until(node, "it tells of the copy", |status| warns(status, COPY));
@@ -194,6 +195,7 @@ fn a_studio_whose_key_is_gone_gets_a_new_one_by_the_phrase() {
     assert_same(&went, &cluster.restore_all("studio", "back", &[]).join("Smith"));
 }
 
+#[cfg(unix)]
 #[test]
 fn what_root_does_leaves_the_home_to_its_owner() {
     let cluster = Cluster::new();

@@ -3,10 +3,10 @@
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::Value;
 
+use crate::support::disk::copy_all;
 use crate::support::photos::handful;
 use crate::support::{Cluster, assert_same, disk};
 use crate::words;
@@ -26,15 +26,16 @@ fn is_ok(status: &Value, path_or_id: &str) -> bool {
 }
 
 fn copy_of(drive: &Path, to: PathBuf) -> PathBuf {
-    let copied = Command::new("cp").arg("-a").args([drive, &to]).status().expect("cp");
-    assert!(copied.success());
+    copy_all(drive, &to);
     to
 }
 
-/// Whether a node has files below `folder` open. Only root gets to see that; for anybody else it is as `expected`.
+/// Whether a node has files below `folder` open. Only root on Linux gets to see that; for anybody else it is as `expected`.
 fn has_open_files(node: u32, folder: &Path, expected: bool) -> bool {
     let files = match fs::read_dir(format!("/proc/{node}/fd")) {
-        Err(error) if error.kind() == ErrorKind::PermissionDenied => return expected,
+        Err(error) if error.kind() == ErrorKind::PermissionDenied || !cfg!(target_os = "linux") => {
+            return expected;
+        }
         files => files.expect("it runs").flatten(),
     };
     let mut files = files.filter_map(|file| fs::read_link(file.path()).ok());

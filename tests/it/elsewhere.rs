@@ -3,8 +3,6 @@
 use std::fs;
 use std::process::Command;
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use crate::skip::skip;
 use crate::support::folders::{chmod, run_unprivileged};
 use crate::support::photos::handful;
@@ -12,6 +10,7 @@ use crate::support::process::{Job, command};
 use crate::support::{Cluster, eventually};
 use crate::words;
 
+#[cfg(unix)]
 #[test]
 fn a_closed_bin_does_not_hold_a_card_up_and_any_other_closed_folder_does() {
     let mut cluster = Cluster::easily_safe();
@@ -73,6 +72,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 }
 "#;
 
+#[cfg(target_os = "linux")]
 #[test]
 fn sleep_in_which_the_steady_clock_runs_on_makes_no_old_answer_recent() {
     let mut cluster = Cluster::three_sites();
@@ -101,8 +101,7 @@ fn sleep_in_which_the_steady_clock_runs_on_makes_no_old_answer_recent() {
     let ingest = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     // It vanishes without closing its connections.
-    let friend = Pid::from_raw(cluster.process("friend").id() as i32).unwrap();
-    kill_process(friend, Signal::STOP).unwrap();
+    cluster.process("friend").set_frozen(true);
     fs::write(cluster.place("slept"), "").unwrap();
     cluster.until_away("studio", "friend");
     let silent = cluster.status("studio")["silent"][0].clone();

@@ -4,6 +4,7 @@ use std::fs;
 
 use crate::support::camera::{jpeg, shoot};
 use crate::support::photos::write;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::support::{Cluster, assert_same, column, disk, tree};
 use crate::words;
@@ -58,6 +59,7 @@ fn files_are_found_by_what_people_remember() {
     assert_eq!(files["files"][2]["group"], "DCIM/IMG_1.NEF");
 }
 
+#[cfg(unix)]
 #[test]
 fn a_name_that_may_mean_another_shoot_is_asked_about() {
     let cluster = two_shoots();

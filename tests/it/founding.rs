@@ -25,6 +25,7 @@ fn impossible(cluster: &Cluster, node: &str) -> Vec<(Vec<OsString>, &'static str
         (words!["--volume", cluster.volume("studio", "hdd")].to_vec(), "already"),
         (words!["--volume", too_large].to_vec(), "9.0 PB"),
         // Nobody can write there, not even root.
+        #[cfg(target_os = "linux")]
         (words!["--volume", "/proc/safelight"].to_vec(), "/proc"),
     ]
 }

@@ -1,15 +1,8 @@
 //! A node that hangs holds nobody up: its machine still answers, its program does not.
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use crate::support::photos::handful;
 use crate::support::{Cluster, assert_same};
 use crate::words;
-
-pub fn signal(cluster: &mut Cluster, node: &str, signal: Signal) {
-    let id = i32::try_from(cluster.process(node).id()).expect("a process id");
-    kill_process(Pid::from_raw(id).expect("a process id"), signal).expect("it runs");
-}
 
 #[test]
 fn a_node_that_hangs_is_gone_around_then_away_and_back_when_it_wakes() {
@@ -27,13 +20,13 @@ fn a_node_that_hangs_is_gone_around_then_away_and_back_when_it_wakes() {
     };
     // Each of the two has all of it; whichever is asked first, one restore meets the one that hangs.
     for vault in ["friend", "cloud"] {
-        signal(&mut cluster, vault, Signal::STOP);
+        cluster.process(vault).set_frozen(true);
         let back = cluster.place(&format!("back without {vault}"));
         cluster.ask("studio", &words!["restore", "Smith", "--to", back, "--without", "studio"]).done();
         assert_same(&went, &back);
         assert_eq!(state(&cluster, vault), "online", "the restore did not wait until it counted as away");
         if vault == "friend" {
-            signal(&mut cluster, vault, Signal::CONT);
+            cluster.process(vault).set_frozen(false);
         }
     }
     cluster.until("studio", "who hangs is away", |status| {
@@ -42,7 +35,7 @@ fn a_node_that_hangs_is_gone_around_then_away_and_back_when_it_wakes() {
     let more = cluster.place("more");
     handful(&more, 91);
     cluster.ingest("studio", &more, "Jones");
-    signal(&mut cluster, "cloud", Signal::CONT);
+    cluster.process("cloud").set_frozen(false);
     cluster.until_online("studio", 3);
     cluster.until_safe("studio", "Jones");
 }

@@ -3,12 +3,14 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::support::cluster::DEADLINE;
 use crate::support::photos::wedding;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::support::web::WebServer;
 use crate::support::{Cluster, warns};
@@ -65,6 +67,7 @@ fn a_support_bundle_has_no_name_of_a_shoot_or_photo_and_nothing_secret() {
     let file = cluster.place("bundle.json");
     let written = cluster.ask("studio", &words!["support-bundle", file]).done();
     assert!(written["contents"].as_array().is_some_and(|contents| contents.len() > 5), "{written}");
+    #[cfg(unix)]
     assert_eq!(fs::metadata(&file).expect("there").permissions().mode() & 0o777, 0o600);
     let text = fs::read_to_string(&file).expect("text");
     let bundle: serde_json::Value = serde_json::from_str(&text).expect("JSON");
@@ -90,6 +93,7 @@ fn a_support_bundle_has_no_name_of_a_shoot_or_photo_and_nothing_secret() {
 }
 
 /// Answers the questions for words from the sheet; gives which were asked for, too.
+#[cfg(unix)]
 fn answer(cluster: &Cluster, sheet: &[&str], wrong: bool) -> (Option<i32>, String, Vec<usize>) {
     let mut terminal = Terminal::start(&cluster.home("studio"), &words!["phrase", "check"]);
     let asked = |screen: &str| -> Vec<usize> {
@@ -109,6 +113,7 @@ fn answer(cluster: &Cluster, sheet: &[&str], wrong: bool) -> (Option<i32>, Strin
     (exit, screen, places)
 }
 
+#[cfg(unix)]
 #[test]
 fn a_studio_asks_for_three_words_in_time_and_is_content_when_they_are_right() {
     let mut cluster = Cluster::new();

@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::skip::skip;
@@ -239,14 +238,13 @@ fn a_vault_that_cannot_report_a_lost_drive_counts_for_no_card() {
 fn a_card_waits_for_a_vault_that_is_slow_to_report() {
     let mut cluster = Cluster::new();
     card_at_a_friend(&mut cluster);
-    let vault = Pid::from_raw(cluster.process("friend").id() as i32).expect("it runs");
-    kill_process(vault, Signal::STOP).expect("ours");
+    cluster.process("friend").set_frozen(true);
     let again = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
     let mut waiting = cluster.begin("studio", &again);
     // Long enough for it to count as silent, and for a hopeless card to be given up.
     std::thread::sleep(Duration::from_secs(15));
     let has_ended = waiting.has_ended();
-    kill_process(vault, Signal::CONT).expect("ours");
+    cluster.process("friend").set_frozen(false);
     let taken = waiting.finish().done();
     assert!(!has_ended && taken["safe_to_format"] == true, "{taken}");
 }

@@ -1,6 +1,7 @@
 //! Taking photos in: everything once, under its own name, on any node, connected or not.
 
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
 use std::time::Instant;
 
@@ -154,6 +155,7 @@ fn a_path_that_is_not_there_is_listed_and_the_rest_is_stored() {
     assert_same(&went, &to);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_unreadable_file_is_listed_and_the_rest_is_stored() {
     let cluster = alone();

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
@@ -12,6 +13,7 @@ use crate::support::cluster::{failures, no_failures, shoot_of};
 use crate::support::http::Http;
 use crate::support::photos::write;
 use crate::support::process::{Job, command};
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::support::{Cluster, column};
 use crate::words;
@@ -200,6 +202,7 @@ fn names_play_no_tricks_on_a_screen_and_come_back_whole_from_json() {
     assert!(!cluster.said(studio).contains(tricks));
 }
 
+#[cfg(unix)]
 #[test]
 fn a_question_shows_a_name_as_text() {
     let vault = "tom\u{202e}san";
@@ -214,6 +217,7 @@ fn a_question_shows_a_name_as_text() {
     assert!(exit == Some(1) && !screen.contains('\u{202e}'), "{screen:?}");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn names_that_are_not_utf8_and_look_alike_can_each_be_named() {
     let cluster = Cluster::easily_safe();

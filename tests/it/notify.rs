@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
 use std::thread;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use sha2::Sha256;
 use tokio::net::TcpSocket;
 
 use crate::skip::skip;
+#[cfg(target_os = "linux")]
 use crate::support::drive::MortalDrive;
 use crate::support::mail::{self, MailServer};
 use crate::support::photos::handful;
@@ -233,8 +235,12 @@ fn mail_comes_encrypted_and_a_wrong_password_is_told_without_being_shown() {
         for shown in [status.to_string(), listed.to_string(), cluster.said("studio")] {
             assert!(!shown.contains("hunter2") && !shown.contains(mail::PASSWORD), "{shown}");
         }
-        let kept = fs::metadata(cluster.home("studio").join("notify.json")).expect("kept");
-        assert_eq!(kept.permissions().mode() & 0o777, 0o600);
+        #[cfg(unix)]
+        assert_eq!(
+            fs::metadata(cluster.home("studio").join("notify.json")).expect("kept").permissions().mode()
+                & 0o777,
+            0o600
+        );
         for name in ["wrong", "anna"] {
             cluster.ask("studio", &words!["notify", "remove", name]).done();
         }
@@ -243,6 +249,7 @@ fn mail_comes_encrypted_and_a_wrong_password_is_told_without_being_shown() {
     cluster.ask("studio", &words!["notify", "test"]).refused(&["nobody", "notify add"]);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_drive_that_died_is_told_and_the_photos_are_said_to_be_there() {
     let (mut cluster, hook) = (Cluster::new(), WebServer::start());

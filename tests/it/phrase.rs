@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::Cluster;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::words;
 
@@ -53,6 +54,7 @@ fn kit_refuses_the_phrase_of_another_library() {
     cluster.ask("b", &kit).done();
 }
 
+#[cfg(unix)]
 #[test]
 fn a_person_types_the_phrase_and_it_does_not_show() {
     let mut cluster = Cluster::new();

@@ -229,6 +229,7 @@ fn folders_of_one_file_system_count_as_one_whatever_they_are_called() {
     assert!(warns(&cluster.status("studio"), one));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn drives_that_cannot_be_told_apart_count_as_one_until_they_have_names() {
     let cluster = Cluster::new();

@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use crate::notify::{until_told, webhook};
 use crate::support::camera::jpeg;
 use crate::support::folders::until_files;
@@ -51,10 +49,11 @@ fn encrypted_photos_are_noticed_kept_out_and_undone_in_one_step() {
     ];
     for (round, name) in names.into_iter().enumerate() {
         // A disk that stalls after the first file would make that a single save, which is kept.
-        let node = Pid::from_raw(cluster.process("studio").id() as i32).expect("it runs");
-        kill_process(node, Signal::STOP).expect("ours");
+        #[cfg(unix)]
+        cluster.process("studio").set_frozen(true);
         encrypt(&work, name);
-        kill_process(node, Signal::CONT).expect("ours");
+        #[cfg(unix)]
+        cluster.process("studio").set_frozen(false);
         cluster.until("studio", "the alarm", |status| {
             warns(status, "ransomware") && status["verdict"] != "safe"
         });

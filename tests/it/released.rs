@@ -51,6 +51,7 @@ fn open(cluster: &mut Cluster, node: &str, media: &[&str]) {
     }
 }
 
+#[cfg(unix)]
 #[test]
 fn a_library_of_a_release_opens_whole() {
     for release in releases() {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::support::Cluster;
 use crate::support::assert_same;
 use crate::support::photos::handful;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::words;
 
@@ -182,6 +183,7 @@ fn a_removed_studios_photos_stay_and_so_do_those_it_let_in() {
     assert_same(&went, &back.join("Smith"));
 }
 
+#[cfg(unix)]
 #[test]
 fn people_are_shown_what_it_means_and_asked() {
     let mut cluster = Cluster::new();

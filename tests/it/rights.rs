@@ -118,6 +118,7 @@ fn a_phrase_is_shown_to_a_person_and_to_no_log() {
     assert!(!home.exists(), "nothing is made before the words were checked back");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn nobody_else_gets_at_the_memory_of_a_node() {
     let mut cluster = Cluster::new();

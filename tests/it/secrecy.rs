@@ -85,6 +85,7 @@ fn phrase_needles(cluster: &Cluster) -> Vec<(String, Vec<u8>)> {
     needles
 }
 
+#[cfg(unix)]
 #[test]
 fn the_home_is_closed_to_others_and_the_phrase_file_too() {
     use std::os::unix::fs::PermissionsExt;

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::Cluster;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::words;
 
@@ -25,6 +26,7 @@ fn a_script_names_everything_or_hears_what_is_missing() {
     cluster.ask("new", &[who, folder].concat()).refused(&["belongs to a library already", "service install"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn a_person_is_asked_and_joins() {
     let mut cluster = Cluster::new();

@@ -1,6 +1,7 @@
 //! What is named to an ingest and is no card full of photos: nothing is told as stored that is not.
 
 use std::fs;
+#[cfg(unix)]
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
@@ -19,6 +20,7 @@ fn source(document: &Value, path: &Path) -> (u64, Option<String>) {
     (own["files"].as_u64().expect("a count"), own["problem"].as_str().map(str::to_owned))
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_file_is_read_to_its_end_whatever_its_told_size() {
     let cluster = Cluster::easily_safe();
@@ -36,6 +38,7 @@ fn a_file_is_read_to_its_end_whatever_its_told_size() {
     assert_eq!((again["files_new"].as_u64(), again["files_known"].as_u64()), (Some(0), Some(1)), "{again}");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_file_that_ends_before_its_told_size_is_not_taken_for_whole() {
     let told_long = Path::new("/sys/kernel/uevent_seqnum");
@@ -88,6 +91,7 @@ fn an_ingest_that_finds_nothing_has_failed() {
     assert_eq!(shoots["shoots"].as_array().map(Vec::len), Some(0), "{shoots}");
 }
 
+#[cfg(unix)]
 #[test]
 fn what_nodes_keep_for_themselves_is_no_photo() {
     let cluster = Cluster::easily_safe();
@@ -157,6 +161,7 @@ fn what_only_an_absent_drive_has_is_stored_again() {
     assert_same(&went, &back.join("Smith again"));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_refusal_names_the_file_the_user_and_the_next_step() {
     let cluster = Cluster::easily_safe();
@@ -173,6 +178,7 @@ fn a_refusal_names_the_file_the_user_and_the_next_step() {
     assert_eq!(tree(&card).len() as u64, taken["files_new"], "{taken}");
 }
 
+#[cfg(unix)]
 #[test]
 fn each_card_has_its_own_lights_and_a_second_slot_is_compared() {
     let cluster = Cluster::easily_safe();

@@ -5,10 +5,12 @@ use std::ffi::OsString;
 use serde_json::{Value, json};
 
 use crate::support::Cluster;
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::words;
 
 /// The studio, running, whose owner invites another at a terminal; and the code on that screen.
+#[cfg(unix)]
 fn inviting(cluster: &mut Cluster) -> (Terminal, String) {
     cluster.found("studio", &["hdd"]);
     let args = words!["invite", "--role", "studio", "--phrase-file", cluster.phrase()];
@@ -29,6 +31,7 @@ fn joining(cluster: &Cluster, code: &str) -> Vec<OsString> {
 
 /// Waits for the question and gives the short code in it.
 #[track_caller]
+#[cfg(unix)]
 fn asked(terminal: &Terminal, question: &str) -> String {
     let code = terminal.until(question).split('?').next().expect("a question").trim().to_owned();
     assert!(code.len() == 7 && code.chars().all(|c| c.is_ascii_digit() || c == ' '), "{code}");
@@ -42,6 +45,7 @@ fn roles(cluster: &Cluster) -> Vec<String> {
     nodes.iter().map(|node| node["role"].as_str().unwrap_or_default().to_owned()).collect()
 }
 
+#[cfg(unix)]
 #[test]
 fn two_people_compare_a_code_before_a_studio_comes_in() {
     let mut cluster = Cluster::new();
@@ -75,6 +79,7 @@ fn two_people_compare_a_code_before_a_studio_comes_in() {
     cluster.until("attic", "it reads the name of a shoot", |status| status["shoots"][0]["name"] == "Smith");
 }
 
+#[cfg(unix)]
 #[test]
 fn no_on_the_inviting_screen_ends_the_invite() {
     let mut cluster = Cluster::new();
@@ -92,6 +97,7 @@ fn no_on_the_inviting_screen_ends_the_invite() {
     assert_eq!(roles(&cluster), ["studio"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn no_on_the_joining_screen_makes_nothing_and_is_told() {
     let mut cluster = Cluster::new();
@@ -110,6 +116,7 @@ fn no_on_the_joining_screen_makes_nothing_and_is_told() {
     assert_eq!(roles(&cluster), ["studio"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn an_invite_that_nobody_waits_for_any_more_is_over() {
     let mut cluster = Cluster::new();
@@ -217,6 +224,7 @@ fn a_wrong_short_code_and_a_no_let_nobody_in() {
     assert_eq!(roles(&cluster), ["studio"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn a_person_answers_at_a_terminal_later() {
     let mut cluster = Cluster::new();
@@ -237,6 +245,7 @@ fn a_person_answers_at_a_terminal_later() {
     assert_eq!(roles(&cluster), ["studio", "studio"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn a_script_names_the_one_node_that_comes_in() {
     let mut cluster = Cluster::new();

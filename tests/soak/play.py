@@ -63,10 +63,10 @@ class Studio:
         self.samples.clear()
         self.work(seconds * 0.6, self.outage)
         levels = self.levels()
-        pieces = self.rest()
+        counts = self.rest()
         self.work(NOTICED, self.kill)
         self.burn()
-        return f"{len(self.promised)} files called safe came back; {self.kills} kills; {pieces} pieces; {levels}"
+        return f"{len(self.promised)} files called safe came back; {self.kills} kills; {counts}; {levels}"
 
     def work(self, seconds, *mishaps):
         end = time.monotonic() + seconds
@@ -158,12 +158,17 @@ class Studio:
         time.sleep(REST)
         for desk in self.desks:
             desk.until("all is safe", lambda desk=desk: self.look(desk), pause=2)
-        counts = []
-        for _ in range(2):
-            time.sleep(REST / 2)
-            counts.append(sum(1 for _ in self.folder.rglob("*.shard")))
-        must(counts[1] <= counts[0] * 1.02, f"pieces multiply at rest: {counts}")
-        return counts[1]
+        time.sleep(REST / 2)
+        before = self.counts()
+        time.sleep(REST / 2)
+        after = self.counts()
+        must(all(after[kind] <= before[kind] * 1.02 + 2 for kind in after), f"it grows at rest: {before} to {after}")
+        return ", ".join(f"{before[kind]} to {after[kind]} {kind}" for kind in after)
+
+    def counts(self):
+        """MinIO keeps one xl.meta for each object."""
+        pieces, objects = (sum(1 for _ in self.folder.rglob(name)) for name in ("*.shard", "photos/**/xl.meta"))
+        return {"pieces": pieces, "objects": objects, "records": self.desks[0].ask("status", exits=(0, 3))["records"]}
 
     def burn(self):
         way_back, back = self.way_back(), self.folder / "back"

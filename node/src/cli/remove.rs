@@ -25,7 +25,7 @@ pub struct RemoveArgs {
     /// The computer, by name or id
     #[arg(value_parser = values::name)]
     node: String,
-    /// The recovery phrase, which only the removal of a studio needs; - reads standard input
+    /// The recovery phrase, needed to remove a studio and sometimes after a recovery; - reads standard input
     #[arg(long, value_name = "FILE|-", value_hint = ValueHint::FilePath)]
     phrase_file: Option<PathBuf>,
     /// A computer that it had let in or removed, and that is not yours; may be given several times

@@ -7,6 +7,7 @@ use super::server::{KEY_ID, SECRET, Server};
 use super::{NEW, check, recover, wedding};
 use crate::support::photos::one;
 use crate::support::process::{Job, command};
+#[cfg(unix)]
 use crate::support::terminal::Terminal;
 use crate::support::{Cluster, assert_same, warns};
 use crate::words;
@@ -53,6 +54,7 @@ fn what_is_wrong_is_said_in_plain_words_and_nothing_is_added() {
     assert_eq!(cluster.status("studio")["nodes"].as_array().unwrap().len(), 1);
 }
 
+#[cfg(unix)]
 #[test]
 fn typed_keys_do_not_show_and_one_provider_is_one_place_and_other_libraries_stay_out() {
     let Some(server) = Server::start() else { return };

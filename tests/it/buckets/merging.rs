@@ -2,12 +2,9 @@
 
 use std::fs;
 
-use rustix::process::Signal;
-
 use super::proxy::{Fault, has};
 use super::server::Server;
 use super::{first_evening, until_bucket, wedding};
-use crate::hanging::signal;
 use crate::support::cluster::shoot_of;
 use crate::support::{Cluster, Tree, assert_same, column, disk, photos, warns};
 use crate::words;
@@ -167,6 +164,7 @@ fn a_retired_bucket_that_another_computer_uses_again_is_not_safe_to_remove() {
     assert!(removed["may_hold_unknown_work"] == true && removed["verdict"] == "at-risk", "{removed:#}");
 }
 
+#[cfg(unix)]
 #[test]
 fn a_tender_that_slept_through_a_takeover_looks_into_the_bucket_before_removing_it() {
     let Some(server) = Server::start() else { return };
@@ -175,11 +173,11 @@ fn a_tender_that_slept_through_a_takeover_looks_into_the_bucket_before_removing_
     cluster.ask("studio", &words!["rule", "set", "1-1-0"]).done();
     cluster.ask("studio", &words!["retire", "photos"]).done();
     until_bucket(&cluster, "studio", "retired", true);
-    signal(&mut cluster, "studio", Signal::STOP);
+    cluster.process("studio").set_frozen(true);
     cluster.start("laptop");
     cluster.ask("laptop", &server.add_words("photos", &[])).done();
     cluster.burn("laptop");
-    signal(&mut cluster, "studio", Signal::CONT);
+    cluster.process("studio").set_frozen(false);
     assert_eq!(cluster.ask("studio", &words!["remove", "photos"]).done()["may_hold_unknown_work"], true);
 }
 

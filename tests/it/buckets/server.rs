@@ -120,6 +120,14 @@ impl Server {
         Some(server)
     }
 
+    /// MinIO takes only this secret from now on, which the file with the keys has.
+    pub fn change_secret(&mut self, secret: &str) {
+        self.process.kill().and_then(|()| self.process.wait()).unwrap();
+        let port = self.origin.rsplit(':').next().unwrap().parse().unwrap();
+        self.process = command(self.folder.path(), port).env("MINIO_ROOT_PASSWORD", secret).spawn().unwrap();
+        fs::write(self.file("keys.txt"), format!("{KEY_ID}\n{secret}\n")).unwrap();
+    }
+
     pub fn file(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }

@@ -5,8 +5,10 @@ use crate::buckets::NEW;
 use crate::buckets::proxy::Fault;
 use crate::buckets::server::Server;
 use crate::support::Cluster;
+#[cfg(target_os = "linux")]
 use crate::support::drive::system;
 use crate::support::eventually;
+use crate::support::http::Http;
 use crate::support::photos::one;
 use crate::trees::Plugged;
 use crate::words;
@@ -48,6 +50,7 @@ fn a_bucket_is_allowed_more_and_no_drive_is_bought_for_it() {
     cluster.until_safe("studio", "Smith");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_idle_backup_drive_can_be_unmounted_and_is_asked_for() {
     let mut cluster = Cluster::new();
@@ -81,4 +84,23 @@ fn refused_keys_are_mended_before_a_drive_is_bought() {
     server.proxy.set(|_| Some(Fault::Refuse(403, "InvalidAccessKeyId", "")));
     take_card(&cluster);
     until_advised(&cluster, "does not accept the keys");
+}
+
+#[test]
+fn changed_keys_put_the_kit_out_of_date() {
+    let (Some(mut server), cluster) = (Server::start(), Cluster::easily_safe()) else { return };
+    cluster.ask("studio", &server.add_words("photos", &NEW)).done();
+    cluster.until_online("studio", 2);
+    let make_kit = || cluster.ask("studio", &words!["kit", "--phrase-file", cluster.phrase()]).done();
+    let is_outdated = || Http::of(&cluster, "studio").get("/").text().contains("A new recovery kit");
+    make_kit();
+    assert!(!is_outdated());
+    server.change_secret("another/secret+0816");
+    eventually(|| {
+        let added = cluster.ask("studio", &server.add_words("photos", &[]));
+        (added.code == Some(0)).then_some(()).ok_or(added.out)
+    });
+    assert!(is_outdated());
+    make_kit();
+    assert!(!is_outdated());
 }

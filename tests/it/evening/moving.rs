@@ -40,6 +40,7 @@ fn work_on_the_old_laptop_is_stored_after_it_has_handed_over() {
     assert_same(&tree(&jobs), &cluster.restore_all("new", "back", &[]));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
     let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };

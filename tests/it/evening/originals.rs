@@ -1,7 +1,6 @@
 //! The textbook 3-2-1: the files that she works on, a USB drive, and another place.
 
 use std::fs;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use serde_json::Value;
@@ -11,6 +10,7 @@ use crate::buckets::NEW;
 use crate::buckets::server::Server;
 use crate::reused::work_in;
 use crate::support::clock::start_days_ahead;
+use crate::support::disk::write_at;
 use crate::support::folders::not_backed_up;
 use crate::support::photos::one;
 use crate::support::{Cluster, assert_same, disk, eventually, tree};
@@ -70,6 +70,7 @@ fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
     cluster.restore_all("studio", "back", &["--without", "friend"]);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_original_that_rots_is_reported_and_mended_and_never_becomes_the_latest() {
     let mut cluster = laptop();
@@ -94,6 +95,7 @@ fn an_original_that_rots_is_reported_and_mended_and_never_becomes_the_latest() {
     });
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn originals_in_a_drawer_count_for_half_a_year() {
     let mut cluster = laptop();
@@ -115,6 +117,7 @@ fn originals_in_a_drawer_count_for_half_a_year() {
     cluster.until_safe("studio", "Adams");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_new_backup_drive_is_filled_from_the_originals_that_are_sound() {
     let (Some(server), mut cluster) = (Server::start(), Cluster::new()) else { return };
@@ -149,6 +152,7 @@ fn a_new_backup_drive_is_filled_from_the_originals_that_are_sound() {
     assert_same(&went, &cluster.restore_all("studio", "back", &["--without", "cloud"]).join("Baker"));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn rot_is_still_rot_after_its_job_is_renamed() {
     let mut cluster = laptop();
@@ -216,11 +220,7 @@ fn a_job_is_not_freed_while_one_of_its_two_backups_is_damaged() {
         .into_iter()
         .max_by_key(|path| path.metadata().expect("there").len())
         .expect("a piece");
-    fs::File::options()
-        .write(true)
-        .open(&shard)
-        .and_then(|file| file.write_all_at(b"rot", 100_000))
-        .expect("written");
+    write_at(&shard, 100_000, b"rot");
     cluster.ask("studio", &words!["config", "limit.down", "100kB"]).done();
     cluster
         .ask("studio", &words!["working", "free", "Adams", "--folder", jobs, "--fewer-copies"])
@@ -237,10 +237,6 @@ fn rot(drive: Plugged, mount: &Path, image: &Path, file: &str) -> Option<Plugged
         .chunks(1024)
         .position(|block| block == &photo[8192..][..1024])
         .expect("on the drive");
-    fs::File::options()
-        .write(true)
-        .open(image)
-        .and_then(|image| image.write_all_at(b"rot", block as u64 * 1024))
-        .expect("written");
+    write_at(image, block as u64 * 1024, b"rot");
     Plugged::at(mount, image, "ext4")
 }

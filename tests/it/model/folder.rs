@@ -1,7 +1,6 @@
 //! The law of folders, on drawn days: a folder comes back as it was, at any kept moment. A plain reading of it is the truth.
 
 use std::fs;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -14,8 +13,13 @@ use crate::words;
 
 const MOMENTS: u64 = 4;
 const CHANGES: u64 = 7;
-const FOLDERS: [&[u8]; 5] =
-    [b"", b"Smith/Church", b"Smith/CaptureOne/Settings166", b"2021/Jones", b"caf\xe9"];
+const FOLDERS: [&[u8]; 5] = [
+    b"",
+    b"Smith/Church",
+    b"Smith/CaptureOne/Settings166",
+    b"2021/Jones",
+    if cfg!(target_os = "linux") { b"caf\xe9" } else { b"cafe" },
+];
 
 fn change(work: &Path, random: &mut Seeded, number: u64) {
     let files: Vec<PathBuf> = state(work)
@@ -24,7 +28,8 @@ fn change(work: &Path, random: &mut Seeded, number: u64) {
         .map(|(path, _)| work.join(path))
         .collect();
     let [one, other] = [(); 2].map(|()| files[random.below(files.len() as u64) as usize].clone());
-    let folder = work.join(std::ffi::OsStr::from_bytes(FOLDERS[random.below(FOLDERS.len() as u64) as usize]));
+    let folder =
+        work.join(safelight_platform::path::from_bytes(FOLDERS[random.below(FOLDERS.len() as u64) as usize]));
     fs::create_dir_all(&folder).expect("made");
     let new = |ending: &str| folder.join(format!("file {number}.{ending}"));
     let ending = one.extension().expect("an ending").to_string_lossy().into_owned();

@@ -196,6 +196,9 @@ impl Month {
                 &vec![(b"user.tag".to_vec(), new.into())],
                 &Vec::new(),
             ),
+            #[cfg(windows)]
+            Change::Link(_) => Ok(()),
+            #[cfg(unix)]
             Change::Link(path) => std::os::unix::fs::symlink("no/where", at(path)?),
             Change::MakeFolder(path) => fs::create_dir(at(path)?),
             Change::MoveFolder(from, to) => fs::rename(work.join(from), at(to)?),

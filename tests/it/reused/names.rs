@@ -247,6 +247,7 @@ fn a_save_straight_after_going_back_is_no_edit_of_the_work_that_was_undone() {
     assert!(contents(&cluster.place("back")).is_superset(&finished));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_clock_that_is_a_year_ahead_thins_nothing_early() {
     let mut cluster = Cluster::easily_safe();

@@ -2,8 +2,10 @@
 
 use std::collections::HashMap;
 use std::fs;
+use std::io::{Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use safelight_platform::fs::file::open_to_change_metadata;
 use walkdir::WalkDir;
 
 /// Bytes of a needle that are looked up first.
@@ -27,6 +29,30 @@ pub fn files(root: &Path) -> Vec<PathBuf> {
     // A running node renames and deletes under our eyes.
     let files = entries.flatten().filter(|entry| entry.file_type().is_file());
     files.map(|entry| entry.path().to_owned()).collect()
+}
+
+/// Copies a file or a folder, with rights and the files' dates.
+pub fn copy_all(from: &Path, to: &Path) {
+    for entry in WalkDir::new(from) {
+        let entry = entry.expect("readable");
+        let meta = entry.metadata().expect("there");
+        let copy: PathBuf = to.join(entry.path().strip_prefix(from).expect("below")).components().collect();
+        if meta.is_dir() {
+            fs::create_dir_all(&copy)
+                .and_then(|()| fs::set_permissions(&copy, meta.permissions()))
+                .expect("made");
+        } else if meta.is_file() {
+            fs::copy(entry.path(), &copy)
+                .and_then(|_| open_to_change_metadata(&copy)?.set_modified(meta.modified()?))
+                .expect("copied");
+        }
+    }
+}
+
+/// Writes into a file, which is made if it is missing, and leaves the rest of it alone.
+pub fn write_at(path: &Path, offset: u64, bytes: &[u8]) {
+    let mut file = fs::File::options().write(true).create(true).truncate(false).open(path).expect("ours");
+    file.seek(SeekFrom::Start(offset)).and_then(|_| file.write_all(bytes)).expect("written");
 }
 
 /// Flips one bit in the middle of a file, whatever its permissions.

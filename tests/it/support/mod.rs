@@ -1,32 +1,19 @@
 //! What the tests share: processes of the real program, clusters of them, photographs, and a look at the disks.
 
 pub mod camera;
-
-#[cfg(target_os = "linux")]
 pub mod clock;
-
 pub mod cluster;
-
 pub mod disk;
-
 #[cfg(target_os = "linux")]
 pub mod drive;
-
 pub mod folders;
-
 pub mod http;
-
 pub mod mail;
-
-#[cfg(target_os = "linux")]
 pub mod moments;
 pub mod photos;
-
 pub mod process;
-
-#[cfg(target_os = "linux")]
+#[cfg(unix)]
 pub mod terminal;
-
 pub mod web;
 
 pub use cluster::Cluster;

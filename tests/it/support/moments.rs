@@ -1,9 +1,11 @@
 //! A folder with all that has to come back of it, and the moments of its history.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::fs::rights::mode;
+use safelight_platform::fs::times::modified_ns;
+use safelight_platform::path::portable;
 use serde_json::Value;
 use walkdir::WalkDir;
 
@@ -11,7 +13,7 @@ use super::{Cluster, eventually};
 use crate::words;
 
 /// Each file and folder with its rights; a file also with its hash and date.
-pub type State = BTreeMap<PathBuf, (u32, Option<(String, i64, i64)>)>;
+pub type State = BTreeMap<PathBuf, (u32, Option<(String, i64)>)>;
 
 /// Without what Safelight keeps there for itself.
 pub fn state(root: &Path) -> State {
@@ -22,8 +24,8 @@ pub fn state(root: &Path) -> State {
     let line = |entry: walkdir::DirEntry| {
         let meta = entry.metadata().expect("it is there");
         let hash = || blake3::hash(&std::fs::read(entry.path()).expect("readable")).to_string();
-        let file = meta.is_file().then(|| (hash(), meta.mtime(), meta.mtime_nsec()));
-        (entry.path().strip_prefix(root).expect("below").to_owned(), (meta.mode() & 0o777, file))
+        let file = meta.is_file().then(|| (hash(), modified_ns(&meta)));
+        (entry.path().strip_prefix(root).expect("below").to_owned(), (mode(&meta) & 0o777, file))
     };
     all.map(|entry| line(entry.expect("readable"))).collect()
 }
@@ -32,7 +34,7 @@ pub fn state(root: &Path) -> State {
 #[track_caller]
 pub fn until_moment(cluster: &Cluster, node: &str, folder: &Path, wanted: &State) -> String {
     let files = wanted.iter().filter_map(|(path, (_, file))| {
-        Some((path.to_string_lossy().into_owned(), file.as_ref()?.0.clone()))
+        Some((String::from_utf8_lossy(&portable(path)).into_owned(), file.as_ref()?.0.clone()))
     });
     let wanted: BTreeMap<String, String> = files.collect();
     eventually(|| {

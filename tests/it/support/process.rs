@@ -102,7 +102,8 @@ pub fn command<S: AsRef<OsStr>>(home: Option<&Path>, args: &[S]) -> Command {
     // A command that forgets its --home must not find the home of whoever runs the tests.
     command.envs(["HOME", "USERPROFILE"].map(|name| (name, "/nonexistent")));
     if let Some(home) = home {
-        command.arg("--home").arg(home).env("XDG_STATE_HOME", home.with_file_name("state"));
+        command.arg("--home").arg(home);
+        command.envs(["XDG_STATE_HOME", "LOCALAPPDATA"].map(|name| (name, home.with_file_name("state"))));
     }
     command
 }
@@ -220,6 +221,14 @@ impl NodeProcess {
     /// Kills it, as a power cut would.
     pub fn kill(mut self) {
         end(&mut self.child);
+    }
+
+    /// Stops it where it is, with its connections open, or lets it go on.
+    #[cfg(unix)]
+    pub fn set_frozen(&self, is_frozen: bool) {
+        use rustix::process::{Pid, Signal, kill_process};
+        kill_process(Pid::from_child(&self.child), if is_frozen { Signal::STOP } else { Signal::CONT })
+            .expect("it runs");
     }
 
     /// Asks it to stop and waits until it has.

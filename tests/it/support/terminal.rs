@@ -9,8 +9,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rustix::fs::{Mode, OFlags};
+use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, kill_process};
-use rustix::pty::{OpenptFlags, grantpt, ioctl_tiocgptpeer, openpt, unlockpt};
+use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use super::process::{PATIENCE, command};
 
@@ -28,10 +30,12 @@ pub struct Terminal {
 impl Terminal {
     /// Starts a command on a home, as it is typed.
     pub fn start(home: &Path, args: &[OsString]) -> Self {
-        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-        let keys = openpt(flags).expect("a terminal");
+        let keys = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
+        fcntl_setfd(&keys, FdFlags::CLOEXEC).expect("ours");
         grantpt(&keys).and_then(|()| unlockpt(&keys)).expect("a terminal of ours");
-        let side = || Stdio::from(ioctl_tiocgptpeer(&keys, flags).expect("its other side"));
+        let (name, flags) =
+            (ptsname(&keys, []).expect("its name"), OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC);
+        let side = || Stdio::from(rustix::fs::open(&name, flags, Mode::empty()).expect("its other side"));
         let mut command = command(Some(home), args);
         command.stdin(side()).stdout(side()).stderr(side());
         let child = command.spawn().expect("the program starts");

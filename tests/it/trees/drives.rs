@@ -9,6 +9,7 @@ use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, tree, warns};
 use crate::words;
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_unplugged_drive_is_safe_is_found_under_another_name_and_is_not_replaced_by_a_namesake() {
     let cluster = Cluster::easily_safe();
@@ -41,6 +42,7 @@ fn an_unplugged_drive_is_safe_is_found_under_another_name_and_is_not_replaced_by
     assert_same(&job, &first.join("Adams"));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn two_drives_of_one_name_are_told_apart_by_following_the_advice() {
     let cluster = Cluster::easily_safe();
@@ -76,6 +78,7 @@ fn two_drives_of_one_name_are_told_apart_by_following_the_advice() {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
     let cluster = Cluster::easily_safe();
@@ -99,6 +102,7 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
     cluster.until("studio", "she is told", |status| warns(status, "since another has its name"));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
     let cluster = Cluster::easily_safe();
@@ -120,6 +124,7 @@ fn a_namesake_does_not_hide_that_a_file_on_the_first_drive_is_not_backed_up() {
     told("may be another");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
     let mut cluster = Cluster::easily_safe();
@@ -148,6 +153,7 @@ fn a_drive_that_is_away_is_not_safe_once_less_is_left_out() {
     assert_eq!(cluster.status("studio")["shoots"][0]["files"], 2, "green only once it is in");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_edit_that_exfat_hides_is_stored_once_freeing_has_found_it() {
     let cluster = Cluster::easily_safe();
@@ -166,6 +172,7 @@ fn an_edit_that_exfat_hides_is_stored_once_freeing_has_found_it() {
     until_files(&cluster, "Adams", 2);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_mount_inside_a_folder_is_not_emptied_by_leaving() {
     let (cluster, work) = studio();

@@ -9,6 +9,7 @@ use crate::support::{tree, warns};
 use crate::words;
 use safelight_platform::fs::tags;
 
+#[cfg(unix)]
 #[test]
 fn tags_and_links_come_back_and_no_link_is_followed() {
     let (cluster, work) = studio();

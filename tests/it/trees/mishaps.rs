@@ -4,15 +4,12 @@ use std::fs;
 
 use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
+use crate::support::disk::copy_all;
 use crate::support::folders::until_files;
 use crate::support::moments::{fire, fire_destroying, studio_and_friend};
 use crate::support::photos::write;
 use crate::support::{assert_same, tree, warns};
 use crate::words;
-
-fn copy(from: &std::path::Path, to: &std::path::Path) {
-    assert!(std::process::Command::new("cp").arg("-a").args([from, to]).status().expect("cp").success());
-}
 
 #[test]
 fn photos_that_are_cut_short_stay_out_while_new_work_comes_in_and_that_survives_a_fire() {
@@ -112,13 +109,13 @@ fn a_folder_comes_back_when_only_its_pieces_got_out_before_the_fire() {
 #[test]
 fn last_weeks_clone_is_brought_up_to_date() {
     let (mut cluster, work) = studio();
-    copy(&work.join("Smith"), &cluster.place("Smith"));
+    copy_all(&work.join("Smith"), &cluster.place("Smith"));
     write(&work, "Smith/IMG_1.xmp", b"this week's edit");
     recorded(&cluster, &work);
     let good = tree(&work);
     cluster.stop("studio");
     fs::remove_dir_all(&work).and_then(|()| fs::create_dir(&work)).expect("swapped");
-    copy(&cluster.place("Smith"), &work);
+    copy_all(&cluster.place("Smith"), &work.join("Smith"));
     cluster.start("studio");
     cluster.until("studio", "she is asked", |status| warns(status, "1 file is missing"));
     cluster.ask("studio", &words!["working", "restore"]).done();
@@ -130,7 +127,7 @@ fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
     let (mut cluster, work) = studio_and_friend();
     take_card(&cluster, &work);
     cluster.stop("studio");
-    copy(&cluster.home("studio"), &cluster.place("image"));
+    copy_all(&cluster.home("studio"), &cluster.place("image"));
     cluster.start("studio");
     write(&work, "Jones/1.jpg", b"of the lost week");
     recorded(&cluster, &work);
@@ -141,7 +138,7 @@ fn a_data_folder_from_a_backup_makes_a_branch_and_drops_nothing() {
     [cluster.home("studio"), work.join("Jones"), cluster.home("friend").join("catalogs")]
         .iter()
         .for_each(|path| fs::remove_dir_all(path).expect("gone"));
-    copy(&cluster.place("image"), &cluster.home("studio"));
+    copy_all(&cluster.place("image"), &cluster.home("studio"));
     cluster.start("studio");
     write(&work, "Smith/notes.txt", b"afterwards");
     recorded(&cluster, &work);
@@ -211,7 +208,7 @@ fn damage_stays_out_when_its_job_is_renamed_or_copied_to_a_new_working_folder() 
     let (good, new) = (tree(&work.join("Smith")), cluster.place("new"));
     good.keys().for_each(|name| fs::write(work.join("Smith").join(name), "").expect("cut"));
     cluster.until("studio", "the alarm", |status| status["not_backed_up"]["files"] == 9);
-    copy(&work, &new);
+    copy_all(&work, &new);
     fs::rename(work.join("Smith"), work.join("Broken")).expect("renamed");
     work_in(&cluster, "studio", &new);
     cluster.ask("studio", &words!["working", "restore"]).done();

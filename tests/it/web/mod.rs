@@ -1,6 +1,7 @@
 //! The dashboard, and what phones and clients get.
 
 pub mod access;
+#[cfg(target_os = "linux")]
 mod browser;
 pub mod client;
 mod dav;

@@ -8,6 +8,7 @@ use data_encoding::BASE64;
 use serde_json::Value;
 
 use super::upload::{create, tus};
+#[cfg(target_os = "linux")]
 use crate::homefull::small_disk;
 use crate::support::cluster::{DEADLINE, shoot_of};
 use crate::support::http::Http;
@@ -157,6 +158,7 @@ fn each_landing_folder_has_its_shoot_and_its_names() {
     assert_eq!(http.get("/dav/drop/ben/a.jpg").status, 404, "a new folder is empty");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn phones_never_fill_the_disk_of_the_home() {
     let mut cluster = Cluster::new();

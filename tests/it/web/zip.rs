@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::Read;
+#[cfg(unix)]
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::client::{Client, send};
 use crate::released::{releases, unpack};
+use crate::support::disk::write_at;
 use crate::support::photos::{odd, one, wedding, write};
 use crate::support::{Cluster, assert_same, disk, tree};
 use crate::words;
@@ -47,6 +48,7 @@ fn in_ranges(client: &Client, step: usize) -> Vec<u8> {
     parts.concat()
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 #[ignore = "needs unzip and python3"]
 fn every_file_is_unpacked_under_a_safe_name_of_its_own() {
@@ -105,7 +107,7 @@ fn a_file_beyond_4_gib_is_found() {
     let (from, zip) = (length(&client) - 100_000, cluster.place("holes.zip"));
     assert!(from > 4 << 30);
     let end = client.part("/zip", &format!("{from}-")).body;
-    File::create(&zip).and_then(|file| file.write_all_at(&end, from as u64)).expect("written");
+    write_at(&zip, from as u64, &end);
     run(Command::new("unzip").arg("-t").arg(&zip).arg("last.txt"));
     let read = "import sys, zipfile; assert zipfile.ZipFile(sys.argv[1]).read('last.txt') == b'the end'";
     run(Command::new("python3").args(["-c", read]).arg(&zip));
@@ -138,6 +140,7 @@ fn it_comes_from_other_places_when_the_studio_has_lost_its_drives() {
     assert!(whole.status == 200 && client.get("/zip").body == whole.body);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn clients_that_stand_still_take_little_memory_and_hold_nobody_up() {
     let mut cluster = Cluster::easily_safe();

@@ -2,6 +2,7 @@
 
 use super::{brought, hashes, listed, save, until};
 use crate::deletion::{NODES, configure, shards, trash};
+use crate::support::disk::copy_all;
 use crate::support::moments::{state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::{Cluster, disk, tree, warns};
@@ -24,11 +25,8 @@ fn small_rolls_are_joined_and_forgotten_and_a_node_that_returns_revives_none() {
 
     // The friend's computer as it is now will come back from a backup.
     cluster.stop("friend");
-    let copy = |from: &std::path::Path, to: &std::path::Path| {
-        assert!(std::process::Command::new("cp").arg("-aT").args([from, to]).status().expect("cp").success());
-    };
     let (home, backup) = (cluster.home("friend"), cluster.place("backup"));
-    copy(&home, &backup);
+    copy_all(&home, &backup);
     cluster.start("friend");
     configure(&cluster, "brake", "0%");
     configure(&cluster, "quarantine", "2s");
@@ -39,7 +37,7 @@ fn small_rolls_are_joined_and_forgotten_and_a_node_that_returns_revives_none() {
 
     cluster.stop("friend");
     std::fs::remove_dir_all(&home).expect("ours");
-    copy(&backup, &home);
+    copy_all(&backup, &home);
     cluster.start("friend");
     cluster.until_online("friend", 3);
     configure(&cluster, "quarantine", "2s");

@@ -47,8 +47,8 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     if missing > 0 {
         warnings.push(notice!(
             "lists-missing",
-            "{} lists of files are still on their way here",
-            public(&missing)
+            "{} not reached this computer yet",
+            public(&units::counted(missing as u64, "list of files has", "lists of files have"))
         ));
     }
     warnings

@@ -96,14 +96,14 @@ pub fn size(width: Option<u64>, height: Option<u64>) -> Option<(u32, u32)> {
     Some((side(width?)?, side(height?)?))
 }
 
-/// Text up to its first zero byte, in UTF-8 or else Latin-1.
+/// Text up to its first zero byte, in UTF-8 or else Windows-1252, which includes Latin-1.
 pub fn text(span: Span) -> Option<String> {
     // More than is kept, because of leading blanks.
     let bytes = span.head(8 * TEXT_BYTES_MAX as u64).bytes()?;
     let bytes = bytes.split(|byte| *byte == 0).next()?;
     match bytes.utf8_chunks().next()? {
         utf8 if utf8.invalid().is_empty() || utf8.valid().len() >= TEXT_BYTES_MAX => tidy(utf8.valid()),
-        _ => tidy(&bytes.iter().copied().map(char::from).collect::<String>()),
+        _ => tidy(&encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0),
     }
 }
 

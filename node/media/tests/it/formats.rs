@@ -104,7 +104,7 @@ fn xmp_is_read_as_xml() {
 
 #[test]
 fn keywords_in_iptc_and_stars_in_a_psd_count() {
-    let marks = |stars| Some(Marks { stars, label: None, keywords: vec!["Zoë".into(), "veil".into()] });
+    let marks = |stars| Some(Marks { stars, label: None, keywords: vec!["Zoë".into(), "sœur".into()] });
     assert_eq!(samples::with_resources().map(|file| examine_bytes(&file).marks), [marks(0), marks(3)]);
 }
 

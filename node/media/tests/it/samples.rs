@@ -386,7 +386,7 @@ pub fn all() -> Vec<(&'static str, Vec<u8>)> {
 
 /// The beginnings of a JPEG and of a PSD, with keywords in IPTC.
 pub fn with_resources() -> [Vec<u8>; 2] {
-    let all = b"8BIM\x04\x04\0\0\0\0\0\x11\x1c\x02\x19\0\x03Zo\xeb\x1c\x02\x19\0\x04veil\x008BIM\x04\x24\0\0\0\0\0\x1b<x:xmpmeta xmp:Rating='3'/>\0";
+    let all = b"8BIM\x04\x04\0\0\0\0\0\x11\x1c\x02\x19\0\x03Zo\xeb\x1c\x02\x19\0\x04s\x9cur\x008BIM\x04\x24\0\0\0\0\0\x1b<x:xmpmeta xmp:Rating='3'/>\0";
     let length = all.len() as u8;
     [
         [&b"\xff\xd8\xff\xed\0"[..], &[length + 16], b"Photoshop 3.0\0", all].concat(),

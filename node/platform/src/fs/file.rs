@@ -5,7 +5,11 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io, thread};
 
+use safelight_proto::vocabulary::Media;
+
 use super::sys;
+use crate::device::Device;
+use crate::path::existing;
 
 /// Pauses between tries at a file that another program holds, 2.5 s in all. A virus scanner is done by then.
 const PAUSES_MS: [u64; 8] = [10, 20, 40, 80, 160, 320, 640, 1280];
@@ -102,6 +106,14 @@ pub fn prefetch(path: &Path) -> io::Result<()> {
 /// Creates a new file that only its owner can read.
 pub fn create_private(path: &Path) -> io::Result<File> {
     sys::open_private(path, true)
+}
+
+/// The same for a file that has to outlive this computer. Windows would refuse its owner on the next one, so on a USB drive
+/// it gets the access of its folder there.
+pub fn create_private_to_carry(path: &Path) -> io::Result<File> {
+    let device = || Device::of(existing(&std::path::absolute(path)?));
+    let is_carried = cfg!(windows) && device().is_ok_and(|device| device.media == Some(Media::Usb));
+    if is_carried { File::create_new(path) } else { create_private(path) }
 }
 
 /// Opens a file to read and write. If it has to be created, only its owner can read it.

@@ -84,7 +84,7 @@ pub fn write(phrase: &PhraseText, file: &Path) -> Result<(), Failure> {
 
 /// Writes a new file with the phrase in it: private, and there for good when this returns.
 pub fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = file::create_private(path)?;
+    let mut file = file::create_private_to_carry(path)?;
     let written = file.write_all(bytes).and_then(|()| durable::sync(&file)).and_then(|()| sync_parent(path));
     if written.is_err() {
         // Half a phrase is worse than none.

@@ -46,7 +46,7 @@ async fn drives() -> Vec<PathBuf> {
 
 pub async fn page(State(setup): State<Arc<Setup>>) -> Markup {
     let (drives, typed) = (drives().await, setup.course().typed.clone());
-    let usual = if container::is_container() { "" } else { "~/Pictures/Restored" };
+    let usual = if container::is_container() { "" } else { "~/Restored" };
     let fields = |form: &Form| {
         html! {
             fieldset.stack {

@@ -1,6 +1,7 @@
 //! The pages from other devices. Whatever name a URL has, the connection goes to its port on this machine.
 
 pub mod acme;
+#[cfg(target_os = "linux")]
 mod bounds;
 mod certificates;
 mod deposits;

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::{Port, status, until, web};
 use crate::skip::skip;
+#[cfg(target_os = "linux")]
 use crate::support::drive::system;
 use crate::support::process::{Job, command};
 use crate::support::{Cluster, eventually};
@@ -151,6 +152,7 @@ fn a_limit_with_a_mistake_is_refused_until_it_is_corrected() {
     assert!(nas.ask("/setup/check", &[]).contains("Safelight may use 400 MB."));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn drives_are_offered_but_no_camera_card_and_none_in_use() {
     const MOUNT: &str = r#"for top in disk/Weddings stills/DCIM sony/PRIVATE/M4ROOT red/A001.RDM EOS_DIGITAL/MISC; do

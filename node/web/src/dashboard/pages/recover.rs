@@ -146,8 +146,8 @@ async fn cautions(page: &Page) -> Shown {
 /// The fields that say where photos go; read by [`everything`].
 pub fn target(form: &Form, shoot: Option<&str>) -> Markup {
     let below = shoot.map(|name| format!("/{}", Folders::default().name(name))).unwrap_or_default();
-    // In a container `~` is the data folder.
-    let usual = if container::is_container() { String::new() } else { format!("~/Pictures/Restored{below}") };
+    // Not in Pictures, where they would be backed up as new work. In a container `~` is the data folder.
+    let usual = if container::is_container() { String::new() } else { format!("~/Restored{below}") };
     let hint = "On the studio computer. Every file is checked, and nothing there is written over.";
     html! {
         (picker::folder(form.input("Into the folder", "folder").value(usual).hint(hint)))
