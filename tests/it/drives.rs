@@ -108,7 +108,7 @@ fn a_copy_of_a_drive_is_refused_and_the_drive_stays_where_it_is() {
     cluster.start("studio");
     assert_same(&went, &cluster.restore_all("studio", "back", &[]).join("Smith"));
     // It becomes a new drive as was said.
-    fs::remove_dir_all(copy.join("safelight")).expect("deleted");
+    fs::rename(copy.join("safelight"), copy.join("old")).expect("renamed");
     cluster.ask("studio", &words!["volume", "add", copy]).done();
     assert!(is_ok(&cluster.status("studio"), text(&copy)));
     // What was copied takes the place of a drive that is gone.
@@ -331,4 +331,17 @@ fn a_studio_gives_up_a_drive_whose_node_is_gone() {
     cluster.start("friend");
     cluster.until("studio", "it is taken up again", |status| is_ok(status, &lost));
     cluster.until_safe("studio", "Gone");
+}
+
+#[test]
+fn no_new_drive_is_made_below_the_mount_point_of_an_unplugged_one() {
+    let mut cluster = Cluster::easily_safe();
+    let folder = cluster.place("T7/Safelight");
+    fs::create_dir_all(&folder).expect("made");
+    cluster.ask("studio", &words!["volume", "add", folder]).done();
+    cluster.stop("studio");
+    fs::rename(&folder, cluster.place("drawer")).expect("unplugged");
+    cluster.start("studio");
+    cluster.ask("studio", &words!["volume", "add", folder]).refused(&["not plugged in"]);
+    assert!(!folder.exists());
 }

@@ -95,7 +95,14 @@ fn what_appears_in_a_watched_folder_is_taken_in() {
     // What goes away there stays in the library, and people hear that the folder is gone.
     let went = tree(&folder);
     fs::remove_dir_all(&folder).expect("removed");
-    let told = |status: &Value| status["warnings"].to_string().contains("exports is not there");
+    // Windows may keep the empty folder for as long as it is watched.
+    let told = |status: &Value| {
+        status["warnings"].to_string().contains(if folder.exists() {
+            "are missing"
+        } else {
+            "exports is not there"
+        })
+    };
     cluster.until("studio", "the folder is missed", told);
     let to = cluster.place("back");
     cluster.ask("studio", &words!["restore", "Exports", "--to", to]).done();

@@ -335,3 +335,18 @@ fn a_retired_drive_is_needed_again_while_it_has_the_only_readable_copy() {
     cluster.start("studio");
     cluster.until("studio", "it is needed again", old_is("leaving"));
 }
+
+#[test]
+fn a_place_is_declared_lost_by_the_new_computer_that_stands_there() {
+    let mut cluster = Cluster::easily_safe();
+    let lose = words!["lost", "--site", "studio"];
+    cluster.ask("studio", &lose).refused(&["the computer you are at"]);
+    cluster.join("friend", &["nas"]);
+    cluster.until_online("friend", 2);
+    cluster.burn("studio");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    *recover.last_mut().expect("its place") = "studio".into();
+    cluster.ask("new", &[recover, cluster.volume_words("new", &["ssd"])].concat()).done();
+    cluster.start("new");
+    assert_eq!(column(&cluster.ask("new", &lose).done()["lost"], "name"), ["studio"]);
+}

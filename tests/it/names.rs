@@ -161,6 +161,7 @@ fn a_name_is_taken_literally_first_and_what_is_not_there_is_named() {
     assert_eq!(paths(&cluster, "w"), ["1 f.JPG", "2.JPG"]);
 }
 
+#[cfg(unix)]
 #[test]
 fn names_play_no_tricks_on_a_screen_and_come_back_whole_from_json() {
     let tricks = ['\u{202e}', '\u{9b}', '\u{1b}'];

@@ -290,7 +290,7 @@ impl Row {
         &self,
         node: &Node,
         names: &Names,
-        originals: &Judge<'_>,
+        [originals, without_silent]: &[Judge<'_>; 2],
         document: &mut Arc<ShootDoc>,
     ) {
         let is_whole = document.rule.copies.survives_volumes >= self.rule.copies.into();
@@ -299,9 +299,9 @@ impl Row {
         }
         let shoot = Arc::make_mut(document);
         let names = names_of(names, self.ids.iter().copied(), shoot.name.as_deref());
-        match originals
-            .count(&names, &self.rule, || node.rolls_with_references(&self.ids.iter().copied().collect()))
-        {
+        let rolls = || node.rolls_with_references(&self.ids.iter().copied().collect());
+        shoot.safe_without_silent &= without_silent.count(&names, &self.rule, rolls).is_ok();
+        match originals.count(&names, &self.rule, rolls) {
             Ok(files) => shoot.files_without_original = Some(shoot.files.saturating_sub(files)),
             Err(lack) => {
                 shoot.remedy = (shoot.pending_bytes == 0).then_some(lack.remedy);

@@ -32,8 +32,10 @@ impl Action for DeclareLost {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
         studio_only(&app.engine, "give up another computer")?;
-        let found = app.engine.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
-        if found.contains(&app.engine.me) {
+        let mut found = app.engine.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
+        // A new studio often stands at the place that burned.
+        found.retain(|node| *node != app.engine.me);
+        if found.is_empty() {
             return Err(LostError::ItIsThisOne.into());
         }
         let StatusDoc { nodes, buckets, .. } = snapshot(app, Shoots::None).await?;

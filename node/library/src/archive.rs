@@ -49,7 +49,7 @@ pub fn folders(archives: &[PathBuf]) -> Vec<Folder> {
             folders.iter_mut().filter(|folder| folder.role == role && uses[&normal_name(&folder.shoot)] > 1)
         {
             folder.shoot = match role {
-                Role::Job => folder.below.to_string_lossy().replace('/', " "),
+                Role::Job => folder.below.to_string_lossy().replace(std::path::is_separator, " "),
                 _ => format!("{} {}", name_of(folder.path.parent().unwrap_or(&folder.path)), folder.shoot),
             };
         }

@@ -53,7 +53,8 @@ fn unwrapped(text: &str, own: Option<&Path>) -> PathBuf {
     let quoted =
         QUOTES.iter().find_map(|(open, close)| text.trim().strip_prefix(*open)?.strip_suffix(*close));
     let path = PathBuf::from(match quoted.filter(|inner| !inner.is_empty()) {
-        Some(inner) => inner.to_owned(),
+        Some(inner) if cfg!(windows) => inner.to_owned(),
+        Some(inner) => inner.replace(r"'\''", "'"),
         // Windows reads the end of "E:\My photos\" as an escaped quote.
         None if cfg!(windows) => text.trim_end_matches('"').to_owned(),
         None => " &()[]'!,;"
@@ -166,6 +167,7 @@ mod tests {
     #[cfg(unix)]
     fn a_folder_with_a_backslash_in_its_name_keeps_it() {
         let top = tempfile::tempdir().unwrap();
+        assert_eq!(unwrapped(r"'/Anna'\''s'", None), Path::new("/Anna's"));
         let odd = top.path().join(r"a\ b");
         assert_eq!(as_typed(odd.join("new")), top.path().join("a b/new"));
         std::fs::create_dir(&odd).unwrap();

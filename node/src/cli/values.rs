@@ -65,8 +65,10 @@ pub fn folder(text: &str) -> Result<String, String> {
     Ok(as_typed(text.into()).display().to_string())
 }
 
-/// Where another computer is: `HOST[:PORT]`, or a multiaddr.
+/// Where another computer is: `HOST[:PORT]`, or a multiaddr. It may come with the remark that a kit has behind it.
 pub fn peer(text: &str) -> Result<String, String> {
+    let text = text.split_once(" (").map_or(text, |(address, _)| address).trim();
+    let text = text.strip_suffix(['.', ',']).filter(|rest| rest.ends_with(char::is_numeric)).unwrap_or(text);
     match text.parse::<Address>() {
         Err(error) if text.starts_with('/') => {
             text.parse::<libp2p::Multiaddr>().map(|_| text.to_owned()).map_err(|_| error.to_string())
@@ -150,6 +152,13 @@ pub fn spend_percent(text: &str) -> Result<u32, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pasted_peer_loses_its_wrapping() {
+        for text in [" nas:3210 ", "nas:3210.", "nas:3210   (only in its own home or office)"] {
+            assert_eq!(peer(text).as_deref(), Ok("nas:3210"));
+        }
+    }
 
     #[test]
     fn hosts_and_ports() {

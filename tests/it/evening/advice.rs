@@ -104,3 +104,23 @@ fn changed_keys_put_the_kit_out_of_date() {
     make_kit();
     assert!(!is_outdated());
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn pieces_beside_the_originals_do_not_make_up_for_an_unplugged_drive() {
+    let (Some(server), cluster) = (Server::start(), Cluster::new()) else { return };
+    let memory = tempfile::tempdir_in("/dev/shm").expect("another drive");
+    let Some(usb) = Plugged::at(&cluster.volume("studio", "usb"), &memory.path().join("image"), "ext4")
+    else {
+        return;
+    };
+    cluster.init("studio", &["ssd,drive=own", "usb,drive=red"]).done();
+    let _studio = crate::places::run_comparing(&cluster, &[]);
+    cluster.ask("studio", &server.add_words("photos", &NEW)).done();
+    super::protect(&cluster, &cluster.place("Jobs"));
+    cluster.ask("studio", &words!["rule", "set", "3-2-1", "--originals"]).done();
+    assert_eq!(cluster.until_safe("studio", "Adams")["safe_without_silent"], true);
+    drop(usb);
+    let status = cluster.until("studio", "it is missed", |status| status["silent"][0].is_object());
+    assert_eq!(status["shoots"][0]["safe_without_silent"], false, "{status}");
+}

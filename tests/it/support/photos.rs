@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use safelight_platform::path::{from_bytes, portable};
 use walkdir::WalkDir;
 
 /// A tree of files: relative paths with their bytes' BLAKE3 and length.
@@ -86,14 +87,14 @@ pub fn write(root: &Path, name: &str, bytes: &[u8]) {
     fs::write(path, bytes).expect("a file");
 }
 
-/// The files under a folder.
+/// The files under a folder, with `/` between names on every system.
 pub fn tree(root: &Path) -> Tree {
     let mut tree = Tree::new();
     for entry in WalkDir::new(root) {
         let entry = entry.unwrap_or_else(|error| panic!("{} can be read: {error}", root.display()));
         if entry.file_type().is_file() {
             let bytes = fs::read(entry.path()).expect("readable");
-            let path = entry.path().strip_prefix(root).expect("below the root").to_owned();
+            let path = from_bytes(&portable(entry.path().strip_prefix(root).expect("below the root"))).into();
             tree.insert(path, (bytes.len() as u64, *blake3::hash(&bytes).as_bytes()));
         }
     }

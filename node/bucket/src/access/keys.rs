@@ -74,9 +74,9 @@ impl Keys {
     }
 
     /// Nothing unless the first line names columns for both.
-    fn from_table(lines: &[&str]) -> Option<Result<Self>> {
-        const SEPARATORS: [char; 3] = [',', ';', '\t'];
-        let cells = lines.first()?.split(SEPARATORS).zip(lines.get(1)?.split(SEPARATORS));
+    fn from_table(text: &str) -> Option<Result<Self>> {
+        let lines: Vec<&str> = text.split(['\n', '\r']).filter(|line| !trim(line).is_empty()).collect();
+        let cells = cells(lines.first()?).zip(cells(lines.get(1)?));
         let values = BTreeMap::from_iter(cells.filter_map(|(name, value)| Some((Label::of(name)?, value))));
         (values.len() > 1).then(|| if lines.len() > 2 { refuse(SEVERAL) } else { Self::from_values(&values) })
     }
@@ -96,7 +96,7 @@ impl FromStr for Keys {
     fn from_str(text: &str) -> Result<Self> {
         let breaks: &[char] = if trim(text).starts_with('{') { &['{', ',', '}'] } else { &['\n', '\r'] };
         let lines: Vec<&str> = text.split(breaks).map(trim).filter(|line| !line.is_empty()).collect();
-        Self::from_table(&lines).or_else(|| Self::from_labels(&lines)).unwrap_or_else(|| match lines[..] {
+        Self::from_table(text).or_else(|| Self::from_labels(&lines)).unwrap_or_else(|| match lines[..] {
             [id, secret] => Self::new(id, secret),
             _ => refuse("there are not two lines"),
         })
@@ -128,6 +128,15 @@ impl Label {
     }
 }
 
+/// The cells of a line of CSV, with their quotes.
+fn cells(line: &str) -> impl Iterator<Item = &str> {
+    let mut is_quoted = false;
+    line.split(move |letter| {
+        is_quoted ^= letter == '"';
+        !is_quoted && ",;\t".contains(letter)
+    })
+}
+
 /// The label and value of a line, without what is left of the kit's blanks.
 fn labelled(line: &str) -> Option<(Label, &str)> {
     let (name, value) = line.split_once(['=', ':', '\t'])?;
@@ -155,6 +164,7 @@ mod tests {
         for text in [
             "ID\nse/cr+et=",
             "Key id: ID______\nSecret: ___se/cr+et=",
+            "User,Access key,Secret key\n\"Lee, Ada\",ID,se/cr+et=",
             "access-key=ID\nsecret-key=se/cr+et=",
             "keyID:\nID\nkeyName:\nphotos\napplicationKey:\nse/cr+et=",
             "\"User Name\";\"Access Key Id\";\"Secret Access Key\"\r\nada;\"ID\";se/cr+et=",

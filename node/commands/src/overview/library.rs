@@ -60,7 +60,7 @@ pub fn status(
         }
     };
     let mut documents = board.documents(node, engine, &sight, &chosen);
-    let originals = local.originals.beside(node, &sight.judged);
+    let originals = [&sight.judged, &sight.answering].map(|drives| local.originals.beside(node, drives));
     chosen
         .iter()
         .zip(&mut documents)

@@ -79,8 +79,21 @@ impl FromBucket {
                 ));
             }
             marker = Marker::find(&client, &listed, library).await?;
+        } else if let Some((from, _)) = marker.as_ref().and_then(|marker| marker.ignored) {
+            // Anybody with the keys can write a marker, so it never makes a recovery leave something out.
+            reporter.notice(notice!(
+"An earlier recovery went back to {}. This one also reads what came after. If a stolen studio is not removed yet, do that next: {}",
+public(&AsOf(from).local()), Step::RemoveStudio));
         }
-        let found = records::read(&client, &listed, library, &phrase.reading_key(), reporter).await?;
+        let found = match records::read(&client, &listed, library, &phrase.reading_key(), reporter).await {
+            Err(BucketError::NoLibrary) if ignored.is_some() && last_node.is_some() => {
+                return Err(Failure::new(
+                    "the bucket has your library, but nothing of it from before that time",
+                )
+                .next("choose a later time"));
+            }
+            found => found?,
+        };
         let catalogs = Catalogs::open(&Home::open(home).or_else(|_| Home::create(home))?.catalogs())
             .map_err(BucketError::interrupted)?;
         let named = found.manifest.rolls().map(|(roll, _)| roll.catalog_hash).collect();

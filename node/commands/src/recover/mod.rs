@@ -163,7 +163,7 @@ pub async fn recover(
             .settle(Event::Told(records.into_iter().map(|record| record.bytes.to_vec()).collect()))
             .await?;
         let met = gather(&running.engine, &tending, &way, phrase, stolen, reporter).await?;
-        let restored = restore_and_tell(&running.engine, &way, met, request, reporter).await?;
+        let restored = restore_and_tell(&running.engine, &way, met, request, stolen, reporter).await?;
         strays::tell(&opened, reporter).await;
         note_silent_studios(&running.engine, &restored.2).await;
         Ok::<_, Failure>((restored, take_over(&opened, &made, stolen, reporter).await))
@@ -269,6 +269,7 @@ async fn restore_and_tell(
     way: &WayIn,
     met: Instant,
     request: Option<Request>,
+    stolen: bool,
     reporter: &Reporter,
 ) -> Result<Gathered, Failure> {
     if engine.core.ask(|node| node.missing_catalogs()).await? > 0 {
@@ -302,12 +303,17 @@ async fn restore_and_tell(
         bucket.trouble().inspect(|trouble| reporter.notice(trouble));
     }
     for node in &silent {
+        let (fate, step) = match stolen && node.role == "studio" {
+            true => ("the stolen one", Step::RemoveStolen { id: node.id.chars().take(8).collect() }),
+            false => ("gone for good", Step::LostNode { node: node.name.clone() }),
+        };
         reporter.notice(
             notice!(
-                "{} at {} does not answer. If it is gone for good, run next: {}",
+                "{} at {} does not answer. If it is {}, run next: {}",
                 public(&node.name),
                 public(&node.site),
-                Step::LostNode { node: node.name.clone() }
+                public(&fate),
+                step
             )
             .coded(notes::SILENT),
         );

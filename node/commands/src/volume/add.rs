@@ -16,6 +16,8 @@ use safelight_engine::Engine;
 use safelight_engine::workers::drives::{self, Claim, open, origin};
 use safelight_engine::workers::intake;
 use safelight_library::salvage::strays;
+use safelight_platform::fs::file::is_mount;
+use safelight_platform::path::existing;
 use safelight_proto::id::VolumeId;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
@@ -58,6 +60,7 @@ impl Action for VolumeAdd {
                 marker.volume
             }
             None => {
+                check_predecessor(&app.engine, &arg.path, reporter).await?;
                 let (media, capacity) = (arg.media, arg.capacity);
                 let spec = VolumeSpec { library: app.engine.library_id, media, capacity, site: None };
                 let made = FsVolume::create(&arg.path, spec).await.map_err(failed)?;
@@ -98,6 +101,23 @@ impl Action for VolumeAdd {
         strays::tell(&app.library, reporter).await;
         chosen(app, &BTreeSet::from([id])).await
     }
+}
+
+/// A new volume at the path of a missing one is its replacement, unless it would be made below an empty mount point.
+async fn check_predecessor(engine: &Engine, path: &Path, reporter: &Reporter) -> Result<(), Failure> {
+    if engine.volumes.all().values().all(|(at, _)| at != path) {
+        return Ok(());
+    }
+    let folder = path.to_owned();
+    let is_unmounted = blocking(move || {
+        let top = existing(&folder);
+        top != folder && !is_mount(top) && top.read_dir().is_ok_and(|mut all| all.next().is_none())
+    });
+    if is_unmounted.await {
+        return Err(VolumeError::NotPluggedIn { path: path.display().to_string() }.into());
+    }
+    reporter.notice("The drive that was in this folder is not there, so this is a new, empty one.");
+    Ok(())
 }
 
 /// Whether the drive is meant for another place at which a computer stands. A new name may be a mistyped one, so it is told.

@@ -23,6 +23,8 @@ pub enum VolumeError {
         "{path} is a copy of {original} (drive {id}). Nothing was changed, and your photos are where they were"
     )]
     IsACopy { path: String, original: String, id: String, folder: String },
+    #[error("the drive that had {path} is not plugged in; nothing was changed")]
+    NotPluggedIn { path: String },
     #[error("that drive is on {host}; nothing was changed")]
     Elsewhere { host: String },
     #[error("{job} is under way and may need this drive. Leave it plugged in")]
@@ -45,9 +47,12 @@ impl Explain for VolumeError {
             }
             Self::NameTaken { .. } => "give both the same name, or leave drive= out".into(),
             Self::IsACopy { folder, .. } => format!(
-                "to use it as a new drive, delete the folder {folder} and add it again; to use it instead of the other, unplug that one first"
+                "if it is the very same drive, as over the network, leave it alone and name another folder. To use a real copy \
+                 instead of the other, unplug that one first; to use it as a new drive, rename the folder {folder}, add it again, \
+                 and keep the renamed folder until all drives answer and all is safe"
             ).into(),
-            Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
+            Self::NotPluggedIn { .. } => "plug it in, or name another folder".into(),
+Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
             Self::Busy { .. } => "wait until that has ended, then try again".into(),
             Self::StillOpen => "try again in a minute".into(),
             Self::InUse { .. } => {

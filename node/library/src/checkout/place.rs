@@ -29,12 +29,14 @@ pub fn find(path: &Path, last: Option<&Place>, probes: &Tree, was_here: bool) ->
         let top = canonical(path).ok().filter(|top| top.is_dir())?;
         let mut seen = sight(&top, probes, false);
         let Some(last) = last else { return Some((top, Sighting { born_ns: None, ..seen }.identity(None))) };
-        if last.born_ns.is_none() && top == last.top.as_path() {
+        let (before, now) = births(last, seen.born_ns);
+        seen.born_ns = now;
+        if before.is_none() && top == last.top.as_path() {
             let is_mounted = is_mount(last.drive.as_path());
             seen.is_marked |= is_mounted && was_here;
             seen.probes += usize::from(!is_mounted);
         }
-        Some((top, seen.identity(last.born_ns)))
+        Some((top, seen.identity(before)))
     };
     let here = judge(path);
     let Some(last) = last.filter(|_| !matches!(here, Some((_, Identity::Same)))) else { return here };
@@ -93,6 +95,13 @@ fn born_ns(top: &Path) -> Option<i64> {
     Some(nanoseconds(top.metadata().ok()?.created().ok()?)).filter(|born| *born > NO_DATE_NS)
 }
 
+/// The folder's date of birth as it was `last` seen and as it is `now`. On a share that has changed it, neither tells anything:
+/// Samba gives a folder that was not made through it the oldest of its other dates.
+fn births(last: &Place, now: Option<i64>) -> (Option<i64>, Option<i64>) {
+    let is_made_up = last.is_share && now != last.born_ns && is_mount(last.drive.as_path());
+    if is_made_up { (None, None) } else { (last.born_ns, now) }
+}
+
 pub fn describe(top: &Path) -> Place {
     let drive = top.ancestors().find(|above| is_mount(above)).unwrap_or(top);
     let device = Device::of(top).ok();
@@ -109,9 +118,8 @@ pub fn describe(top: &Path) -> Place {
 
 /// Whether the folder is still where it was found.
 pub fn is_at(place: &Place) -> bool {
-    is_mount(place.drive.as_path())
-        && place.top.as_path().is_dir()
-        && born_ns(place.top.as_path()) == place.born_ns
+    let (before, now) = births(place, born_ns(place.top.as_path()));
+    is_mount(place.drive.as_path()) && place.top.as_path().is_dir() && now == before
 }
 
 /// Whether the folder's own drive was taken away, so that nobody writes to it here.
@@ -121,4 +129,20 @@ pub fn is_unplugged(place: &Place) -> bool {
             && drives(place).iter().any(|drive| born_ns(drive) == place.drive_born_ns)
     };
     !place.is_share && !is_mount(place.drive.as_path()) && !is_renamed()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_on_a_share_may_a_folder_change_its_date_of_birth() {
+        let folder = tempfile::tempdir().unwrap();
+        let top = canonical(folder.path()).unwrap();
+        for is_share in [false, true] {
+            let last = Place { is_share, born_ns: Some(NO_DATE_NS + 1), ..describe(&top) };
+            let (_, identity) = find(&top, Some(&last), &Tree::new(), true).unwrap();
+            assert_eq!((identity == Identity::Same, is_at(&last)), (is_share, is_share));
+        }
+    }
 }

@@ -182,6 +182,8 @@ pub(crate) async fn restore_with(
     work.files(in_folders.rest()).await?;
     if filter.found_nothing() && work.doc.files_failed.is_empty() {
         if is_new {
+            // Windows removes no folder that is held open.
+            drop(work);
             // Nothing is in it; where it cannot be removed it does no harm.
             let _ = runtime::blocking(move || std::fs::remove_dir(to)).await;
         }
