@@ -214,7 +214,8 @@ fn folders_of_one_file_system_count_as_one_whatever_they_are_called() {
     assert!(!cluster.phrase().exists(), "a phrase that opens nothing");
     cluster.init("studio", &["ssd", "hdd"]).done();
     let _node = run_comparing(&cluster, &[]);
-    let one = "are on one drive, and count as one";
+    // Wine names no disks.
+    let one = if cfg!(windows) { "count as one" } else { "are on one drive, and count as one" };
     cluster.until("studio", "they are one drive", |status| warns(status, one));
 
     let named = |path: &std::path::Path, name: &str| {

@@ -165,7 +165,7 @@ fn answers_like(release: &Path) {
         let bytes = bytes.as_u64().expect("a length") as usize;
         write(&here, path, &noise(70, number as u64, bytes));
     }
-    let mut known = Known::from([("$here", here.display().to_string())]);
+    let mut known = Known::from([("$here", here.display().to_string().replace('\\', "/"))]);
     let (mut running, mut wrong) = (0, Vec::new());
     for step in list(&kept["answers"]) {
         let node = text(&step["node"]);

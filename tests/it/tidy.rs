@@ -20,7 +20,12 @@ fn sources() -> Vec<(String, String)> {
     for part in ["proto", "node", "simulations", "tests"] {
         for path in disk::files(&root.join(part)) {
             if path.extension().is_some_and(|ending| ending == "rs") {
-                let name = path.strip_prefix(&root).expect("below the root").display().to_string();
+                let name = path
+                    .strip_prefix(&root)
+                    .expect("below the root")
+                    .display()
+                    .to_string()
+                    .replace('\\', "/");
                 sources.push((name, fs::read_to_string(path).expect("UTF-8")));
             }
         }

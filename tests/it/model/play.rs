@@ -3,8 +3,7 @@
 //! The pauses here only give things a chance to happen. On a slow machine less is called safe, and the law still holds.
 
 use std::ffi::OsString;
-use std::net::Ipv4Addr;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use std::{process, thread};
 
@@ -69,11 +68,11 @@ fn media(node: Node) -> &'static [&'static str] {
     }
 }
 
-/// A loopback address for one story alone: nodes have to find each other again after all of them were off.
-fn own_address() -> Ipv4Addr {
-    static STORIES: AtomicU32 = AtomicU32::new(0);
-    let [.., high, low] = process::id().to_be_bytes();
-    Ipv4Addr::new(127, high, low, (2 + STORIES.fetch_add(1, Ordering::Relaxed) % 250) as u8)
+/// The first port of one story alone: nodes have to find each other again after all of them were off.
+fn own_ports() -> usize {
+    static STORIES: AtomicUsize = AtomicUsize::new(0);
+    FIRST_PORT
+        + (process::id() as usize % 8 * 250 + STORIES.fetch_add(1, Ordering::Relaxed) % 250) * NODES.len()
 }
 
 struct Player {
@@ -85,7 +84,7 @@ struct Player {
     bucket: Option<Server>,
     /// In every fifth story a drive goes back and forth between studio and friend. It burns with the place where it is.
     carrier_at: Option<Node>,
-    address: Ipv4Addr,
+    first_port: usize,
     day: Day,
     told: Told,
     begun: Instant,
@@ -94,7 +93,7 @@ struct Player {
 
 impl Player {
     fn new(seed: u64) -> Self {
-        let (cluster, address, begun) = (Cluster::new(), own_address(), Instant::now());
+        let (cluster, first_port, begun) = (Cluster::new(), own_ports(), Instant::now());
         let (waiting, told, diary) = Default::default();
         let bucket = seed.is_multiple_of(3).then(Server::start).flatten();
         let bucket = bucket.filter(|bucket| bucket.rclone(&cluster.place("download")).is_some());
@@ -104,7 +103,7 @@ impl Player {
             cluster,
             bucket,
             carrier_at: None,
-            address,
+            first_port,
             day: Day::Together,
             told,
             begun,
@@ -138,8 +137,8 @@ impl Player {
     }
 
     fn start(&mut self, node: Node) {
-        let port = FIRST_PORT + NODES.iter().position(|other| *other == node).expect("one of them");
-        self.cluster.start_with(node, &["--listen", &format!("{}:{port}", self.address)]);
+        let port = self.first_port + NODES.iter().position(|other| *other == node).expect("one of them");
+        self.cluster.start_with(node, &["--listen", &format!("127.0.0.1:{port}")]);
     }
 
     fn configure(&self, key: &str, value: &str) {

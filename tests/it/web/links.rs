@@ -19,7 +19,7 @@ fn studio() -> Cluster {
     let card = cluster.place("card");
     shoot(&card, "IMG_1", "Nikon Z8", TIME);
     shoot(&card, "IMG_2", "Nikon Z8", "2021:11:21 15:00:00");
-    write(&card, "<i>\"é\r\n.html", b"0123456789");
+    write(&card, if cfg!(windows) { "_i__é__.html" } else { "<i>\"é\r\n.html" }, b"0123456789");
     cluster.ingest("studio", &card, SHOOT);
     cluster
 }

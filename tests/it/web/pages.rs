@@ -9,6 +9,7 @@ use crate::support::{Cluster, camera, eventually, photos};
 use crate::words;
 
 const HOSTILE: &str = "=1+1\"'><marquee>&amp; #?%2e";
+const HOSTILE_FILE: &str = if cfg!(windows) { "=1+1'&amp; #%2e" } else { HOSTILE };
 
 /// Every page and picture that links lead to from the first page.
 pub fn crawl(http: &Http) -> BTreeMap<String, String> {
@@ -61,11 +62,11 @@ fn going_back_shows_what_would_change_before_it_does() {
     let before = state(&work);
     let time = until_moment(&cluster, "studio", &work, &before);
     assert!(http.get("/recover/history").text().contains(&time));
-    photos::write(&work, &format!("{HOSTILE}.txt"), b"later");
+    photos::write(&work, &format!("{HOSTILE_FILE}.txt"), b"later");
     let preview = submit(&http, "/recover/history/back", &[("time", &time)]);
     assert!(
         preview.contains("Nothing has changed yet")
-            && preview.contains("&lt;marquee")
+            && preview.contains(if cfg!(windows) { "&amp;amp;" } else { "&lt;marquee" })
             && state(&work) != before,
         "{preview}"
     );
@@ -80,7 +81,7 @@ fn every_link_leads_somewhere_names_stay_text_and_a_vault_shows_no_shoot() {
     cluster.ask("friend", &[&join[..], &cluster.volume_words("friend", &["nas"])].concat()).done();
     cluster.start("friend");
     cluster.until_online("studio", 2);
-    camera::shoot(&cluster.place("card"), HOSTILE, HOSTILE, "2026:11:21 14:30:05");
+    camera::shoot(&cluster.place("card"), HOSTILE_FILE, HOSTILE, "2026:11:21 14:30:05");
     cluster.ingest("studio", &cluster.place("card"), &format!("../Smith {HOSTILE}"));
     let (owner, id) = (
         Http::of(&cluster, "studio"),
@@ -154,7 +155,11 @@ fn a_wrong_field_is_named_and_a_failed_job_says_why() {
         assert!(page.contains(words), "{page}");
     };
     says("/add/card", &[("folder", "Pictures"), ("shoot", "Smith")], "Please check the folder");
-    says("/add/card", &[("folder", "/no/such/card"), ("shoot", "Smith")], "Keep the card");
+    says(
+        "/add/card",
+        &[("folder", cluster.place("no card").to_str().unwrap()), ("shoot", "Smith")],
+        "Keep the card",
+    );
     says("/settings", &[("key", "limit.up"), ("value", "fast")], "did not work");
     says(
         "/settings/access",

@@ -66,7 +66,13 @@ fn a_shoot_from_before_the_working_folder_gets_there() {
     assert!(page.contains("Choose a working folder") && page.contains("value=\"Smith\""), "{page}");
     http.post("/settings/folders/working", &[("shoot", "Smith"), ("working", work.to_str().unwrap())]);
     let card = tree(&cluster.place("card"));
-    let is_there = || card.values().all(|file| tree(&work).values().any(|copy| copy == file));
+    let is_there = || {
+        // Copies are renamed while this looks.
+        let copies =
+            crate::support::disk::files(&work).into_iter().filter_map(|copy| std::fs::read(copy).ok());
+        let hashes = Vec::from_iter(copies.map(|bytes| blake3::hash(&bytes)));
+        card.values().all(|(_, hash)| hashes.iter().any(|copy| copy == hash))
+    };
     eventually(|| is_there().then_some(()).ok_or("files are missing".into()));
 }
 

@@ -48,6 +48,7 @@ struct Pace {
     /// Of the last whole look.
     files: u32,
     hears_all: bool,
+    is_first_look: bool,
 }
 
 impl Pace {
@@ -59,6 +60,7 @@ impl Pace {
             patience: LONGEST,
             files: 0,
             hears_all: false,
+            is_first_look: true,
         }
     }
 
@@ -73,7 +75,12 @@ impl Pace {
             let pause = (cost * RESCAN_FACTOR)
                 .clamp(timing().folder_rescan, LONGEST)
                 .max(RESCAN_PER_FILE * self.files);
-            let rest = if self.hears_all { pause.max(RESCAN_PER_HEARD_FILE * self.files) } else { pause };
+            let rest = match (std::mem::take(&mut self.is_first_look), self.hears_all) {
+                // Nothing listened yet during the first look.
+                (true, true) => timing().folder_rescan.max(RESCAN_PER_FILE * self.files),
+                (false, true) => pause.max(RESCAN_PER_HEARD_FILE * self.files),
+                (_, false) => pause,
+            };
             (self.rescan, self.patience) = (Instant::now() + rest, pause.max(HANGS));
         }
     }

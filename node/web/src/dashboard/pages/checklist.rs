@@ -39,9 +39,9 @@ pub async fn checklist(page: &Page, status: &StatusDoc) -> Shown {
     let lacks_login_item = STARTS_AT_LOGIN && blocking(login::find).await.is_none();
     Ok(html! {
         @if lacks_login_item {
-            p.card.hint {
+            div.card.hint {
                 "Safelight does not start by itself, so nothing is backed up after a restart. On a Mac, move it into Applications and open it there. "
-                "If this note stays, type " code { "safelight service install" } "."
+                details { summary { "Details" } "If this note stays, type " code { "safelight service install" } "." }
             }
         }
         @if !left.is_empty() {
