@@ -68,8 +68,7 @@ fn a_shoot_from_before_the_working_folder_gets_there() {
     let card = tree(&cluster.place("card"));
     let is_there = || {
         // Copies are renamed while this looks.
-        let copies =
-            crate::support::disk::files(&work).into_iter().filter_map(|copy| std::fs::read(copy).ok());
+        let copies = crate::support::disk::files(&work).into_iter().filter_map(|copy| fs::read(copy).ok());
         let hashes = Vec::from_iter(copies.map(|bytes| blake3::hash(&bytes)));
         card.values().all(|(_, hash)| hashes.iter().any(|copy| copy == hash))
     };

@@ -56,7 +56,7 @@ struct Turn {
     /// Of so many of these, from the first on, the first proof is still to come.
     unproven: usize,
     waits: Waits,
-    /// Questions without an answer or without a proof, since the last one with it.
+    /// Questions without a proof that stands, since the last one with it.
     failures: u32,
 }
 
@@ -66,7 +66,7 @@ enum Waits {
     Time(u64),
     /// For the proof of this shard.
     Proof(Hash),
-    /// For somebody to come within reach, or news of its roll: its holder is away, or it was just judged.
+    /// For somebody to come within reach, or news of its roll: its holder is away, or another node audits it.
     News,
 }
 
@@ -217,7 +217,13 @@ impl Audits {
         let (passed, wait) = match (turn.stage, outcome) {
             (Stage::First, Ok(true)) => {
                 turn.unproven = turn.unproven.saturating_sub(1);
-                ((turn.unproven == 0).then_some(true), 0)
+                if turn.unproven > 0 {
+                    (None, 0)
+                } else {
+                    // Once this stands the claim has a new turn. Against a studio's word it does not, and must not be asked at once.
+                    turn.failures += 1;
+                    (Some(true), later(turn.failures - 1))
+                }
             }
             (Stage::First, Ok(false)) => {
                 turn.failures += 1;
@@ -238,13 +244,12 @@ impl Audits {
                 (Some(false), later(turn.failures))
             }
         };
-        // What was proven for the first time has another turn once that is said.
         let judged = turn.stage == Stage::First && passed == Some(true);
         if judged && is_known(cx, &place, true) {
             // It stands by another's word since, so there will be no news.
             self.schedule_repeat(&place, cx.now().steady + next);
         } else {
-            self.wait(&place, if judged { Waits::News } else { Waits::Time(cx.now().steady + wait) });
+            self.wait(&place, Waits::Time(cx.now().steady + wait));
         }
         if let Some(passed) = passed {
             publish_if_new(cx, place, claim, passed);
