@@ -290,17 +290,28 @@ impl Row {
         &self,
         node: &Node,
         names: &Names,
+        sight: &VisibleDrives,
         [originals, without_silent]: &[Judge<'_>; 2],
         document: &mut Arc<ShootDoc>,
     ) {
         let is_whole = document.rule.copies.survives_volumes >= self.rule.copies.into();
-        if !self.rule.originals || is_whole || !node.can_read() || document.verdict != Verdict::Safe.into() {
+        let all_answer = sight.judged.volumes().iter().all(|view| sight.answering.volume(view.id).is_some());
+        if !self.rule.originals
+            || (is_whole && all_answer)
+            || !node.can_read()
+            || document.verdict != Verdict::Safe.into()
+        {
             return;
         }
         let shoot = Arc::make_mut(document);
         let names = names_of(names, self.ids.iter().copied(), shoot.name.as_deref());
         let rolls = || node.rolls_with_references(&self.ids.iter().copied().collect());
-        shoot.safe_without_silent &= without_silent.count(&names, &self.rule, rolls).is_ok();
+        shoot.safe_without_silent &= all_answer
+            || without_silent.count(&names, &self.rule, rolls).is_ok()
+            || node.completes_originals(&sight.answering, &self.rule.whole(), &rolls());
+        if is_whole {
+            return;
+        }
         match originals.count(&names, &self.rule, rolls) {
             Ok(files) => shoot.files_without_original = Some(shoot.files.saturating_sub(files)),
             Err(lack) => {

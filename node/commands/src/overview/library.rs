@@ -64,7 +64,7 @@ pub fn status(
     chosen
         .iter()
         .zip(&mut documents)
-        .for_each(|(row, document)| row.add_originals(node, names, &originals, document));
+        .for_each(|(row, document)| row.add_originals(node, names, &sight, &originals, document));
     let notices_given = members::notices_given(node);
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
