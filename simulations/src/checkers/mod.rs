@@ -8,6 +8,7 @@ mod freed;
 mod housekeeping;
 mod moves;
 pub mod simulation;
+mod storm;
 mod theft;
 mod told;
 mod verdict;
@@ -60,8 +61,7 @@ pub struct Checkers {
     told: told::Told,
     /// A thief, and what was there before he came.
     pub theft: Option<theft::Theft>,
-    /// When the count of events was last taken, and what it was.
-    counted: (u64, u64),
+    storm: storm::Storm,
     /// What is asked for, of the whole library.
     pub rule: Rule,
     /// A bug that is planted, to see whether it is found.
@@ -70,10 +70,12 @@ pub struct Checkers {
 
 impl Observer for Checkers {
     fn handle(&mut self, node: &mut Node, event: Event, now: Now) -> Step {
+        self.storm.sample(|| format!("{event:?}"));
         Mutant::awake(self.mutant, || node.handle(event, now))
     }
 
     fn writes(world: &mut World<Self>, machine: usize, writes: &[Write], ticked: bool) {
+        world.observer.storm.sample_writes(machine, writes);
         world.observer.written(machine, world.now, &world.machines[machine], writes, &world.drives);
         if ticked {
             moves::check(world, machine, writes);
@@ -119,13 +121,6 @@ impl Observer for Checkers {
     }
 }
 
-/// More events than this within an hour of virtual time are a storm that feeds itself; for each [`CROWD`] machines.
-const STORM: u64 = 300_000;
-/// So many machines may make as many events as that.
-const CROWD: u64 = 8;
-/// And so many more for each roll that there is.
-const STORM_EACH_ROLL: u64 = 500;
-
 impl Checkers {
     /// Judges of a world in which a bug is planted, or none.
     pub fn new(mutant: Option<Mutant>) -> Self {
@@ -142,17 +137,6 @@ impl Checkers {
     /// Going on is of no use.
     pub fn is_hopeless(&self) -> bool {
         self.violations.iter().any(|violation| violation.checker == "storm")
-    }
-
-    /// So many events have happened.
-    pub fn counted(&mut self, now: u64, events: u64, machines: u64, rolls: u64) {
-        let (at, before) = self.counted;
-        if at + HOUR < now {
-            self.counted = (now, events);
-        } else if events > before + STORM * machines.div_ceil(CROWD) + STORM_EACH_ROLL * rolls {
-            self.report("storm", now, format!("{} events within an hour", events - before));
-            self.counted = (now, events);
-        }
     }
 
     /// Whether a thief sits at a machine.

@@ -48,7 +48,11 @@ impl Simulation {
     pub fn run(&mut self, end: u64) -> Option<usize> {
         while let Some(happened) = self.world.next(end) {
             let World { observer, trace, machines, book, now, .. } = &mut self.world;
-            observer.counted(*now, trace.events(), machines.len() as u64, book.rolls.len() as u64);
+            if let Some(what) =
+                observer.storm.check(*now, trace, machines.len() as u64, book.rolls.len() as u64)
+            {
+                observer.report("storm", *now, what);
+            }
             if observer.is_hopeless() {
                 return None;
             }
