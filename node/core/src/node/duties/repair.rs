@@ -56,8 +56,9 @@ pub(crate) struct Repairs {
     awaited: BTreeMap<RollId, u64>,
     economy: Economy,
     passage: Passage,
-    /// Rolls whose layout is dated so late that no other can follow it.
-    overruled: BTreeSet<RollId>,
+    /// Each shard is rerouted to a volume once. If that does not stand, the caretaker decides: two studios that take each
+    /// other for lost would answer each other's layouts without end.
+    rerouted: BTreeSet<(RollId, CodingId, u8, VolumeId)>,
     /// The nodes that not even the archive waits for.
     long_away: BTreeSet<NodeId>,
     /// Where the literal copies of rolls are or are to be, and what counts of them, when they were last looked at.

@@ -14,11 +14,7 @@ use crate::repair::{NOWHERE, layout_meets};
 impl Repairs {
     /// Publishes a better layout for `roll`, whose present one is `fine` or not.
     pub(crate) fn reroute(&mut self, cx: &mut Context<Self>, roll: RollId, fine: bool) {
-        if fine && !cx.shards().has_staged(&roll)
-            || !cx.am_studio()
-            || cx.is_dead(&roll)
-            || self.overruled.contains(&roll)
-        {
+        if fine && !cx.shards().has_staged(&roll) || !cx.am_studio() || cx.is_dead(&roll) {
             return;
         }
         let Some((old, coding)) = cx.manifest().laid_out(&roll) else { return };
@@ -26,14 +22,17 @@ impl Repairs {
         let Some(volumes) = volumes.filter(|volumes| *volumes != old.volumes && !cx.is_blind()) else {
             return;
         };
+        let tried = self.rerouted.len();
+        let changed = (0u8..).zip(volumes.iter().zip(&old.volumes)).filter(|(_, (new, old))| new != old);
+        self.rerouted.extend(changed.map(|(index, (volume, _))| (roll, old.coding, index, *volume)));
+        if self.rerouted.len() == tried {
+            return;
+        }
         let added =
             Vec::from_iter(volumes.iter().copied().filter(|volume| fine && !old.volumes.contains(volume)));
         let (layout, bytes) = (Layout { volumes, levels: false, ..old.clone() }, coding.shard_bytes);
         cx.pool_mut().take_room(&added, bytes);
-        cx.publish(vec![Body::Layout(layout.clone())]);
-        if cx.manifest().layout(&roll) != Some(&layout) {
-            self.overruled.insert(roll);
-        }
+        cx.publish(vec![Body::Layout(layout)]);
     }
 }
 
@@ -95,4 +94,25 @@ fn shortened(state: &State, layout: &Layout) -> Option<Vec<VolumeId>> {
             .map(with_shards_here)
             .find(|volumes| layout_meets(topology, &rule, coding.k, volumes))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::state::testing::{CODING, Fixture, ROLL, STUDIO, VAULT, shard, volume};
+    use crate::settings::Settings;
+
+    #[test]
+    fn a_stand_in_that_another_node_undoes_is_not_published_again() {
+        let (mut node, mut repairs) = (Fixture::new(Settings::default()), Repairs::default());
+        node.add_roll(STUDIO);
+        node.change(|state| state.open_volume(volume(STUDIO), vec![shard(0)]));
+        let lost = volume(9);
+        for expected in [volume(STUDIO), lost] {
+            let volumes = vec![lost, volume(VAULT)];
+            node.receive(VAULT, Body::Layout(Layout { roll: ROLL, coding: CODING, volumes, levels: false }));
+            node.run(|cx| repairs.reroute(cx, ROLL, false));
+            assert_eq!(node.state.manifest().layout(&ROLL).map(|layout| layout.volumes[0]), Some(expected));
+        }
+    }
 }
