@@ -205,7 +205,8 @@ fn an_ejected_drive_is_let_go_of_until_it_comes_back() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["ssd"]);
     cluster.ask("studio", &words!["rule", "set", "3-1-0"]).done();
-    let [stick, other] = ["stick", "other"].map(|name| cluster.place(name));
+    let [stick, other] = ["stick/Safelight", "other"].map(|name| cluster.place(name));
+    fs::create_dir_all(&stick).expect("a folder on the stick");
     for drive in [&stick, &other] {
         let typed = format!("{},media=usb,site=Bank", drive.display());
         cluster.ask("studio", &words!["volume", "add", typed]).done();
@@ -215,8 +216,9 @@ fn an_ejected_drive_is_let_go_of_until_it_comes_back() {
     cluster.ask("studio", &words!["ingest", card, "--shoot", "Box", "--wait", "safe"]).done();
     let process = cluster.process("studio").id();
     assert!(has_open_files(process, &stick, true), "it is in use");
-    for drive in [&stick, &other] {
-        let ejected = cluster.ask("studio", &words!["volume", "eject", drive]).done();
+    cluster.ask("studio", &words!["volume", "eject", cluster.place("")]).refused(&["drive"]);
+    for (typed, drive) in [(&cluster.place("stick"), &stick), (&other, &other)] {
+        let ejected = cluster.ask("studio", &words!["volume", "eject", typed]).done();
         assert_eq!((&ejected["unplug"], &ejected["verdict"]), (&true.into(), &"safe".into()), "{ejected}");
         assert!(!has_open_files(process, drive, false), "nothing holds it");
     }

@@ -142,6 +142,7 @@ fn undo_a_theft(before: &[&str], after: &[&str]) {
     });
     let removed = cluster.ask("new", &words!["remove", thief, "--phrase-file", cluster.phrase()]).done();
     assert!(removed["undeleted"].as_u64() > Some(0), "what it deleted is taken back: {removed:#}");
+    assert_eq!(removed["rules_undone"][0]["rule"], "1-1-0", "{removed:#}");
     cluster.burn("studio");
     cluster.until_safe("new", "Wedding");
     let back = cluster.restore_all("new", "back", &[]);

@@ -1,6 +1,7 @@
 //! What can go wrong with a bucket, in words for its owner. No error holds a key.
 
-use safelight_common::{Exit, Explain, Notice};
+use safelight_common::notice::terminal;
+use safelight_common::{Exit, Explain, Notice, notice};
 use safelight_store::StoreError;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -106,7 +107,11 @@ impl Explain for BucketError {
                 "give the key id and the secret on two lines, or the file that the provider gave you"
             }
             Self::WrongKeys => {
-                "check the key id, the secret and the address, or make new keys at the provider"
+                return Some(notice!(
+                    "check the key id, the secret and the address, or make new keys at the provider. A bucket that you \
+                     have added takes them {}",
+                    terminal("with `safelight bucket set NAME --keys-file FILE`", "under Places")
+                ));
             }
             Self::WrongRegion { .. } => "use the endpoint and region that the provider shows for this bucket",
             Self::WrongClock { .. } => "set this computer's date, time and time zone",

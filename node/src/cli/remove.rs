@@ -128,11 +128,16 @@ fn stays(document: &RemovalDoc) -> String {
         text.push_str(&format!("It had declared {names} lost, and that stands until they answer again.\n"));
     }
     if !document.rules.is_empty() {
-        // A shoot's rule is said for each of its ids.
-        let rules: BTreeSet<String> = document.rules.iter().map(set_rule).collect();
-        let rules = some(&Vec::from_iter(rules));
+        let rules = rules_of(&document.rules);
         text +=
             &format!("It had set these rules, and they stand: {rules}. To change them: safelight rule set\n");
+    }
+    if !document.rules_undone.is_empty() {
+        let rules = rules_of(&document.rules_undone);
+        text += &format!(
+            "These weaker rules end with it, since a thief may have set them: {rules}. If they were yours, set them again: \
+             safelight rule set\n"
+        );
     }
     if document.undeleted > 0 {
         text.push_str("Photos that were deleted there come back. Delete again what you did not want.\n");
@@ -145,6 +150,12 @@ fn stays(document: &RemovalDoc) -> String {
             "This computer is then your only studio: only it and the recovery phrase can open your photos.\n";
     }
     text
+}
+
+fn rules_of(rules: &[SetRuleDoc]) -> String {
+    // A shoot's rule is said for each of its ids.
+    let distinct: BTreeSet<String> = rules.iter().map(set_rule).collect();
+    some(&Vec::from_iter(distinct))
 }
 
 fn set_rule(set: &SetRuleDoc) -> String {
@@ -217,6 +228,7 @@ mod tests {
             back: vec!["barn".into()],
             had_lost: vec!["attic".into()],
             rules: vec![SetRuleDoc { shoot: None, name: None, rule: "4-2-1".into() }],
+            rules_undone: vec![SetRuleDoc { shoot: None, name: Some("Jones".into()), rule: "1-1-0".into() }],
             deletions: 1,
             undeleted: 2,
             studios: 1,
@@ -234,6 +246,7 @@ mod tests {
             "barn. They belong",
             "stay deleted",
             "4-2-1 for the library",
+            "1-1-0 for Jones. If they were yours",
             "only studio",
             "Smith",
             "2 more",

@@ -6,7 +6,7 @@ use roxmltree::{Document, Node};
 
 use crate::error::{BucketError, Result};
 
-/// The parser recurses, so deeper text is refused before it. Each tag that opens counts, and each that closes.
+/// [`Element::of`] recurses, so deeper text is refused. Each tag that opens counts, and each that closes.
 const MAX_DEPTH: i32 = 32;
 
 #[derive(Debug, Default)]

@@ -82,8 +82,11 @@ impl FromBucket {
         } else if let Some((from, _)) = marker.as_ref().and_then(|marker| marker.ignored) {
             // Anybody with the keys can write a marker, so it never makes a recovery leave something out.
             reporter.notice(notice!(
-"An earlier recovery went back to {}. This one also reads what came after. If a stolen studio is not removed yet, do that next: {}",
-public(&AsOf(from).local()), Step::RemoveStudio));
+                "An earlier recovery went back to {}. This one also reads what came after. If a stolen studio is \
+                 not removed yet, do that next: {}",
+                public(&AsOf(from).local()),
+                Step::RemoveStudio
+            ));
         }
         let found = match records::read(&client, &listed, library, &phrase.reading_key(), reporter).await {
             Err(BucketError::NoLibrary) if ignored.is_some() && last_node.is_some() => {

@@ -9,7 +9,7 @@ use safelight_core::node::Node;
 use safelight_engine::resolve::NameError;
 use safelight_library::shoots::ShootView;
 use safelight_proto::id::{NodeId, Prefix};
-use safelight_proto::record::{Body, Record, Trash};
+use safelight_proto::record::{Body, Record, RuleInfo, Trash};
 use safelight_proto::vocabulary::Role;
 
 use super::document::{RemovalDoc, SetRuleDoc};
@@ -56,6 +56,8 @@ pub fn describe(
     let (undone, deleted): (Vec<&Body>, Vec<&Body>) = by_roll
         .values()
         .partition(|body| !confirmed.deletions && node.can_be_undone(body, id, &confirmed.strangers));
+    let kept: BTreeSet<_> = own().filter_map(rule_set).map(|said| said.shoot).collect();
+    let weakened = manifest.rules_set_by(id).filter(|said| !kept.contains(&said.shoot));
     let members = manifest.members();
     let buckets = node.tended_by(id);
     let stay = |id: &&NodeId| {
@@ -90,7 +92,8 @@ pub fn describe(
         had_removed: out.iter().map(ToString::to_string).collect(),
         back: back.iter().map(|id| with_id(node, id)).collect(),
         had_lost: own().filter_map(given_up).map(|id| node.name_of(&id)).collect(),
-        rules: own().filter_map(|record| rule_set(shoots, record)).collect(),
+        rules: own().filter_map(rule_set).map(|said| rule_doc(shoots, said)).collect(),
+        rules_undone: weakened.map(|said| rule_doc(shoots, said)).collect(),
         deletions: deleted.len() as u64,
         undeleted: undone.len() as u64,
         studios: studios as u64,
@@ -140,14 +143,20 @@ fn given_up(record: &Record) -> Option<NodeId> {
     }
 }
 
-fn rule_set(shoots: &[ShootView], record: &Record) -> Option<SetRuleDoc> {
-    let Body::Rule(said) = &record.body else { return None };
+fn rule_set(record: &Record) -> Option<&RuleInfo> {
+    match &record.body {
+        Body::Rule(said) => Some(said),
+        _ => None,
+    }
+}
+
+fn rule_doc(shoots: &[ShootView], said: &RuleInfo) -> SetRuleDoc {
     let of = |id| shoots.iter().find(|shoot| shoot.ids.contains(&id));
-    Some(SetRuleDoc {
+    SetRuleDoc {
         shoot: said.shoot.map(|id| id.to_string()),
         name: said.shoot.and_then(of).and_then(|shoot| shoot.name.clone()),
         rule: said.rule.to_string(),
-    })
+    }
 }
 
 fn deletion(record: &Record) -> Option<Trash> {

@@ -40,6 +40,9 @@ pub struct RemovalDoc {
     /// Rules that it had set, and that stand.
     #[serde(default)]
     pub rules: Vec<SetRuleDoc>,
+    /// Rules that it had set, and that end with it because they ask for less than the rule before.
+    #[serde(default)]
+    pub rules_undone: Vec<SetRuleDoc>,
     /// Rolls of which it had deleted something, and that stands.
     pub deletions: u64,
     /// Rolls of which it had deleted something that is taken back with its removal.

@@ -52,7 +52,7 @@ impl Explain for VolumeError {
                  and keep the renamed folder until all drives answer and all is safe"
             ).into(),
             Self::NotPluggedIn { .. } => "plug it in, or name another folder".into(),
-Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
+            Self::Elsewhere { host } => notice!("run `{}` on {}", Step::EjectVolume.there(), public(&host)),
             Self::Busy { .. } => "wait until that has ended, then try again".into(),
             Self::StillOpen => "try again in a minute".into(),
             Self::InUse { .. } => {

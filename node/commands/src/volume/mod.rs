@@ -42,7 +42,10 @@ impl Action for VolumeEject {
         let here = app.engine.volumes.all();
         let name = app.engine.volumes.resolve(self.volume).await;
         let asked = app.engine.core.ask(move |node| {
-            let id = find_volume(node, &here, &name)?;
+            // People eject a drive by its mount point. Commands that give a volume up take no such guess.
+            let mut below = here.iter().filter(|(_, (path, _))| path.starts_with(name.path.as_path()));
+            let only_below = below.next().filter(|_| below.next().is_none()).map(|(id, _)| *id);
+            let id = find_volume(node, &here, &name).or_else(|failure| only_below.ok_or(failure))?;
             let host = node.manifest().host_of(&id).map(|host| node.name_of(&host));
             Ok::<_, Failure>((id, here.contains_key(&id), host.unwrap_or_else(|| "another computer".into())))
         });

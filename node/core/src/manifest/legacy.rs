@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
-use safelight_proto::record::{Body, Coding, Grace, Holding, Key, Leaver, Record, Trash};
+use safelight_proto::record::{Body, Coding, Grace, Holding, Key, Leaver, Record, RuleInfo, Trash};
 use safelight_proto::vocabulary::Rule;
 
 use super::view::{HIGH_NODE, LOW_NODE};
@@ -31,6 +31,15 @@ impl Manifest {
             (entry.author == *node || kept_by_it) && self.is_worth_keeping(entry, node, now)
         });
         left.filter_map(Entry::adoptable).collect()
+    }
+
+    /// The rules in force that were set on `node`. Those outside its [legacy](Self::legacy) end with it.
+    pub fn rules_set_by(&self, node: &NodeId) -> impl Iterator<Item = &RuleInfo> {
+        self.entries().filter_map(move |(_, entry)| {
+            let Body::Rule(said) = &entry.body else { return None };
+            let last = self.last(Key::Rule(said.shoot, LOW_NODE)..=Key::Rule(said.shoot, HIGH_NODE))?;
+            (entry.author == *node && last.id == entry.id).then_some(said)
+        })
     }
 
     /// Nodes that belonged here and were not removed, with their names: who let them in was, and whoever removed it had

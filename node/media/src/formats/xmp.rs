@@ -69,6 +69,7 @@ pub fn text_of(xml: Span) -> Option<String> {
     let end = text.find("<?xpacket end").or(text.rfind('>').map(|at| at + 1))?;
     let text = text.get(text.find('<')?..end)?;
     let text = if text.starts_with("<?xml") { text.split_once("?>")?.1 } else { text };
+    let text = if text.trim_start().starts_with("<!DOCTYPE") { text.split_once('>')?.1 } else { text };
     let prefixes = NAMESPACES.map(|(prefix, uri)| format!(" xmlns:{prefix}='{uri}'")).concat();
     Some(format!("<root{prefixes}>{text}</root>"))
 }

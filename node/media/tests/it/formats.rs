@@ -96,7 +96,8 @@ fn xmp_is_read_as_xml() {
     let wide = |unit: fn(u16) -> [u8; 2]| Vec::from_iter(xmp.encode_utf16().flat_map(unit));
     let latin =
         xmp.replace("?>", " encoding='iso-8859-1'?>").chars().skip(1).map(|letter| letter as u8).collect();
-    for file in [xmp.into(), latin, wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
+    let with_doctype = xmp.replace("?>", "?>\n<!DOCTYPE xmpmeta>").into();
+    for file in [xmp.into(), with_doctype, latin, wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
         assert_eq!(examine_bytes(&file).marks, marks);
         assert_eq!(examine_bytes(&file[..file.len() - 20]).marks, None);
     }

@@ -10,7 +10,7 @@ use safelight_commands::lost::DeclareLost;
 use safelight_commands::plan::document::PlanDoc;
 use safelight_commands::plan::{Plan, Supposed, Target};
 use safelight_commands::remove::Remove;
-use safelight_commands::remove::document::RemovalDoc;
+use safelight_commands::remove::document::{RemovalDoc, SetRuleDoc};
 use safelight_commands::retire::Retire;
 use safelight_commands::volume::{VolumeLost, VolumeRetire};
 use safelight_common::units::{about, bytes, counted};
@@ -128,6 +128,7 @@ async fn stolen(page: Page) -> Shown {
 
 fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
     let line = |text: &Notice| paragraph(text);
+    let rule = |set: &SetRuleDoc| item(&set.rule, set.name.as_deref().unwrap_or("The library"));
     html! {
         (heading(title, html! {
             "This cannot be undone. Without it" @if removal.preview { ", after repairs," } " your library is "
@@ -144,7 +145,8 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
         @if let Some(warning) = removal.warning() { section.card.risk { p { (warning) } } }
         (list("Whoever has it can still", &removal.can, line))
         (list("It can no longer", &removal.cannot, line))
-        (list("It had set these rules, and they stand", &removal.rules, |set| item(&set.rule, set.name.as_deref().unwrap_or("The library"))))
+        (list("It had set these rules, and they stand", &removal.rules, rule))
+        (list("These weaker rules end with it. If they were yours, set them again", &removal.rules_undone, rule))
         (list("It had declared these lost, and that stands", &removal.had_lost, |name| html! { p { (name) } }))
     }
 }
