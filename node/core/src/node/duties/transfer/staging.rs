@@ -29,6 +29,7 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
             holds(Some(held), wanted, index)
                 && cx.manifest().believed(&roll, wanted)
                 && cx.volume_counts(wanted)
+                && !is_overdue(cx, wanted)
         })
     };
     let is_delivered = |on: &VolumeId, shard: &Shard| {
@@ -47,6 +48,14 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
             cx.emit(Effect::Unlink(volume, shard.hash));
         }
     }
+}
+
+/// Whether the host of `volume` has been silent for longer than any grace by the calendar. Grace runs only while this node does,
+/// so after weeks in a drawer it still counts a site that has burned meanwhile.
+fn is_overdue(state: &State, volume: &VolumeId) -> bool {
+    let grace = state.care_grace();
+    let answered = state.manifest().host_of(volume).and_then(|host| state.last_answer(&host));
+    answered.is_some_and(|wall| state.now().wall.saturating_sub(wall) > grace.node.max(grace.site))
 }
 
 /// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
