@@ -24,12 +24,14 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
     let holdings = cx.manifest().holdings(&roll);
     let Some(held) = holdings.get(&layout.coding) else { return };
+    if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_overdue(cx, volume)) {
+        return;
+    }
     let arrived = |index: u8| {
         layout.volumes.get(usize::from(index)).is_some_and(|wanted| {
             holds(Some(held), wanted, index)
                 && cx.manifest().believed(&roll, wanted)
                 && cx.volume_counts(wanted)
-                && !is_overdue(cx, wanted)
         })
     };
     let is_delivered = |on: &VolumeId, shard: &Shard| {
@@ -50,12 +52,13 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     }
 }
 
-/// Whether the host of `volume` has been silent for longer than any grace by the calendar. Grace runs only while this node does,
-/// so after weeks in a drawer it still counts a site that has burned meanwhile.
+/// Whether `volume` still counts although its host has been silent for longer than any grace by the calendar. Grace runs only
+/// while this node does, so after weeks in a drawer it would rely on a site that has burned meanwhile.
 fn is_overdue(state: &State, volume: &VolumeId) -> bool {
     let grace = state.care_grace();
     let answered = state.manifest().host_of(volume).and_then(|host| state.last_answer(&host));
     answered.is_some_and(|wall| state.now().wall.saturating_sub(wall) > grace.node.max(grace.site))
+        && state.volume_counts(volume)
 }
 
 /// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
