@@ -121,7 +121,15 @@ impl Transfer {
                 Some((urgency, Source::Derived)) if shards.is_empty() && cx.may_move(&roll) => {
                     self.distrusted_until.insert(urgency, cx.now().steady + DISTRUST_MS);
                 }
-                _ => {}
+                Some((_, Source::Derived)) => {
+                    // A shard is staged on another volume when its own is full. Making it again would end the same.
+                    let staged =
+                        shards.iter().find(|(on, shard)| shard.index == want.index && *on != want.volume);
+                    if let Some((_, shard)) = staged {
+                        self.found_no_room(cx, want, shard.bytes);
+                    }
+                }
+                None => {}
             }
             self.wants.wait(&want, Waits::Turn);
         }
