@@ -139,8 +139,9 @@ impl Simulation {
                 continue;
             }
             let Some(view) = self.book.view(*id, self.drives.values(), None, None) else { continue };
-            // A drive that lies beside its stolen machine keeps a roll from being lost, but no node can repair from it.
-            if self.book.is_readable(*id, self.drives.values().filter(|drive| drive.at.is_some()))
+            // A drive of a removed machine keeps a roll from being lost, but no node can repair from it.
+            let is_reached = |drive: &&Drive| drive.at.is_some_and(|at| members.contains(&at));
+            if self.book.is_readable(*id, self.drives.values().filter(is_reached))
                 && !evaluate_roll(&topology, &self.book.floor, &view).met()
                 && planner.plan(2 * entry.sealed_len).is_ok_and(|plan| plan.meets)
                 && (studio || !told(id))

@@ -31,6 +31,16 @@ pub(super) fn is_missed(
     let is_here = |volume: &VolumeId| {
         is_open(volume) && drives.get(volume).is_some_and(|drive| drive.at == Some(number))
     };
+    // A machine that was off cannot know for how long a drive of its own has been dead, and gives it the usual grace.
+    let has_just_died = |volume: &VolumeId| {
+        drives.get(volume).is_some_and(|drive| drive.dead && drive.home == number)
+            && machines[number]
+                .running()
+                .is_some_and(|it| it.awake_since() > unknown && it.node.volume_counts(volume))
+    };
+    if layout.volumes.iter().any(has_just_died) {
+        return false;
+    }
     let only = |without| -> Option<RollView> {
         let mut view = book.view(roll, drives.values(), without, Some(unknown))?;
         for (coding, view) in entry.codings.keys().zip(&mut view.codings) {

@@ -62,8 +62,9 @@ impl Simulation {
                 let hash = coding.shards.get(usize::from(holding.index))?;
                 let missing = self.book.missing(self.drives.get(&holding.volume), holding.volume, hash);
                 let travels = self.drives.get(&holding.volume).is_some_and(|d| d.dead && d.is_removable());
-                if let Some(missing) =
-                    missing.filter(|_| !travels).filter(|missing| self.must_know(number, running, *missing))
+                if let Some(missing) = missing
+                    .filter(|_| !travels)
+                    .filter(|missing| self.must_know(number, running, &holding.volume, *missing))
                     && !self.is_lied_about(&holding.volume)
                 {
                     let (index, roll, on) = (holding.index, id.short(), holding.volume.short());
@@ -77,11 +78,14 @@ impl Simulation {
     }
 
     /// Whether a settled node has had the time to learn that a shard is not there.
-    fn must_know(&self, number: usize, running: &Running, missing: Missing) -> bool {
+    fn must_know(&self, number: usize, running: &Running, volume: &VolumeId, missing: Missing) -> bool {
+        // A holder may have been cut off when it gave a shard up, and off ever since.
+        let can_tell =
+            self.drives.get(volume).is_some_and(|drive| self.machines[drive.home].is_awake(self.now));
         match missing {
             Missing::Never => true,
-            Missing::Dropped(at) => at + LAG < self.now,
-            Missing::Taken(at) => {
+            Missing::Dropped(at) if can_tell => at + LAG < self.now,
+            Missing::Dropped(at) | Missing::Taken(at) => {
                 at.max(running.awake_since()).max(self.last_trouble)
                     + tolerance(&self.machines[number].settings)
                     < self.now
