@@ -53,11 +53,12 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
 }
 
 /// Whether `volume` still counts although its host has been silent for longer than any grace by the calendar. Grace runs only
-/// while this node does, so after weeks in a drawer it would rely on a site that has burned meanwhile.
+/// while this node does, so after weeks in a drawer it would rely on a site that has burned meanwhile. A clock set far back
+/// leaves the same doubt.
 fn is_overdue(state: &State, volume: &VolumeId) -> bool {
     let grace = state.care_grace();
     let answered = state.manifest().host_of(volume).and_then(|host| state.last_answer(&host));
-    answered.is_some_and(|wall| state.now().wall.saturating_sub(wall) > grace.node.max(grace.site))
+    answered.is_some_and(|wall| state.now().wall.abs_diff(wall) > grace.node.max(grace.site))
         && state.volume_counts(volume)
 }
 
