@@ -167,7 +167,8 @@ impl<O: Observer> World<O> {
         self.network.cut(from, to, self.now.saturating_add(span));
         let at = self.now + SILENCE + self.dice.below(SILENCE);
         self.queue.push(at, Happening::Break(from, to));
-        let healed = self.now.saturating_add(span).saturating_add(self.dice.below(5 * SECOND));
+        // A machine that stood still for `span` must hear of the old line's end before it hears of the new line.
+        let healed = self.now.saturating_add(span).saturating_add(self.dice.below(5 * SECOND).max(1));
         self.queue.push(healed, Happening::Dial(from, to));
     }
 
