@@ -293,12 +293,14 @@ impl Simulation {
         let awake =
             |machine: usize| self.machines[machine].running().map_or(0, |running| running.awake_since());
         let both = awake(a).max(awake(b));
+        // A clock that jumped makes a silence seem longer.
+        let has_jumped = self.machines[a].skewed || self.machines[b].skewed;
         let same = |other: usize| {
             let last = |machine| self.network.last_line(machine, other, self.now);
             match (last(a), last(b)) {
                 (None, None) => true,
                 (Some(one), Some(two)) => {
-                    let silent = one.max(two) < self.now && one.min(two) > both;
+                    let silent = one.max(two) < self.now && one.min(two) > both && !has_jumped;
                     one == self.now && two == self.now || silent && one.abs_diff(two) < MINUTE
                 }
                 _ => false,

@@ -124,11 +124,25 @@ fn a_restart_does_not_begin_the_grace_anew() {
     world.restart(1);
     world.meet(1, 3);
     assert!(is_judged_by(&world, 1));
-    // Up to ten minutes are forgotten.
+    // Of the running time, which repairs go by, up to ten minutes are forgotten.
     world.pass(6 * MINUTE);
-    assert!(is_judged_by(&world, 1));
+    assert!(!is_judged_by(&world, 1) && world.node(1).volume_counts(&volume(3)));
     world.pass(5 * MINUTE);
-    assert!(!is_judged_by(&world, 1), "of 26 minutes of silence 21 are remembered");
+    assert!(!world.node(1).volume_counts(&volume(3)), "of 26 minutes of silence 21 are remembered");
+}
+
+#[test]
+fn a_place_that_was_last_heard_a_month_ago_makes_nothing_safe() {
+    let mut world = three_sites();
+    ingested(&mut world, 1, 80, 2);
+    world.pass(10_000);
+    world.part(1, 2);
+    assert_eq!(verdict(&world, 1), Verdict::Safe);
+    world.has_slept(30 * 24 * 60 * MINUTE);
+    world.tell(1, Event::Tick);
+    assert_eq!(verdict(&world, 1), Verdict::AtRisk);
+    world.meet(1, 2);
+    assert_eq!(verdict(&world, 1), Verdict::Safe);
 }
 
 #[test]

@@ -84,6 +84,12 @@ impl State {
         away < grace.node.min(grace.site) || away < if site_answers() { grace.node } else { grace.site }
     }
 
+    /// Whether `who` has been silent for longer than any `grace` by the calendar. Repairs wait in running time, but a node that
+    /// lay in a drawer for weeks must not rely on a site that may have burned meanwhile. A clock set far back leaves the same doubt.
+    pub(crate) fn is_overdue(&self, grace: Grace, who: &NodeId) -> bool {
+        self.last_answer(who).is_some_and(|wall| self.now().wall.abs_diff(wall) > grace.node.max(grace.site))
+    }
+
     /// How long silent nodes are expected back, for every verdict.
     pub fn grace(&self) -> Grace {
         self.manifest().grace().unwrap_or_else(|| self.own_grace())

@@ -32,9 +32,11 @@ impl State {
     /// The volumes that a verdict rests on: those that are there, and those that are expected back by the library's grace
     /// times. Who has never answered this node may not exist any more.
     pub fn judged(&self) -> Topology {
-        let grace = self.grace();
+        // A node that is alone calls nothing safe anyway, and tells how things last stood.
+        let (grace, is_alone) = (self.grace(), self.is_alone());
         self.topology_of(|host, info| {
             self.has_answered(host)
+                && (is_alone || !self.is_overdue(grace, host))
                 && self.counts_within(grace, host)
                 && self.is_there_or_trusted(grace, host, info)
         })

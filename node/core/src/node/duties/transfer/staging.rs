@@ -24,7 +24,11 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     let Some((layout, _)) = cx.manifest().laid_out(&roll) else { return };
     let holdings = cx.manifest().holdings(&roll);
     let Some(held) = holdings.get(&layout.coding) else { return };
-    if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_overdue(cx, volume)) {
+    let is_doubtful = |volume: &VolumeId| {
+        cx.manifest().host_of(volume).is_some_and(|host| cx.is_overdue(cx.care_grace(), &host))
+            && cx.volume_counts(volume)
+    };
+    if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_doubtful(volume)) {
         return;
     }
     let arrived = |index: u8| {
@@ -50,16 +54,6 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
             cx.emit(Effect::Unlink(volume, shard.hash));
         }
     }
-}
-
-/// Whether `volume` still counts although its host has been silent for longer than any grace by the calendar. Grace runs only
-/// while this node does, so after weeks in a drawer it would rely on a site that has burned meanwhile. A clock set far back
-/// leaves the same doubt.
-fn is_overdue(state: &State, volume: &VolumeId) -> bool {
-    let grace = state.care_grace();
-    let answered = state.manifest().host_of(volume).and_then(|host| state.last_answer(&host));
-    answered.is_some_and(|wall| state.now().wall.abs_diff(wall) > grace.node.max(grace.site))
-        && state.volume_counts(volume)
 }
 
 /// Whether the roll keeps its rule without this shard: by what lies where the layout wants it and by what else is here.
