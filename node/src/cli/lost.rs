@@ -40,7 +40,7 @@ pub(super) fn page(document: &LostDoc) -> String {
         Verdict::CatchingUp => {
             "What was there is being copied again to other places.\nNext: safelight status"
         }
-        Verdict::AtRisk => "The drives that are left cannot protect everything.\nNext: safelight status",
+        Verdict::AtRisk => "Not everything is protected at present.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
     };
     format!("Gone for good: {}.\n{verdict}\n", names.join(", "))

@@ -134,6 +134,7 @@ pub(super) fn page(document: &RecoverDoc) -> String {
         for node in &document.silent {
             text.push_str(&format!("  safelight lost {}\n", last_word(&node.name)));
         }
+        text.push_str("One that was stolen has to be shut out instead, with `safelight remove`.\n");
     }
     text.push_str("Next: safelight run\n");
     text + &hand_over(&document.restored)

@@ -134,9 +134,12 @@ fn stays(document: &RemovalDoc) -> String {
     }
     if !document.rules_undone.is_empty() {
         let rules = rules_of(&document.rules_undone);
+        let of_library = document.rules_undone.iter().find(|set| set.shoot.is_none());
+        let again = of_library
+            .map_or("RULE --shoot SHOOT".into(), |set| set.rule.replace("originals", "--originals"));
         text += &format!(
             "These weaker rules end with it, since a thief may have set them: {rules}. If they were yours, set them again: \
-             safelight rule set\n"
+             safelight rule set {again}\n"
         );
     }
     if document.undeleted > 0 {
@@ -177,7 +180,7 @@ fn next(document: &RemovalDoc) -> String {
     let safety = match document.verdict {
         Verdict::Safe => return "Everything is safe without it.\n".to_owned(),
         Verdict::CatchingUp => "All photos can be read, and are being copied to other drives.",
-        Verdict::AtRisk => "The drives that are left cannot protect everything.",
+        Verdict::AtRisk => "Not everything is protected at present.",
         Verdict::Lost => "Some photos are on no other known drive.",
     };
     let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "(sealed)".to_owned());
@@ -228,7 +231,7 @@ mod tests {
             back: vec!["barn".into()],
             had_lost: vec!["attic".into()],
             rules: vec![SetRuleDoc { shoot: None, name: None, rule: "4-2-1".into() }],
-            rules_undone: vec![SetRuleDoc { shoot: None, name: Some("Jones".into()), rule: "1-1-0".into() }],
+            rules_undone: vec![SetRuleDoc { shoot: None, name: None, rule: "3-2-1 originals".into() }],
             deletions: 1,
             undeleted: 2,
             studios: 1,
@@ -246,7 +249,7 @@ mod tests {
             "barn. They belong",
             "stay deleted",
             "4-2-1 for the library",
-            "1-1-0 for Jones. If they were yours",
+            "rule set 3-2-1 --originals",
             "only studio",
             "Smith",
             "2 more",

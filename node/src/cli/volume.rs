@@ -80,7 +80,7 @@ fn lost(document: &VolumeGoneDoc) -> String {
         Verdict::CatchingUp => {
             "What was on it is being copied again to other drives.\nNext: safelight status"
         }
-        Verdict::AtRisk => "The drives that are left cannot protect everything.\nNext: safelight status",
+        Verdict::AtRisk => "Not everything is protected at present.\nNext: safelight status",
         Verdict::Lost => "Some photos are on no other known drive.\nNext: safelight status",
     };
     let name = plain(&document.volume.title());

@@ -113,7 +113,7 @@ impl StatusDoc {
     /// Where the rule counts originals, says how many files have none.
     pub fn without_originals<'a>(shoots: impl Iterator<Item = &'a Arc<ShootDoc>>) -> Option<String> {
         let files = shoots.filter_map(|shoot| shoot.files_without_original).sum();
-        (files > 0).then(|| format!("{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos. A card needs its copy in the working folder.", counted(files, "file has", "files have")))
+        (files > 0).then(|| format!("{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos. A card needs its copy in the working folder, and after a recovery your folders have to be put back.", counted(files, "file has", "files have")))
     }
 
     /// Whether a bucket holds work that the library does not have.

@@ -189,6 +189,9 @@ fn reason(topology: &Topology, rule: &Rule, standing: &Standing, verdict: Verdic
             let unreadable = "cannot be read now: too little is on drives that answer.";
             format!("{} of {shoot} {unreadable}", files(*hit))
         }
+        Some((culprit, Files { most: 0, .. })) => {
+            format!("Lose {} and a part of {shoot} is gone.", lost(topology, culprit))
+        }
         Some((culprit, hit)) => {
             format!("Lose {} and {} of {shoot} {} gone.", lost(topology, culprit), files(*hit), are(hit.most))
         }
