@@ -226,6 +226,7 @@ compilers() {
 test_tools() {
   debian jq:jq curl:curl unzip:unzip python3:python3 pip3:python3-pip \
     ip:iproute2 nft:nftables losetup:mount mkfs.ext4:e2fsprogs mkfs.vfat:dosfstools mkfs.btrfs:btrfs-progs bindfs:bindfs \
+    mkfs.exfat:exfatprogs mount.exfat-fuse:exfat-fuse \
     strace:strace faketime:faketime perl:perl systemd-analyze:systemd rclone:rclone "$@"
   if machine_has micromamba; then conda minio-server; fi
 }

@@ -3,7 +3,7 @@ about="cards, Samba, hash lists and the keyring"
 inputs=("${program_sources[@]}" tests/studio/)
 
 tools() {
-  test_tools mcopy:mtools fusefat:fusefat mkfs.exfat:exfatprogs mount.exfat-fuse:exfat-fuse smbd:samba smbclient:smbclient \
+  test_tools mcopy:mtools fusefat:fusefat smbd:samba smbclient:smbclient \
     dbus-daemon:dbus gnome-keyring-daemon:gnome-keyring secret-tool:libsecret-tools
   pip3 install --quiet --upgrade --target target/ascmhl ascmhl==1.2
 }
