@@ -82,10 +82,12 @@ impl Manifest {
         match key {
             Key::Volume(volume, _) => self.note_host(*volume),
             Key::Roll(roll, _) => {
-                match self.of_roll(roll, |key| matches!(key, Key::Roll(..))).count() > 1 {
-                    true => self.index.contested.insert(*roll),
-                    false => self.index.contested.remove(roll),
-                };
+                if self.of_roll(roll, |key| matches!(key, Key::Roll(..))).count() > 1 {
+                    self.index.contested.insert(*roll);
+                    self.lineages.note_contested(*roll);
+                } else {
+                    self.index.contested.remove(roll);
+                }
             }
             Key::Rule(..)
             | Key::Lost(..)

@@ -79,6 +79,11 @@ impl Lineages {
         self.touch(roll);
     }
 
+    /// Notes that several authors speak of `roll`. A change of one's record can hand it to another's, which may replace a roll.
+    pub(super) fn note_contested(&mut self, roll: RollId) {
+        self.stale.insert(roll);
+    }
+
     /// Notes that something bears on `roll`.
     pub(super) fn touch(&mut self, roll: &RollId) {
         if self.relatives.contains_key(roll) || self.children.contains_key(roll) {

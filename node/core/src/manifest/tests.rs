@@ -707,3 +707,14 @@ fn a_forged_roll_loses_its_place_with_its_author() {
     merge(&mut manifest, say(AUTHORITY, 8, remove(3)));
     assert_eq!(manifest.roll(&RollId([1; 32])).map(|(_, author)| author), Some(id(1)));
 }
+
+#[test]
+fn a_contested_roll_joins_a_lineage_when_the_record_that_says_so_comes_to_stand() {
+    let root = |manifest: &Manifest| manifest.relative(&RollId([2; 32])).map(|relative| relative.root);
+    let mut manifest = merged(membership());
+    merge(&mut manifest, say(1, 5, with_files(2, 5)));
+    merge(&mut manifest, say(3, 6, packed(2, 1, [], 5)));
+    assert_eq!(root(&manifest), None, "the earlier record stands");
+    merge(&mut manifest, say(1, 7, with_files(2, 5)));
+    assert_eq!(root(&manifest), Some(RollId([1; 32])));
+}
