@@ -82,8 +82,14 @@ impl Simulation {
         // A holder may have been cut off when it gave a shard up, and off ever since.
         let can_tell =
             self.drives.get(volume).is_some_and(|drive| self.machines[drive.home].is_awake(self.now));
+        // A machine that was off finds its drive dead when it starts, and the drive's grace begins then.
+        let dead = self.drives.get(volume).filter(|drive| drive.dead);
+        let is_in_grace = dead.and_then(|drive| self.machines[drive.home].running()).is_some_and(|holder| {
+            self.now <= holder.awake_since() + self.machines[number].settings.grace_node + LAG
+        });
         match missing {
             Missing::Never => true,
+            Missing::Taken(_) if is_in_grace => false,
             Missing::Dropped(at) if can_tell => at + LAG < self.now,
             Missing::Dropped(at) | Missing::Taken(at) => {
                 at.max(running.awake_since()).max(self.last_trouble)

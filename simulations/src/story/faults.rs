@@ -66,6 +66,7 @@ impl Simulation {
             Fault::SilentDrive => return self.lose_drive(true, dice),
             Fault::LongAbsence => {
                 let machine = self.someone(dice)?;
+                self.log(|| format!("machine {machine} is switched off"));
                 self.power_off(machine, dice.chance(0.5));
                 self.boot_after(machine, dice.spread(2 * DAY, 430 * DAY));
             }
