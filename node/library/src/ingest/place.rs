@@ -69,7 +69,11 @@ pub struct Placement {
 
 /// Not even the smallest roll finds room for one whole copy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("no room: the drives of this computer have {} free, and one copy needs {}", units::bytes(*.room), units::bytes(*.needed))]
+#[error(
+    "no room: the backup drives that are plugged in have {} free, and one copy needs {}. Plug in or add another, or make room",
+    units::bytes(*.room),
+    units::bytes(*.needed)
+)]
 pub struct NoRoom {
     /// Bytes that one copy of the smallest roll takes.
     pub needed: u64,
