@@ -1,7 +1,6 @@
 //! Whatever people paste or a bucket holds is read or refused, and what is accepted keeps its promises.
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use safelight_proto::id::LibraryId;
 
 use crate::access::{Address, Keys};
@@ -9,7 +8,7 @@ use crate::names::Name;
 use crate::records;
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(27), cases: 4000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(4000))]
 
     #[test]
     fn an_address_reads_back_as_itself_and_is_encrypted_unless_private(

@@ -121,14 +121,11 @@ impl<'a> Encoder<'a> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
     use safelight_drive::{stream_len, verify_stream};
 
     use super::*;
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(27), ..ProptestConfig::default() })]
-
         #[test]
         fn any_groups_make_a_bao_stream_and_no_wrong_byte_passes(
             count in 1..100u64,

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use safelight_proto::catalog::{Details, Taken};
 use safelight_proto::id::Hash;
 
@@ -309,7 +308,7 @@ fn play(shoot: &mut Shoot, act: &Act) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 1000, rng_seed: RngSeed::Fixed(24), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(1000))]
 
     #[test]
     fn the_past_does_not_change_and_every_entry_has_one_name(acts in acts()) {

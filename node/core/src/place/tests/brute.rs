@@ -1,7 +1,6 @@
 //! Laws, against an enumeration of every layout that knows nothing of shapes.
 
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use super::*;
 use crate::place::shape::Code;
@@ -173,9 +172,9 @@ proptest! {
     }
 }
 
-// The planner is greedy from roll to roll, so "enough room" has rare exceptions: the cases are fixed.
+// The planner is greedy from roll to roll, so "enough room" has rare exceptions: `.ci/full properties` leaves this out.
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(321), ..ProptestConfig::with_cases(100) })]
+    #![proptest_config(ProptestConfig::with_cases(100))]
 
     #[test]
     fn a_remedy_helps(
