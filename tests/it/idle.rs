@@ -90,6 +90,33 @@ fn a_card_gets_no_green_light_from_a_drive_whose_pieces_were_emptied() {
 }
 
 #[test]
+fn pieces_that_were_tidied_away_come_back_unasked() {
+    let (cluster, shards) = with_an_emptied_nas();
+    // Any news wakes the vault, which would otherwise rest for up to a minute.
+    cluster.ask("studio", &words!["rule", "set", "2-2-1"]).done();
+    eventually(
+        || if shards.iter().all(|shard| shard.exists()) { Ok(()) } else { Err("not repaired".into()) },
+    );
+}
+
+#[test]
+fn waiting_for_a_card_outlasts_the_repair_of_a_drive_that_was_emptied() {
+    let (cluster, _) = with_an_emptied_nas();
+    let again = words!["ingest", cluster.place("card"), "--shoot", "Smith", "--wait", "safe"];
+    assert_eq!(cluster.ask("studio", &again).done()["safe_to_format"], true);
+    cluster.restore_all("studio", "back", &["--without", "studio"]);
+}
+
+/// Also returns the deleted files.
+fn with_an_emptied_nas() -> (Cluster, Vec<PathBuf>) {
+    let cluster = at_rest();
+    let shards = disk::shards(&cluster.volume("friend", "nas"));
+    assert!(!shards.is_empty());
+    shards.iter().for_each(|shard| fs::remove_file(shard).expect("removed"));
+    (cluster, shards)
+}
+
+#[test]
 fn a_card_sets_no_piece_aside_that_has_all_its_bytes() {
     let cluster = at_rest();
     for (node, media) in [("friend", "nas"), ("studio", "hdd")] {
@@ -139,6 +166,11 @@ fn a_drive_that_filled_up_at_rest_is_named_once_a_shoot_is_at_risk() {
 
 #[test]
 fn asking_for_the_verdict_has_a_resting_vault_check_its_drive() {
+    // The worker's own turn can fall between the unplugging and the question, but hardly twice.
+    assert!((0..2).any(|_| is_missed_by_asking()), "only the worker found out, a minute later");
+}
+
+fn is_missed_by_asking() -> bool {
     let cluster = at_rest();
     fs::rename(cluster.volume("friend", "nas"), cluster.place("drawer")).expect("unplugged");
     cluster.until("studio", "the drive is missed", |status| {
@@ -146,5 +178,5 @@ fn asking_for_the_verdict_has_a_resting_vault_check_its_drive() {
     });
     let said = cluster.said("friend");
     let line = said.lines().find(|line| line.contains("a volume went away")).expect("it is logged");
-    assert!(!line.contains("drive-check"), "only the worker found out, a minute later: {line}");
+    !line.contains("drive-check")
 }

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use safelight_platform::fs::direct::drop_cache;
 use safelight_platform::fs::durable::sync_dir;
@@ -57,6 +58,11 @@ impl FsVolume {
             true => Err(self.0.all_bad(hash, len)),
             false => Err(Damage { hash, bad }.into()),
         }
+    }
+
+    /// When a shard's file last came or went; `None` if their folder cannot be read. Blocks.
+    pub fn shards_modified(&self) -> Option<SystemTime> {
+        self.0.folders.shards().metadata().and_then(|folder| folder.modified()).ok()
     }
 
     /// Whether the file of a held shard cannot be found, or is too short. Costs one listing, and reads no shard.

@@ -27,6 +27,8 @@ pub struct CardVerdict {
     pub verdict: Verdict,
     /// Every file is in the library, and drives that stay and answered lately keep it by its shoot's rule.
     pub may_format: bool,
+    /// The records allowed formatting, but the fresh check of the drives did not.
+    pub failed_check: bool,
     /// It is not safe, and a drive that is leaving holds some of it.
     pub needs_leaving_drive: bool,
     /// Files that no shoot shows any more. A vault cannot follow a move, so there these count, too.
@@ -68,7 +70,8 @@ pub(super) async fn judge_shards(engine: &Arc<Engine>, files: &mut Places) -> Re
         return Ok(verdict);
     }
     let unconfirmed = drives::refresh_fully(engine).await;
-    Ok(ask(unconfirmed).await?)
+    let checked = ask(unconfirmed).await?;
+    Ok(CardVerdict { failed_check: !checked.may_format, ..checked })
 }
 
 /// A card that lacks only a late answer is catching up, so that whoever waits for it asks again.
@@ -138,6 +141,7 @@ fn decide(node: &Node, engine: &Engine, files: &Places, doubted: &BTreeSet<NodeI
     CardVerdict {
         verdict,
         may_format,
+        failed_check: false,
         needs_leaving_drive,
         missing,
         rolls,

@@ -36,6 +36,9 @@ const PATIENCE: Duration = Duration::from_secs(3);
 /// The same for files that seem deleted: another studio may have moved them, and its list is not indexed here yet.
 const PATIENCE_WITH_MISSING: Duration = Duration::from_secs(8);
 
+/// A drive that has lost shards fails its check and is closed. It is open again within this time, and then the repair begins.
+const PATIENCE_WITH_DRIVE: Duration = Duration::from_secs(15);
+
 /// What the files still wait for.
 struct Standing {
     /// Bytes still to be brought to where they are wanted.
@@ -98,8 +101,13 @@ async fn wait_for(
 ) -> Result<CardVerdict, Failure> {
     let (mut most, mut hopeless_since, mut motion) = (0, None, Motion::default());
     let (mut left, mut next_estimate) = (None, Instant::now());
+    let mut failed_check_at = None;
     loop {
         let judged = judge(engine, &mut files).await?;
+        failed_check_at = failed_check_at.or_else(|| judged.failed_check.then(Instant::now));
+        let awaits_drive = judged.verdict == Verdict::Safe
+            && !judged.may_format
+            && failed_check_at.is_some_and(|at| at.elapsed() < PATIENCE_WITH_DRIVE);
         let (asked, rolls, verdict) = (Arc::clone(engine), judged.rolls.clone(), judged.verdict);
         let now = engine.core.ask(move |node| standing(node, &asked, rolls)).await?;
         // A vault sees only what others have checked, and a studio may better what it laid out.
@@ -111,6 +119,7 @@ async fn wait_for(
             (verdict == Verdict::AtRisk && !is_moving).then(|| hopeless_since.unwrap_or_else(Instant::now));
         let patience = if judged.missing > 0 { PATIENCE_WITH_MISSING } else { PATIENCE };
         let may_change = verdict == Verdict::CatchingUp
+            || awaits_drive
             || (verdict == Verdict::AtRisk && is_moving)
             || hopeless_since.is_some_and(|since| since.elapsed() < patience);
         if wait == Wait::Stored || !may_change {

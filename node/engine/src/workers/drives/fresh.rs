@@ -64,6 +64,11 @@ pub(crate) async fn check_presence(engine: &Arc<Engine>) {
     own_drives(engine, Depth::Presence, FULLY).await;
 }
 
+/// Looks for every shard's file on one drive. A slow listing goes on in the background.
+pub(super) async fn check_files(engine: &Arc<Engine>, id: VolumeId) {
+    own_drive(engine, id, Depth::Files, BRIEFLY).await;
+}
+
 /// Checks this node's drives for a peer, and returns the ids of their records, provided that these tell the result.
 pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<RecordId>, Doubt> {
     let has_ended = own_drives(engine, depth, if depth == Depth::Files { FOR_A_PEER } else { FULLY }).await;
@@ -96,11 +101,13 @@ pub(crate) async fn report(engine: &Arc<Engine>, depth: Depth) -> Result<Vec<Rec
 
 /// Returns whether all checks have ended.
 async fn own_drives(engine: &Arc<Engine>, depth: Depth, timeout: Duration) -> bool {
-    let checks = engine.volumes.open().into_iter().map(|volume| {
-        let check = check(Arc::clone(engine), volume.id(), depth);
-        engine.probes.run(Target::Drive(volume.id(), depth), timeout, Box::pin(check))
-    });
+    let checks =
+        engine.volumes.open().into_iter().map(|volume| own_drive(engine, volume.id(), depth, timeout));
     !join_all(checks).await.contains(&false)
+}
+
+async fn own_drive(engine: &Arc<Engine>, id: VolumeId, depth: Depth, timeout: Duration) -> bool {
+    engine.probes.run(Target::Drive(id, depth), timeout, Box::pin(check(Arc::clone(engine), id, depth))).await
 }
 
 /// A volume that has lost files is closed, so it counts for no card. Its next check opens it, and corrects the ledger.

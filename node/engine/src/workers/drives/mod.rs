@@ -6,6 +6,7 @@
 
 mod dead;
 mod fresh;
+mod listing;
 mod open;
 pub mod origin;
 pub mod strays;
@@ -14,7 +15,7 @@ mod tell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use safelight_common::notice::public;
@@ -27,6 +28,7 @@ use safelight_proto::id::VolumeId;
 use safelight_proto::record::{Body, Leaver, Retired};
 use tokio::time::timeout;
 
+use self::listing::Listing;
 use super::intake;
 use super::scrub::Scrubber;
 use crate::context::Engine;
@@ -88,7 +90,12 @@ impl Worker for Drives {
     async fn work(&mut self) -> Result<Next, Failure> {
         for id in self.engine.volumes.ids() {
             if self.started.insert(id) {
-                self.tasks.start(DriveCheck { engine: Arc::clone(&self.engine), id, is_new: true });
+                self.tasks.start(DriveCheck {
+                    engine: Arc::clone(&self.engine),
+                    id,
+                    is_new: true,
+                    listing: Listing::default(),
+                });
                 self.tasks.start(Scrubber::new(&self.engine, id));
             }
         }
@@ -100,6 +107,18 @@ struct DriveCheck {
     engine: Arc<Engine>,
     id: VolumeId,
     is_new: bool,
+    listing: Listing,
+}
+
+impl DriveCheck {
+    async fn look_for_deleted_shards(&mut self) {
+        if let Some(volume) = self.engine.volumes.get(&self.id)
+            && let Some(modified) = self.engine.volumes.ask(&self.id, move || volume.shards_modified()).await
+            && self.listing.take_due(modified, Instant::now())
+        {
+            fresh::check_files(&self.engine, self.id).await;
+        }
+    }
 }
 
 impl Worker for DriveCheck {
@@ -116,6 +135,7 @@ impl Worker for DriveCheck {
             return Ok(Next::After(period.active));
         }
         check(Arc::clone(&self.engine), self.id).await?;
+        self.look_for_deleted_shards().await;
         // No signal tells that a drive was plugged in.
         let is_missed = matches!(self.engine.volumes.all().get(&self.id), Some((_, State::Unavailable(_))));
         // Versions before 0.6 ask for no check before they call a card safe.
@@ -125,7 +145,8 @@ impl Worker for DriveCheck {
             .connected()
             .values()
             .any(|peer| peer.version() != Some(env!("CARGO_PKG_VERSION")));
-        Ok(Next::Within(if is_missed || is_mixed { period.active } else { self.engine.period(period) }))
+        let wait = if is_missed || is_mixed { period.active } else { self.engine.period(period) };
+        Ok(Next::Within(wait.min(self.listing.max_wait())))
     }
 
     fn pause(_cost: Duration) -> Duration {
