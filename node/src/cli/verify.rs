@@ -36,7 +36,7 @@ pub(super) fn page(document: &VerifyDoc) -> String {
     let bad = document.bad.len() as u64;
     let mut text = match (document.shards, bad) {
         (0, _) => "There was nothing to check here.\n".to_owned(),
-        (_, 0) => format!("Checked {read} in {time}: every byte is right.\n"),
+        (_, 0) => format!("Checked {read} on this computer's drives in {time}: every byte is right.\n"),
         _ => format!("Checked {read} in {time}: {} DAMAGED or missing.\n", number(bad)),
     };
     for shard in document.bad.iter().take(MAX_TOLD) {
@@ -59,7 +59,12 @@ pub(super) fn page(document: &VerifyDoc) -> String {
         };
         text.push_str(&format!("{} still to be repaired{awaited}\n", pieces(document.missing)));
     }
-    text.push_str(safety(document.verdict));
+    text.push_str(match document.verdict {
+        Verdict::Safe if !document.unverified.is_empty() => {
+            "Your photos count as safe, but that may rest on what was NOT checked.\nNext: safelight volumes\n"
+        }
+        verdict => safety(verdict),
+    });
     if bad > 0 {
         text.push_str("If this happens again and again, the drive is about to fail: replace it.\n");
     }
@@ -106,6 +111,8 @@ mod tests {
         let bad =
             BadShardDoc { volume: "0a".into(), roll: "5b".repeat(32), index: 2, path: "/a\u{1b}".into() };
         let left = UnverifiedDoc { volume: "0b".into(), path: "/b".into(), reason: "unplugged".into() };
+        let text = page(&VerifyDoc { unverified: vec![left.clone()], ..document() });
+        assert!(!text.contains("photos are safe") && text.contains("rest on what was NOT checked"), "{text}");
         let found = VerifyDoc {
             bad: vec![bad; 60],
             repaired: 59,

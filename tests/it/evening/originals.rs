@@ -11,7 +11,7 @@ use crate::buckets::server::Server;
 use crate::reused::work_in;
 use crate::support::clock::start_days_ahead;
 use crate::support::disk::write_at;
-use crate::support::folders::not_backed_up;
+use crate::support::folders::{not_backed_up, text};
 use crate::support::photos::one;
 use crate::support::{Cluster, assert_same, disk, eventually, tree};
 use crate::trees::Plugged;
@@ -60,6 +60,8 @@ fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
         "{without:#?}"
     );
     assert_eq!(cluster.status("studio")["shoots"][0]["files_without_original"], 1);
+    let told = text(&cluster, &words!["status"]);
+    assert!(told.contains("none at all of 'Hotel': keep any cards"), "{told}");
     work_in(&cluster, "studio", &cluster.place("work"));
     assert_eq!(cluster.ask("studio", &ingest).done()["safe_to_format"], true);
     cluster.ask("studio", &words!["config", "quarantine", "2s"]).done();

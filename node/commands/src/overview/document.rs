@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use safelight_common::units::counted;
+use safelight_common::units::{counted, sample};
 use safelight_common::{Notice, Verdict};
 use safelight_engine::home_disk::HomeDoc;
 use safelight_engine::phrase_quiz::PhraseDoc;
@@ -110,10 +110,25 @@ impl StatusDoc {
         self.not_backed_up.files > 0 || !self.not_backed_up_elsewhere.is_empty()
     }
 
-    /// Where the rule counts originals, says how many files have none.
+    /// Where the rule counts originals, says how many files have none, and names the shoots without any.
     pub fn without_originals<'a>(shoots: impl Iterator<Item = &'a Arc<ShootDoc>>) -> Option<String> {
-        let files = shoots.filter_map(|shoot| shoot.files_without_original).sum();
-        (files > 0).then(|| format!("{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos. A card needs its copy in the working folder, and after a recovery your folders have to be put back.", counted(files, "file has", "files have")))
+        let (mut files, mut bare) = (0, Vec::new());
+        for shoot in shoots {
+            let Some(without @ 1..) = shoot.files_without_original else { continue };
+            files += without;
+            bare.extend(shoot.name.clone().filter(|_| without == shoot.files));
+        }
+        let mut text = format!(
+            "{} no original in this computer's folders, and so one copy less. That is usual for earlier versions and culled photos.",
+            counted(files, "file has", "files have")
+        );
+        if !bare.is_empty() {
+            text += &format!(
+                " There is none at all of {}: keep any cards that you still have until you have put the files back into a folder.",
+                sample(&bare)
+            );
+        }
+        (files > 0).then_some(text)
     }
 
     /// Whether a bucket holds work that the library does not have.

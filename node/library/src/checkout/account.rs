@@ -82,7 +82,9 @@ pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
 
 pub(super) fn reason(refusal: Refusal) -> &'static str {
     match refusal {
-        Refusal::Taken => "something else has its name, and stays. Rename that, then try again",
+        Refusal::Taken => {
+            "something else has its name, and stays: it may be newer work. To get this one, rename that and try again"
+        }
         Refusal::OnlyCopy => "the library cannot rebuild it now, so this may be its only good copy",
         Refusal::Unavailable => NOT_IN_LIBRARY,
         Refusal::Unseen => "it cannot be read here, or its folder cannot",

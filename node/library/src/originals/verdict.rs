@@ -114,7 +114,7 @@ impl Judge<'_> {
             } else if share.missing > 0 {
                 (
                     format!(
-                        "{} missing or damaged",
+                        "{} missing, changed or damaged",
                         counted(share.missing, "of its originals is", "of its originals are")
                     ),
                     notice!(
