@@ -6,7 +6,7 @@ use safelight_media::{Examined, Want, fuzzing, is_media, is_sidecar};
 libfuzzer_sys::fuzz_target!(|file: &[u8]| {
     let facts = fuzzing::examine(file, Want::Facts);
     if !is_media(&file[..file.len().min(512)]) {
-        let marks = facts.marks.clone().filter(|_| is_sidecar(file));
+        let marks = facts.marks.clone().filter(|_| is_sidecar(file) || file.starts_with(b"8BPS"));
         assert_eq!(facts, Examined { marks, is_cut_short: facts.is_cut_short, ..Examined::default() });
     }
     let marks = facts.marks.clone().unwrap_or_default();

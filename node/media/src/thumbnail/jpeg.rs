@@ -5,8 +5,15 @@ use mozjpeg::{ColorSpace, Compress, Decompress, Marker};
 use super::canvas::{Canvas, Image};
 use crate::span::Span;
 
+/// Each block of 8 by 8 pixels takes a bit or more.
+const PIXELS_PER_BYTE_MAX: u64 = 512;
+
 pub fn decode(jpeg: Span, longer_side: u32) -> Option<Canvas> {
     let mut decoder = Decompress::new_reader(jpeg.reader()).ok()?;
+    // The library believes a damaged header, and takes gigabytes for it.
+    if (decoder.width() * decoder.height()) as u64 / PIXELS_PER_BYTE_MAX > jpeg.length {
+        return None;
+    }
     let longer = decoder.width().max(decoder.height());
     let eighths = (8 * longer_side as usize).div_ceil(longer).min(8);
     decoder.scale(eighths as u8);

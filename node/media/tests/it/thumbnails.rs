@@ -63,6 +63,15 @@ fn of_a_large_progressive_jpeg_only_the_first_scan_is_read() {
 }
 
 #[test]
+fn a_jpeg_that_claims_more_pixels_than_it_can_hold_is_not_decoded() {
+    let mut damaged = samples::progressive(16, 16);
+    let frame = damaged.windows(2).position(|marker| marker == b"\xff\xc2").unwrap();
+    // 2,056 pixels each way.
+    damaged[frame + 5..frame + 9].fill(8);
+    assert_eq!(examine_bytes(&damaged).thumbnail, None);
+}
+
+#[test]
 fn noise_fits_too() {
     let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
     let noise: Vec<_> = (0..320 * 320).flat_map(|_| [(random.next_u32() % 2 * 255) as u8; 3]).collect();
