@@ -155,10 +155,12 @@ async fn remove(app: &App, guest: String, reporter: &Reporter) -> Result<(), Fai
         .remove(&found.name)
         .await
         .map_err(|error| Failure::caused(error, |reason| NodeError::System { reason }))?;
-    reporter.notice(format!(
-        "To get the room back, delete the folder called safelight in {}.",
-        plain(&found.folder)
-    ));
+    if !found.folder.is_empty() {
+        reporter.notice(format!(
+            "To get the room back, delete the folder called safelight in {}.",
+            plain(&found.folder)
+        ));
+    }
     Ok(())
 }
 
