@@ -49,6 +49,7 @@ mod leaving;
 mod levelling;
 mod lines;
 mod meeting;
+mod mishaps;
 mod model;
 mod names;
 mod notify;

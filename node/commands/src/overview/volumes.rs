@@ -112,6 +112,9 @@ pub fn volumes(node: &Node, local: &Local, used: &BTreeMap<VolumeId, u64>) -> Ve
             () if info.bucket.as_ref().is_some_and(|bucket| bucket.problem.is_some()) => {
                 VolumeState::ReadOnly
             }
+            () if matches!(here, Some((_, State::Open(open))) if open.is_read_only()) => {
+                VolumeState::ReadOnly
+            }
             () if info.free == 0 || info.refuses > 0 => VolumeState::Full,
             () => VolumeState::Ok,
         };

@@ -262,7 +262,7 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
     turned_away.into_iter().filter_map(sentence).chain(passed_over).collect()
 }
 
-/// Drives of this node on which nothing can be read any more: one sentence for each.
+/// Drives of this node that cannot be read or written any more: one sentence for each.
 pub fn failed(engine: &Engine) -> Vec<Notice> {
     let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
         State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(notice!(
@@ -271,6 +271,12 @@ pub fn failed(engine: &Engine) -> Vec<Notice> {
             public(&path.display()),
             why.disclosed(),
             Step::LostVolume { id: id.short() }
+        )),
+        State::Open(open) if open.is_read_only() => Some(notice!(
+            "drive-read-only",
+            "The drive with {} is read-only, so it counts as full. What is on it can still be read. Unless you made it so, \
+             it may be failing: have your system check it",
+            public(&path.display())
         )),
         _ => None,
     };

@@ -55,6 +55,7 @@ impl Action for VolumeEject {
         }
         // Of one that was emptied before nobody is told once it is away.
         let volume = described(app, id).await?;
+        drives::recount(&app.engine, id).await;
         if let Some(open) = app.engine.volumes.get(&id) {
             if let Some(job) = app.engine.volumes.job() {
                 return Err(VolumeError::Busy { job: job.to_string() }.into());

@@ -60,13 +60,16 @@ impl FsVolume {
         }
     }
 
-    /// When a shard's file last came or went; `None` if their folder cannot be read. Blocks.
+    /// When a shard's file last came or went; `None` if one of the volume's folders is gone. Blocks.
     pub fn shards_modified(&self) -> Option<SystemTime> {
-        self.0.folders.shards().metadata().and_then(|folder| folder.modified()).ok()
+        self.0.folders.shards().metadata().ok()?.modified().ok().filter(|_| self.0.folders.are_there())
     }
 
-    /// Whether the file of a held shard cannot be found, or is too short. Costs one listing, and reads no shard.
+    /// Whether a folder is gone, or the file of a held shard is gone or too short. Costs one listing, and reads no shard.
     pub async fn has_lost_files(&self) -> Result<bool> {
+        if !self.0.work(|inner| Ok(inner.folders.are_there())).await? {
+            return Ok(true);
+        }
         let list = |inner: &Arc<Inner>| {
             let mut suspects = inner.state().held.clone();
             let files = shard_files(&inner.folders).unwrap_or_default();

@@ -15,8 +15,13 @@ use super::marker::{Folders, why};
 use crate::error::Unavailable;
 
 /// The lock on the drive is always tried, since versions before 0.8.0 know no other. Blocks.
-pub(super) fn lock(dir: &Path, device: &Device) -> Result<File, Unavailable> {
-    let on_drive = File::options().create(true).truncate(false).write(true).open(Folders::of(dir).lock());
+pub(super) fn lock(dir: &Path, device: &Device, is_writable: bool) -> Result<File, Unavailable> {
+    let on_drive = File::options()
+        .read(true)
+        .write(is_writable)
+        .create(is_writable)
+        .truncate(false)
+        .open(Folders::of(dir).lock());
     let on_drive = take(on_drive.map_err(|error| why(dir, &error))?, dir)?;
     off_drive(dir, device).map_or(Ok(on_drive), |file| take(file, dir))
 }

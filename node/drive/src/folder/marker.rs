@@ -6,6 +6,7 @@ use std::{fs, io};
 use safelight_common::Notice;
 use safelight_platform::device::DriveName;
 use safelight_platform::fs::access::{explain_unreadable, is_closed_for_privacy};
+use safelight_platform::fs::dir::check_writable;
 use safelight_platform::fs::{durable, file};
 use safelight_proto::id::{Hash, LibraryId, VolumeId};
 use safelight_proto::vocabulary::{Media, Site};
@@ -184,8 +185,20 @@ impl Folders {
         Self { base: base(dir) }
     }
 
+    fn all(&self) -> [PathBuf; 4] {
+        [self.shards(), self.drafts(), self.bad(), self.outboards()]
+    }
+
+    pub(super) fn are_there(&self) -> bool {
+        self.all().iter().all(|dir| dir.is_dir())
+    }
+
+    pub(super) fn are_read_only(&self) -> bool {
+        check_writable(&self.base).is_err_and(|error| error.kind() == io::ErrorKind::ReadOnlyFilesystem)
+    }
+
     pub(super) fn make(&self) -> io::Result<()> {
-        for dir in [self.base.clone(), self.shards(), self.drafts(), self.bad(), self.outboards()] {
+        for dir in self.all() {
             fs::create_dir_all(dir)?;
         }
         // Their own names too: a power cut must not take the folder with everything in it.

@@ -652,8 +652,9 @@ async fn a_full_disk_is_said_and_nothing_half_stored_counts() {
     drop(volume);
     let remount = ["-o", "remount,ro"];
     assert!(std::process::Command::new("mount").args(remount).arg(dir.path()).status().unwrap().success());
-    let read_only = FsVolume::open(dir.path(), id, LIBRARY, &rows).await;
-    assert!(matches!(unavailable(read_only), Unavailable::ReadOnly(_)));
+    let (volume, _) = FsVolume::open(dir.path(), id, LIBRARY, &rows).await.unwrap();
+    assert_eq!((volume.usage().unwrap().room, volume.is_read_only()), (0, true));
+    assert_eq!(volume.read(rows[0].hash, 0..rows[0].len).await.unwrap(), kept);
 }
 
 #[tokio::test]

@@ -60,6 +60,7 @@ pub(super) struct Inner {
     pub(super) closing: CancellationToken,
     /// Something could not be read.
     pub(super) suspect: AtomicBool,
+    read_only: AtomicBool,
     /// Calls under way.
     pub(super) calls: AtomicUsize,
     /// The most that shards may take, in bytes.
@@ -172,10 +173,14 @@ impl FsVolume {
         }
         let folders = Folders::of(&dir);
         let device = Device::of(&dir).map_err(|e| why(&dir, &e))?;
-        let lock = lock(&dir, &device)?;
+        // A system makes a failing drive read-only, and a recovery may need what is on it.
+        let read_only = folders.are_read_only();
+        let lock = lock(&dir, &device, !read_only)?;
         remove_legacy_database(&folders);
         // A folder that is gone is made again: what was in it is then missing, by the ledger's rows.
-        folders.make().map_err(|e| why(&dir, &e))?;
+        if !read_only || !folders.are_there() {
+            folders.make().map_err(|e| why(&dir, &e))?;
+        }
         let (mut state, reconciled) = reconcile(&folders, rows).map_err(|e| DriveError::io(&dir, e))?;
         state.bad = size_of(&folders.bad(), ".shard");
         let inner = Inner {
@@ -189,6 +194,7 @@ impl FsVolume {
             closing: CancellationToken::new(),
             // Nothing was read past the memory yet.
             suspect: AtomicBool::new(true),
+            read_only: AtomicBool::new(read_only),
             calls: AtomicUsize::new(0),
             reserved: Arc::default(),
             reserving: Mutex::default(),
@@ -248,9 +254,18 @@ impl FsVolume {
         self.0.capacity.store(capacity, Ordering::Relaxed);
     }
 
-    /// Returns the used and free space.
+    /// Whether its file system was read-only at the last look at its [usage](Self::usage).
+    pub fn is_read_only(&self) -> bool {
+        self.0.read_only.load(Ordering::Relaxed)
+    }
+
+    /// Returns the used and free space. A read-only volume has no room.
     pub fn usage(&self) -> Result<Usage> {
-        let space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
+        let mut space = Space::of(&self.0.dir).map_err(|e| why(&self.0.dir, &e))?;
+        self.0.read_only.store(self.0.folders.are_read_only(), Ordering::Relaxed);
+        if self.is_read_only() {
+            space.free = 0;
+        }
         let (shards, unproven, bad) = {
             let state = self.0.state();
             (state.held.values().sum::<u64>(), state.unproven.values().sum::<u64>(), state.bad)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::future::{join, join_all};
@@ -25,6 +25,7 @@ const FULLY: Duration = DRIVE_TIMEOUT.saturating_add(Duration::from_secs(2));
 const PEER_TIMEOUT: Duration = FULLY.saturating_add(Duration::from_secs(3));
 /// A check for a peer may outlast its request: the next request gets the result.
 const FOR_A_PEER: Duration = Duration::from_secs(300);
+const CLOSING_POLL: Duration = Duration::from_millis(20);
 
 /// The peers that failed a full check. No card may be formatted by their drives.
 #[derive(Debug, Clone, Default)]
@@ -67,6 +68,16 @@ pub(crate) async fn check_presence(engine: &Arc<Engine>) {
 /// Looks for every shard's file on one drive. A slow listing goes on in the background.
 pub(super) async fn check_files(engine: &Arc<Engine>, id: VolumeId) {
     own_drive(engine, id, Depth::Files, BRIEFLY).await;
+}
+
+/// Corrects the ledger of a drive that is about to leave: while it is away, it is trusted to hold what the ledger says.
+pub async fn recount(engine: &Arc<Engine>, id: VolumeId) {
+    check(Arc::clone(engine), id, Depth::Files).await;
+    let begun = Instant::now();
+    while engine.volumes.get(&id).is_none() && !engine.volumes.is_let_go(&id) && begun.elapsed() < FULLY {
+        tokio::time::sleep(CLOSING_POLL).await;
+    }
+    check(Arc::clone(engine), id, Depth::Presence).await;
 }
 
 /// Checks this node's drives for a peer, and returns the ids of their records, provided that these tell the result.

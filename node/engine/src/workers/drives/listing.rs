@@ -15,8 +15,11 @@ pub(super) struct Listing {
 }
 
 impl Listing {
-    /// Notes the folder's modification time, and returns whether to list it now.
+    /// Notes the folder's modification time, and returns whether to list it now. A folder that is gone has none, and is due.
     pub(super) fn take_due(&mut self, modified: Option<SystemTime>, now: Instant) -> bool {
+        if modified.is_none() {
+            return true;
+        }
         if std::mem::replace(&mut self.modified, modified) != modified {
             self.changes = Some((self.changes.map_or(now, |(first, _)| first), now));
         }
@@ -43,7 +46,7 @@ mod tests {
     #[test]
     fn every_change_is_followed_by_a_listing() {
         assert_eq!(listed(|at| Some(at.min(100))), [130], "a transfer, then rest");
-        assert_eq!(listed(|at| (at < 500).then_some(0)), [30, 530], "the folder is deleted");
+        assert_eq!(listed(|at| (at != 500).then_some(0)), [30, 500], "the folder is deleted");
         assert_eq!(listed(Some), [600, 1201], "never quiet");
     }
 }

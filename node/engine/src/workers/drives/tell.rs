@@ -8,7 +8,6 @@ use safelight_core::event::Event;
 use safelight_core::node::Node;
 use safelight_drive::FsVolume;
 use safelight_drive::folder::marker::Marker;
-use safelight_platform::device::Space;
 use safelight_proto::id::VolumeId;
 use safelight_proto::limit;
 use safelight_proto::record::{Body, VolumeInfo};
@@ -42,17 +41,14 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
 /// Tells everyone of a volume and its room, when that is news.
 pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
     let measured = Arc::clone(volume);
-    let measure = move || (measured.usage(), Marker::read(measured.dir()), Space::of(measured.dir()));
+    let measure = move || (measured.usage(), Marker::read(measured.dir()));
     // Its own site and the name of its drive may have been given to it since it was opened.
-    let Some((Ok(usage), read, space)) = engine.volumes.ask(&volume.id(), measure).await else {
+    let Some((Ok(usage), read)) = engine.volumes.ask(&volume.id(), measure).await else {
         return Ok(());
     };
     let (site, carried_to, drive) =
         read.ok().flatten().map(|marker| (marker.site, marker.carried_to, marker.drive)).unwrap_or_default();
-    let unused = space
-        .ok()
-        .filter(|_| volume.capacity().is_some())
-        .map(|space| space.free.saturating_sub(space.total / KEPT_FREE));
+    let unused = volume.capacity().map(|_| usage.space.free.saturating_sub(usage.space.total / KEPT_FREE));
     engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
     let used = usage.shards + usage.bad + usage.reserved;
     let marker = volume.marker();
