@@ -5,8 +5,8 @@ inputs=("${program_sources[@]}")
 fresh_cases() {
   PROPTEST_RNG_SEED=$(date +%s)
   export PROPTEST_RNG_SEED
-  # The skipped law has rare, known exceptions.
-  cargo test --workspace --lib -- --skip a_remedy_helps || {
+  # By name, since --lib would build most crates again. The skipped law has rare, known exceptions.
+  cargo test --workspace -- tests:: --skip a_remedy_helps || {
     echo "To repeat it, set PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED. The bug may be older than this change."
     return 1
   }
