@@ -55,7 +55,7 @@ use self::job::Request;
 pub(crate) use self::remainder::is_recovered;
 use self::survivor::{knock, survivors};
 pub use self::theft::much_deleted;
-use self::theft::{after_a_thief, before_the_theft, bring_back};
+use self::theft::{before_the_theft, bring_back, for_the_rest};
 use crate::overview::buckets;
 use crate::overview::local::Local;
 use crate::overview::nodes::{NodeDoc, NodeState, nodes};
@@ -290,7 +290,7 @@ async fn restore_and_tell(
             let deleted = much_deleted(engine).await?;
             let complete = restored.files_failed.is_empty() && deleted.is_none();
             if deleted.is_some() || restored.lacks_pieces() {
-                reporter.notice(after_a_thief(deleted));
+                reporter.notice(for_the_rest(deleted));
             }
             (restored, complete)
         }

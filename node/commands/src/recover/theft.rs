@@ -46,17 +46,23 @@ fn deleted(node: &Node, moved: impl Fn(&RollId) -> u64) -> Option<u64> {
     (deleted > 0 && deleted.saturating_mul(3) >= all).then_some(deleted)
 }
 
-/// What brings back the rest, where somebody else has deleted or changed it.
-pub(super) fn after_a_thief(deleted: Option<u64>) -> Notice {
+/// What brings back the rest. Unless much was `deleted`, a computer that is off is likelier than a thief.
+pub(super) fn for_the_rest(deleted: Option<u64>) -> Notice {
     let what = match deleted {
-        Some(files) => format!("{} had been deleted, and did not come back", counted(files, "file", "files")),
-        None => "Not all files came back".to_owned(),
+        Some(files) => {
+            notice!("{} had been deleted, and did not come back", public(&counted(files, "file", "files")))
+        }
+        None => notice!(
+            "Not all files came back. Turn your other computers on and plug their drives in, then `{}` and `{}`",
+            Step::Run,
+            Step::RestoreAll
+        ),
     };
     notice!(
         "{}. If a thief may have been at one of your studios: start this computer with `{}`, shut that studio out with \
          `{}`, which undoes what was deleted and changed there, and then bring back the rest with \
          `{}`",
-        public(&what),
+        what,
         Step::Run,
         Step::RemoveStudio,
         Step::RestoreAll
