@@ -6,6 +6,7 @@ use safelight_commands::guests::{GuestChange, Guests};
 use safelight_commands::kit::typable_addresses;
 use safelight_common::Failure;
 use safelight_common::units::{bytes, plain};
+use safelight_core::shown::quoted;
 use safelight_drive::arg::parse_capacity;
 
 use super::args::GlobalArgs;
@@ -32,6 +33,8 @@ enum GuestVerb {
     Notice(GuestArg),
     /// Take a notice back
     Keep(GuestArg),
+    /// Agree that what a guest has deleted or moved is erased here
+    Release(GuestArg),
     /// End the hosting, once the guest has moved or the notice has run out
     Remove(GuestArg),
 }
@@ -47,6 +50,7 @@ pub fn guests(args: GuestsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
         GuestVerb::Limit { who, size } => (who.guest, GuestChange::Limit(size)),
         GuestVerb::Notice(who) => (who.guest, GuestChange::Notice),
         GuestVerb::Keep(who) => (who.guest, GuestChange::Keep),
+        GuestVerb::Release(who) => (who.guest, GuestChange::Release),
         GuestVerb::Remove(who) => (who.guest, GuestChange::Remove),
     });
     global.ask(Guests { change }, |all: &GuestsDoc| match all.guests.is_empty() {
@@ -60,8 +64,12 @@ pub fn guests(args: GuestsArgs, global: &GlobalArgs) -> Result<Shown, Failure> {
 fn lines(guest: &GuestDoc) -> String {
     let addresses =
         Vec::from_iter(typable_addresses(&guest.addresses).into_iter().map(|(address, _)| address));
+    let release = match guest.held_bytes {
+        0 => String::new(),
+        _ => format!("  If they did: safelight guests release {}\n", quoted(&guest.name)),
+    };
     format!(
-        "{}: {} of {} in {}\n  {}\n  Address for their recovery: {}\n",
+        "{}: {} of {} in {}\n  {}\n{release}  Address for their recovery: {}\n",
         plain(&guest.name),
         bytes(guest.used_bytes),
         bytes(guest.limit_bytes),

@@ -82,3 +82,38 @@ fn a_nas_hosts_a_second_friend_who_is_told_of_its_notice_and_moves_first() {
     anna.restore_all("studio", "back", &["--without", "studio"]);
     ben.until_safe("studio", "Ben wedding");
 }
+
+/// Anna's library with its photos, and that of Ben, who keeps her only off-site copy.
+fn anna_at_bens() -> (Cluster, Tree, Cluster) {
+    let ((anna, went), (ben, _)) = (library("Anna"), library("Ben"));
+    host(&ben, "studio", "Anna", &anna.invite("studio"), ",capacity=50MB").done();
+    anna.until_safe("studio", "Anna wedding");
+    (anna, went, ben)
+}
+
+#[test]
+fn a_guests_brake_is_released_apart_from_the_hosts() {
+    let (anna, _, ben) = anna_at_bens();
+    anna.ask("studio", &words!["delete", "Anna wedding"]).done();
+    ben.until("studio", "he is asked", |status| warns(status, "whether they meant it"));
+    anna.until("studio", "she hears of it", |status| warns(status, "when its owner says"));
+    ben.ask("studio", &words!["config", "brake", "release"]).done();
+    assert_ne!(guests(&ben, "studio")[0]["held_bytes"], 0);
+    assert_eq!(ben.ask("studio", &words!["guests", "release", "Anna"]).done()["guests"][0]["held_bytes"], 0);
+    anna.until("studio", "nothing waits for him", |status| !warns(status, "when its owner says"));
+}
+
+#[test]
+fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
+    let (anna, went, ben) = anna_at_bens();
+    ben.ask("studio", &words!["guests", "notice", "Anna"]).done();
+    anna.until("studio", "she is told", |status| warns(status, "may stop keeping"));
+    ben.ask("studio", &words!["guests", "keep", "Anna"]).done();
+    anna.until("studio", "it is over", |status| {
+        !warns(status, "may stop keeping") && !warns(status, "not needed")
+    });
+    anna.until_safe("studio", "Anna wedding");
+    assert_eq!(guests(&ben, "studio")[0]["held_bytes"], 0);
+    anna.restore_all("studio", "back", &["--without", "studio"]);
+    assert_same(&went, &anna.place("back/Anna wedding"));
+}

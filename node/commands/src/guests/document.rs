@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use safelight_common::notice::public;
-use safelight_common::units::{moment, plain, rfc3339};
+use safelight_common::units::{bytes, moment, plain, rfc3339};
 use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
 use safelight_engine::Engine;
@@ -31,6 +31,9 @@ pub struct GuestDoc {
     pub used_bytes: u64,
     /// The most that it may store.
     pub limit_bytes: u64,
+    /// Bytes that it has deleted or moved, and that stay until the host releases them.
+    #[serde(default)]
+    pub held_bytes: u64,
     /// Where a recovery of that library reaches this computer.
     pub addresses: Vec<String>,
     /// What is going on, in a sentence.
@@ -67,7 +70,8 @@ impl GuestsDoc {
     }
 
     pub fn warnings(&self) -> impl Iterator<Item = Notice> {
-        let troubled = self.guests.iter().filter(|guest| guest.is_broken || guest.may_go);
+        let troubled =
+            self.guests.iter().filter(|guest| guest.is_broken || guest.may_go || guest.held_bytes > 0);
         troubled.map(|guest| {
             notice!("guest", "The backup that you keep for {}: {}", plain(&guest.name), public(&guest.state))
                 .offering(Step::Guests)
@@ -82,6 +86,9 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
     let is_alone = node.connected().is_empty();
     let (is_broken, is_over) = (node.ledger().is_empty(), ends_ms.is_some_and(|end| end < wall_millis()));
     let is_spare = !is_alone && node.condition(&me) == Some(Condition::Retired);
+    // A guest who is leaving needs all of it until `may_go`.
+    let staying = node.ledger().keys().filter(|_| ends_ms.is_none());
+    let held_bytes = staying.map(|volume| node.bytes_awaiting_consent(volume)).sum();
     let state = match ends_ms {
         _ if !node.belongs() => {
             "Their library has shut this computer out. Ask them before you delete anything.".into()
@@ -90,7 +97,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         Some(_) if is_over => {
             "Your notice has run out, but they may still need it. Tell them before you remove it.".into()
         }
-        _ if is_broken => "Its drive is not there. Plug it in.".into(),
+        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
         Some(end) if is_alone => format!(
             "Their computers are off, so tell them of your notice yourself. It ends on {}.",
             moment(&rfc3339(end))
@@ -98,6 +105,10 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         Some(end) => {
             format!("It is moving elsewhere. Please keep it until then, or until {}.", moment(&rfc3339(end)))
         }
+        None if held_bytes > 0 => format!(
+            "Their library asks to erase {} here. Ask them whether they meant it before you release that.",
+            bytes(held_bytes)
+        ),
         None if is_alone => last_answer.map_or("Their computers have not answered yet.".into(), |at| {
             format!("Their computers last answered on {}.", moment(&rfc3339(at)))
         }),
@@ -120,6 +131,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
             .filter(|(host, _)| *host == me)
             .map(|(_, info)| info.capacity)
             .sum(),
+        held_bytes,
         addresses: engine.net.addresses().iter().map(ToString::to_string).collect(),
         state,
         is_leaving: ends_ms.is_some(),

@@ -8,6 +8,7 @@ use safelight_common::units::plain;
 use safelight_common::{
     Explain, Failure, NodeError, Notice, Outcome, PhraseText, Reporter, Step, blocking, notice,
 };
+use safelight_core::event::Event;
 use safelight_drive::folder::marker::Marker;
 use safelight_engine::Engine;
 use safelight_engine::hosting::MAX_GUESTS;
@@ -107,6 +108,8 @@ pub enum GuestChange {
     Notice,
     /// Takes that back.
     Keep,
+    /// Releases its brake. The host's own release leaves it alone, since a thief may be at that guest's studio.
+    Release,
     /// Ends it once it may go. No piece is deleted.
     Remove,
 }
@@ -120,6 +123,9 @@ impl Action for Guests {
             None => {}
             Some((guest, GuestChange::Limit(bytes))) => set_limit(&node_of(app, &guest)?, bytes).await?,
             Some((guest, GuestChange::Remove)) => remove(app, guest, reporter).await?,
+            Some((guest, GuestChange::Release)) => {
+                node_of(app, &guest)?.core.settle(Event::ReleaseBrake).await?;
+            }
             Some((guest, change)) => {
                 let node = node_of(app, &guest)?;
                 say_retired(&node, Leaver::Node(node.me), change == GuestChange::Notice).await?

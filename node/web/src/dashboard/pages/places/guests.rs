@@ -65,6 +65,7 @@ fn card(page: &Page, guest: &GuestDoc) -> Markup {
             }))
             div.row {
                 @if guest.is_leaving { (button("Keep it after all", "keep")) } @else { (button("Give notice", "notice")) }
+                @if guest.held_bytes > 0 { (button("They meant it: release", "release")) }
                 @if guest.may_go { (button("Remove it", "remove")) }
             }
         }
