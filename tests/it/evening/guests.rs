@@ -117,3 +117,20 @@ fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
     anna.restore_all("studio", "back", &["--without", "studio"]);
     assert_same(&went, &anna.place("back/Anna wedding"));
 }
+
+#[test]
+fn a_guest_whose_drive_has_died_gets_another() {
+    let (anna, _, mut ben) = anna_at_bens();
+    let volumes = anna.status("studio")["volumes"].clone();
+    let at = column(&volumes, "media").iter().position(|media| media == "nas").expect("her drive at Ben's");
+    ben.kill("studio");
+    std::fs::remove_dir_all(ben.place("Anna")).expect("it has died");
+    ben.start("studio");
+    eventually(|| {
+        let reply = anna.ask("studio", &words!["volume", "lost", column(&volumes, "id")[at]]);
+        warns(&ben.status("studio"), "given its drive up").then_some(()).ok_or(reply.err)
+    });
+    ben.ask("studio", &words!["guests", "remove", "Anna"]).done();
+    host(&ben, "studio", "Anna", &anna.invite("studio"), ",capacity=50MB").done();
+    anna.until_safe("studio", "Anna wedding");
+}

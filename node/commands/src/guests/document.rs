@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use safelight_common::notice::public;
 use safelight_common::units::{bytes, moment, plain, rfc3339};
-use safelight_common::{Notice, Step, notice, wall_millis};
+use safelight_common::{Notice, Step, Verdict, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
 use safelight_engine::Engine;
 use safelight_engine::hosting::Hosting;
 use safelight_engine::hosting::NOTICE_MS;
+use safelight_library::shoots::overall_verdict;
 use safelight_proto::record::Leaver;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,6 +87,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
     let is_alone = node.connected().is_empty();
     let (is_broken, is_over) = (node.ledger().is_empty(), ends_ms.is_some_and(|end| end < wall_millis()));
     let is_spare = !is_alone && node.condition(&me) == Some(Condition::Retired);
+    let is_given_up = engine.volumes.all().is_empty();
     // A guest who is leaving needs all of it until `may_go`.
     let staying = node.ledger().keys().filter(|_| ends_ms.is_none());
     let held_bytes = staying.map(|volume| node.bytes_awaiting_consent(volume)).sum();
@@ -93,11 +95,17 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         _ if !node.belongs() => {
             "Their library has shut this computer out. Ask them before you delete anything.".into()
         }
-        _ if is_spare => "They no longer need it, so you can remove it.".into(),
+        _ if is_spare && overall_verdict(node, &engine.names) >= Verdict::AtRisk => {
+"What is here no longer helps them, but their photos are at risk. Ask them whether you should keep it after all.".into()
+}
+_ if is_spare => "They no longer need it, so you can remove it.".into(),
         Some(_) if is_over => {
             "Your notice has run out, but they may still need it. Tell them before you remove it.".into()
         }
-        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
+        _ if is_given_up => {
+"They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
+}
+_ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
         Some(end) if is_alone => format!(
             "Their computers are off, so tell them of your notice yourself. It ends on {}.",
             moment(&rfc3339(end))
@@ -135,7 +143,7 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         addresses: engine.net.addresses().iter().map(ToString::to_string).collect(),
         state,
         is_leaving: ends_ms.is_some(),
-        may_go: is_spare || is_over || !node.belongs(),
+        may_go: is_spare || is_over || is_given_up || !node.belongs(),
         is_broken,
     }
 }

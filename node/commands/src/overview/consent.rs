@@ -15,7 +15,7 @@ fn brake(node: &Node) -> Option<Notice> {
     Some(notice!(
         "brake",
         "A LOT IS TO BE ERASED HERE, {} of {} files, so nothing is erased until you confirm. If you did not \
-         delete that: {}, then {}. If you meant it: {}",
+         delete that: {}, then {}. If you meant it, or have taken it all back: {}",
         public(&files),
         public(&all),
         Step::Trash,

@@ -30,7 +30,7 @@ impl Explain for RecoverError {
     fn next(&self) -> Option<Notice> {
         Some(match self {
             Self::NoWayIn { .. } => notice!(
-                "check the phrase and the address; any computer of the library that still runs will do. Without one, `{}` reads the photos from the drives themselves",
+                "check the phrase and the address; any computer of the library that still runs will do. If you are a guest there, ask for the address in its list of guests. Without any computer, `{}` reads the photos from the drives themselves",
                 Step::SalvageDrives
             ),
             Self::NoPeer => Step::RecoverFromPeer.into(),
