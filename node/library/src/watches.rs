@@ -355,7 +355,7 @@ pub fn missing_question(files: u64, watched: Option<&Path>) -> Notice {
         let path = quoted(folder.display().to_string());
         return notice!(
             "folder-files-missing",
-            "{} missing in {}, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
+            "{} missing in {}, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`. If you meant it, or the folder has your newest work: `{}`",
             public(&counted(files, "file is", "files are")),
             folder,
             Step::RefillFolder { path: path.clone() },
@@ -364,7 +364,7 @@ pub fn missing_question(files: u64, watched: Option<&Path>) -> Notice {
     }
     notice!(
         "working-files-missing",
-        "{} missing in the working folder, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`, or say `{}` if you meant it",
+        "{} missing in the working folder, or not as last backed up; nothing was deleted in the library. Bring them back with `{}`. If you meant it, or the folder has your newest work: `{}`",
         public(&counted(files, "file is", "files are")),
         Step::RestoreWorking,
         Step::ForgetWorking

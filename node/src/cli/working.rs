@@ -61,7 +61,7 @@ enum WorkingVerb {
         #[arg(long)]
         fewer_copies: bool,
     },
-    /// Say that you removed the missing files on purpose; the library keeps them
+    /// Say that the folder is right as it is; the library keeps the missing files
     Forget,
 }
 

@@ -1,8 +1,11 @@
-//! A new laptop, while the old one works.
+//! A new laptop, while the old one works or after it has died.
+
+use std::fs;
 
 use super::{laptop, protect};
 use crate::buckets::NEW;
 use crate::buckets::server::Server;
+use crate::support::folders::{not_backed_up, until_files};
 use crate::support::photos::one;
 use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
 use crate::trees::Plugged;
@@ -82,4 +85,37 @@ fn a_new_laptop_gets_folders_drives_and_buckets_and_uploads_no_photo_again() {
     one(&silver, "Baker/1.CR3", 9, 100_000);
     cluster.until_safe("new", "Baker");
     assert_same(&tree(&silver), &cluster.restore_all("new", "back", &["--without", "cloud"]));
+}
+
+#[test]
+fn a_photo_drive_that_comes_after_the_recovery_is_not_safe_until_it_is_protected() {
+    let mut cluster = laptop();
+    let [drive, drawer, work, jobs] = ["T7", "drawer", "T7/Work", "T7/Jobs"].map(|name| cluster.place(name));
+    one(&work, "Baker/1.CR3", 7, 100_000);
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    until_files(&cluster, "Baker", 1);
+    protect(&cluster, &jobs);
+    cluster.join_studio("new", &["ssd", "usb"]);
+    cluster.start("new");
+    eventually(|| {
+        let told = cluster.ask("new", &words!["history"]).out;
+        (told.contains("Work") && told.contains("Jobs")).then_some(()).ok_or(told)
+    });
+    cluster.until("studio", "all has left", |status| status["verdict"] == "safe");
+    cluster.kill("studio");
+    fs::rename(&drive, &drawer).expect("unplugged");
+    cluster.ask("new", &words!["takeover", "studio"]).done();
+    let status = cluster.status("new");
+    assert!(warns(&status, "the working folder was") && not_backed_up(&status).is_empty(), "{status:#}");
+
+    fs::rename(&drawer, &drive).expect("plugged in");
+    one(&work, "Clark/1.CR3", 8, 100_000);
+    one(&jobs, "Davis/1.CR3", 9, 100_000);
+    let status = cluster.until("new", "both count", |status| not_backed_up(status) == ["Jobs", "Work"]);
+    assert_eq!(status["verdict"], "at-risk");
+    cluster.ask("new", &words!["config", "working.folder", work]).done();
+    cluster.ask("new", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster.until("new", "the new work is in", |status| {
+        column(&status["shoots"], "name").len() == 4 && not_backed_up(status).is_empty()
+    });
 }

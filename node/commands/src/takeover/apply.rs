@@ -105,6 +105,7 @@ async fn working(library: &Library, parts: &Parts, done: &mut TakeoverDoc) -> Re
         done.taken.push(format!("the working folder {}", plain(path)));
     } else if working_folder(&library.engine.store).is_none() {
         let advice = notice!(
+            "folder-unwatched",
             "the working folder was {}. Say where it is to be here with `{}`; then `{}` puts every file back at its path",
             plain(path),
             Step::WorkingFolder,
@@ -146,6 +147,12 @@ async fn watched(
     let mut found = Vec::new();
     for folder in folders {
         let text = |key: &str| folder[key].as_str().unwrap_or_default().to_owned();
+        let former = FormerFolder {
+            path: text("path"),
+            shoot: Some(text("shoot")),
+            shoot_per_folder: folder["shoot_per_folder"] == true,
+            ..FormerFolder::default()
+        };
         match WatchedFolder::deserialize(&folder) {
             Ok(folder) if exists(folder.path.as_path(), Path::is_dir).await => {
                 let path = folder.path.as_path().display().to_string();
@@ -161,15 +168,11 @@ async fn watched(
             }
             _ => done.to_do.push(notice!(
                 "folder-unwatched",
-                "the watched folder {} is not on this computer. `{}` lists it among the folders that can \
+                "the watched folder {} was not found here. `{}` lists it among the folders that can \
                  come back; then watch it again with `{}`",
-                plain(&text("path")),
+                plain(&former.path),
                 Step::History,
-                if folder["shoot_per_folder"] == true {
-                    Step::WatchJobs { folder: text("path") }
-                } else {
-                    Step::WatchFolder { shoot: text("shoot") }
-                }
+                former.step()
             )),
         }
     }

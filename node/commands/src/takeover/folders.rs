@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use safelight_common::RawPath;
+use safelight_common::{RawPath, Step};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_engine::settings::working_folder;
 use safelight_library::checkout::origins::Bequest;
@@ -84,6 +84,15 @@ impl FormerFolder {
             .map(|one| one.path.as_path().to_owned());
         let own = WatchSettings::protected(store).into_iter().filter(|path| *path == path_of(self));
         own.chain(by_hand.filter(|path| !taken.contains(path))).next()
+    }
+
+    /// What the owner does to protect it here.
+    pub(super) fn step(&self) -> Step {
+        match &self.shoot {
+            None => Step::WorkingFolder,
+            Some(_) if self.shoot_per_folder => Step::WatchJobs { folder: self.path.clone() },
+            Some(shoot) => Step::WatchFolder { shoot: shoot.clone() },
+        }
     }
 
     pub(crate) fn watched_at(self, path: RawPath) -> Option<WatchedFolder> {

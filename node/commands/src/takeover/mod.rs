@@ -9,6 +9,7 @@ pub(crate) mod damage;
 pub mod folders;
 pub(crate) mod handover;
 pub(crate) mod others;
+pub(crate) mod returned;
 pub(crate) mod unsent;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +19,7 @@ use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, notice
 use safelight_engine::Engine;
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::apply as apply_settings;
+use safelight_engine::settings::list::WORKING_FOLDER;
 use safelight_folders::history::{History, folders_at, latest_at};
 use safelight_library::Library;
 use safelight_library::checkout::drive::as_path;
@@ -97,10 +99,12 @@ impl TakeoverDoc {
         (wall_millis() < at_ms + SHOWN_MS).then_some(done)
     }
 
-    /// One warning for each watched folder of that studio whose shoot has none here yet.
+    /// One warning for each folder of that studio that has no successor here yet.
     pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Notice> + use<> {
         let watched = WatchSettings::of(store).folders;
+        let has_chosen = store.setting(WORKING_FOLDER).is_some();
         let is_open = move |step: &Step| match step {
+            Step::WorkingFolder => !has_chosen,
             Step::WatchFolder { shoot } => watched.iter().all(|one| one.shoot != *shoot),
             // Such a folder has its last name for a shoot.
             Step::WatchJobs { folder } => !watched.iter().any(|one| folder.ends_with(&one.shoot)),

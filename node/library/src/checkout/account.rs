@@ -83,7 +83,7 @@ pub fn tell_of_damaged(coming: &Tree, inherited: &Tree, reporter: &Reporter) {
 pub(super) fn reason(refusal: Refusal) -> &'static str {
     match refusal {
         Refusal::Taken => {
-            "something else has its name, and stays: it may be newer work. To get this one, rename that and try again"
+            "something else has its name, and stays: it may be newer work. To get this one, rename that, with its .lrcat-data folder if it has one, and try again"
         }
         Refusal::OnlyCopy => "the library cannot rebuild it now, so this may be its only good copy",
         Refusal::Unavailable => NOT_IN_LIBRARY,

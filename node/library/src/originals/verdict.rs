@@ -118,9 +118,10 @@ impl Judge<'_> {
                         counted(share.missing, "of its originals is", "of its originals are")
                     ),
                     notice!(
-                        "put the files back into {}: {}",
+                        "put the files back into {}: `{}`. If that folder has your newest work, keep it as it is instead: `{}`",
                         path,
-                        Step::RefillFolder { path: quoted(path) }
+                        Step::RefillFolder { path: quoted(path) },
+                        Step::ForgetInFolder { path: quoted(path) }
                     ),
                 )
             } else if let Some(file) = &share.damaged {
