@@ -11,6 +11,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::skip::skip;
+use crate::support::folders::not_backed_up;
 use crate::support::photos::{handful, wedding};
 use crate::support::{Cluster, assert_same, eventually, warns};
 use crate::words;
@@ -182,9 +183,11 @@ fn a_node_that_can_write_nothing_down_answers_and_goes_on_when_there_is_room() {
     }
     until_held_up(&cluster, &disk);
 
+    cluster.ask("studio", &words!["ingest", more, "--shoot", "Jones"]).refused(&["full"]);
     disk.clear();
-    until_disk_is(&cluster, "studio", "ok");
+    assert_eq!(not_backed_up(&until_disk_is(&cluster, "studio", "ok")), ["more"]);
     cluster.ingest("studio", &more, "Jones");
+    assert_eq!(cluster.status("studio")["not_backed_up"]["files"], 0);
     cluster.kill("studio");
     cluster.start("studio");
     let back = cluster.restore_all("studio", "all", &[]);

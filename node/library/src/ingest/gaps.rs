@@ -9,7 +9,8 @@ use safelight_proto::id::Hash;
 use safelight_store::db::backlog::{Gap, Inlet};
 
 use super::batch::Tally;
-use super::survey::{Found, sources};
+use super::survey::{Found, sources, totals};
+use super::{Ingest, Settings};
 use crate::backlog::{Gaps, file_gap, gaps_of};
 use crate::context::Library;
 use crate::listing::kind::Kind;
@@ -48,6 +49,19 @@ pub async fn abandon(library: &Library, cards: OpenCards) {
         (inlet, gaps)
     };
     library.backlog.report(cards.into_iter().map(stopped).collect()).await;
+}
+
+/// Counts the cards of an ingest that could not begin. Whoever lists files for an ingest accounts for them.
+pub(super) async fn refuse(library: &Library, request: &Ingest, settings: Settings) {
+    if settings.files.is_some() || settings.listed.is_some() {
+        return;
+    }
+    let paths = request.paths();
+    let cards = blocking(move || {
+        let (_, files) = totals(&paths, &settings.except, || false);
+        paths.into_iter().zip(files).collect()
+    });
+    abandon(library, open(library, cards.await, &request.shoot).await).await;
 }
 
 /// The cards were read to their end. Their failed files remain, in place of what earlier tries left.

@@ -230,7 +230,10 @@ async fn ingest_with(
     settings: Settings,
 ) -> Result<Outcome<IngestDoc>, Failure> {
     let _busy = library.engine.scrubs.busy();
-    library.engine.home.take_photos()?;
+    if let Err(refusal) = library.engine.home.take_photos() {
+        gaps::refuse(library, &request, settings).await;
+        return Err(refusal);
+    }
     // A known file is left out only if the drives that have it are there.
     drives::refresh(&library.engine).await;
     let mut random = new_rng()?;
