@@ -23,7 +23,7 @@ pub use crate::overview::library::Shoots;
 use crate::overview::local::{Local, local_state};
 use crate::overview::nodes::NodeState;
 use crate::overview::{buckets, elsewhere, home, journal, library, warnings};
-use crate::takeover::TakeoverDoc;
+use crate::takeover::returned;
 use crate::{links, recover, thin, trash, unreadable};
 
 /// The code of the notice that the old computer is needed no longer.
@@ -113,7 +113,7 @@ pub(crate) async fn snapshot_of_stored(app: &Arc<App>, shoots: Shoots) -> Result
     document.warnings.extend(landing);
     document.warnings.extend(unconfirmed(app, &document));
     document.warnings.extend(recover::job::warnings(app));
-    document.warnings.extend(TakeoverDoc::unwatched(&app.engine.store));
+    document.warnings.extend(returned::still_away(&app.library));
     document.warnings.extend(gone_for_good(&document));
     document.warnings.extend(thin::rescue::notice(&app.engine.store));
     document.warnings.extend(trash::doubles::notice(&app.engine.store));

@@ -113,8 +113,12 @@ fn a_photo_drive_that_comes_after_the_recovery_is_not_safe_until_it_is_protected
     one(&jobs, "Davis/1.CR3", 9, 100_000);
     let status = cluster.until("new", "both count", |status| not_backed_up(status) == ["Jobs", "Work"]);
     assert_eq!(status["verdict"], "at-risk");
-    cluster.ask("new", &words!["config", "working.folder", work]).done();
+    assert!(!warns(&status, "not found here"), "{status:#}");
+    cluster.ask("new", &words!["config", "working.folder", cluster.place("Interim")]).done();
     cluster.ask("new", &words!["watch", "add", jobs, "--shoot-per-folder"]).done();
+    cluster
+        .until("new", "another working folder is no substitute", |status| not_backed_up(status) == ["Work"]);
+    cluster.ask("new", &words!["watch", "add", work, "--shoot-per-folder"]).done();
     cluster.until("new", "the new work is in", |status| {
         column(&status["shoots"], "name").len() == 4 && not_backed_up(status).is_empty()
     });

@@ -36,7 +36,7 @@ impl NewHome {
             if let Some(identity) =
                 recovered.await.filter(|it| it.library == phrase.library() && it.name == plan.name)
             {
-                reporter.notice("Going on with the earlier recovery, and with the drives that it was given.");
+                reporter.notice(notice!("Going on with the earlier recovery, and with the drives that it was given. Add others afterwards: `{}`", Step::AddVolume));
                 let plan = NodePlan { site: identity.site.clone(), ..plan };
                 return Ok(Self { secret: identity.secret, plan, earlier: Some((home, lock)) });
             }

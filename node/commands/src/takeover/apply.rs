@@ -55,7 +55,12 @@ pub async fn settings(
         done.taken.push("your naming rules".into());
     }
     let former = FormerFolder::in_setup(parts);
-    with_store(&library.engine, |store| former.into_iter().try_for_each(|folder| folder.keep(store))).await?;
+    with_store(&library.engine, |store| {
+        former
+            .into_iter()
+            .try_for_each(|folder| FormerFolder { was_away: !folder.is_there(), ..folder }.keep(store))
+    })
+    .await?;
     working(library, parts, done).await?;
     watched(library, parts, taken, done).await?;
     landings(library, parts, taken, done).await?;

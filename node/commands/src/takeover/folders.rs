@@ -6,6 +6,7 @@ use safelight_common::{RawPath, Step};
 use safelight_engine::settings::list::{NONE, WORKING_FOLDER};
 use safelight_engine::settings::working_folder;
 use safelight_library::checkout::origins::Bequest;
+use safelight_library::checkout::staging::is_marked;
 use safelight_library::naming::template::Template;
 use safelight_library::watches::{self, WatchSettings, WatchedFolder};
 use safelight_store::{Store, StoreError};
@@ -29,6 +30,8 @@ pub struct FormerFolder {
     pub name_template: Option<Template>,
     /// The path that was chosen for it here.
     pub now_at: Option<RawPath>,
+    /// It was not at its path at the takeover, and that path has not been protected since.
+    pub was_away: bool,
 }
 
 impl FormerFolder {
@@ -84,6 +87,12 @@ impl FormerFolder {
             .map(|one| one.path.as_path().to_owned());
         let own = WatchSettings::protected(store).into_iter().filter(|path| *path == path_of(self));
         own.chain(by_hand.filter(|path| !taken.contains(path))).next()
+    }
+
+    /// Whether it is at its old path. Blocks.
+    pub(super) fn is_there(&self) -> bool {
+        let path = Path::new(&self.path);
+        path.is_absolute() && if self.shoot.is_some() { path.is_dir() } else { is_marked(path) }
     }
 
     /// What the owner does to protect it here.

@@ -100,7 +100,7 @@ impl TakeoverDoc {
     }
 
     /// One warning for each folder of that studio that has no successor here yet.
-    pub(crate) fn unwatched(store: &Store) -> impl Iterator<Item = Notice> + use<> {
+    fn unwatched(store: &Store) -> impl Iterator<Item = Notice> + use<> {
         let watched = WatchSettings::of(store).folders;
         let has_chosen = store.setting(WORKING_FOLDER).is_some();
         let is_open = move |step: &Step| match step {
