@@ -33,9 +33,9 @@ fn copy_of(drive: &Path, to: PathBuf) -> PathBuf {
 /// Whether a node has files below `folder` open. Only root on Linux gets to see that; for anybody else it is as `expected`.
 fn has_open_files(node: u32, folder: &Path, expected: bool) -> bool {
     let files = match fs::read_dir(format!("/proc/{node}/fd")) {
-        Err(error) if error.kind() == ErrorKind::PermissionDenied || !cfg!(target_os = "linux") => {
-            return expected;
-        }
+        // Wine shows Linux's /proc, in which that number is another process.
+        _ if !cfg!(target_os = "linux") => return expected,
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => return expected,
         files => files.expect("it runs").flatten(),
     };
     let mut files = files.filter_map(|file| fs::read_link(file.path()).ok());
