@@ -74,13 +74,11 @@ pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
 
 /// The same, and these folders are lost with the studio.
 pub fn fire_destroying(cluster: &mut Cluster, folders: &[&Path], extra: &[&str]) -> Value {
-    // By the holdings: a power cut can leave files on a drive that belong to no roll.
+    // By the holdings: a power cut can leave files on a drive that belong to no roll. What a repair left over is never sent.
     let used = |status: &Value, media: &str| {
         let volumes = status["volumes"].as_array().expect("a list");
-        volumes
-            .iter()
-            .find(|volume| volume["media"] == media)
-            .and_then(|volume| volume["used_bytes"].as_u64())
+        let volume = volumes.iter().find(|volume| volume["media"] == media)?;
+        Some(volume["used_bytes"].as_u64()?.saturating_sub(volume["surplus_bytes"].as_u64().unwrap_or(0)))
     };
     // A change of the set-up is written down within a second or two.
     std::thread::sleep(std::time::Duration::from_secs(3));
