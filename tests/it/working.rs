@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::support::camera::{jpeg, shoot};
 use crate::support::cluster::shoot_of;
 use crate::support::folders::{edit_keeping_date, until_files};
+use crate::support::moments::{fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::write;
 use crate::support::{Cluster, assert_same, column, tree, warns};
 use crate::words;
@@ -197,4 +198,30 @@ fn no_edit_is_missed_undone_or_given_to_another_photo() {
     cluster.ingest("studio", &cluster.place("Z6"), "Smith");
     assert_same(&edited, &day);
     assert_same(&edited, &cluster.restore_all("studio", "back", &["--exclude", "*earlier*"]).join("Smith"));
+}
+
+#[test]
+fn a_sidecar_that_was_saved_back_is_the_latest_after_a_fire() {
+    let (mut cluster, work) = studio_and_friend();
+    let day = work.join(DAY);
+    write(&cluster.place("card"), "1.JPG", &jpeg("Z8", "2021:11:21 14:30:05"));
+    write(&cluster.place("card"), "1.xmp", b"3 stars");
+    cluster.ingest("studio", &cluster.place("card"), "Smith");
+    for text in ["rejected", "3 stars"] {
+        write(&day, "1.xmp", text.as_bytes());
+        until_moment(&cluster, "studio", &work, &state(&work));
+    }
+    fire_destroying(&mut cluster, &[&work], &[]);
+    let back = cluster.restore_all("new", "back", &["--latest"]);
+    assert_eq!(fs::read_to_string(back.join("Smith/1.xmp")).expect("there"), "3 stars");
+}
+
+#[test]
+fn a_working_folder_that_may_belong_on_an_absent_drive_gets_a_warning() {
+    let cluster = Cluster::easily_safe();
+    for (folder, is_doubtful) in [("work", false), ("Photos SSD/work", true)] {
+        let chosen = cluster.ask("studio", &words!["config", "working.folder", cluster.place(folder)]);
+        assert_eq!(chosen.err.contains("not plugged in"), is_doubtful, "{chosen:#?}");
+        assert!(cluster.place(folder).is_dir());
+    }
 }

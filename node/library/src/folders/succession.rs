@@ -23,11 +23,12 @@ use crate::store::with_store;
 use crate::watches::{WatchSettings, WatchedFolder};
 
 /// Makes `value` the working folder. The one before stays protected, and that is told. If it is gone, the new one goes on from it.
-pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Option<Notice>, Failure> {
+pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Vec<Notice>, Failure> {
     let new = Some(Folder::at(library, Path::new(value))).filter(|_| value != NONE);
     let old = Folder::working(library).ok().filter(|old| old.path != Path::new(value));
+    let mut told = Vec::new();
     if let Some(new) = &new {
-        new.with(|new| mark(&new.path).map_err(unwritable)).await?;
+        told.extend(new.with(create).await?);
     }
     // An earlier version's records become those of the folder that they are of.
     for folder in old.iter().chain(&new) {
@@ -41,12 +42,12 @@ pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Option<Notice
     {
         stays = Some(WatchedFolder::of_jobs(&old.path));
     }
-    let told = stays.as_ref().map(|old| {
+    told.extend(stays.as_ref().map(|old| {
         notice!(
             "Your former working folder {} is watched from now on, so edits there are still backed up.",
             old.path.as_path()
         )
-    });
+    }));
     // In this order a crash leaves no folder unwatched.
     let store = &library.engine.store;
     if let Some(old) = stays {
@@ -69,6 +70,19 @@ pub async fn choose(library: &Arc<Library>, value: &str) -> Result<Option<Notice
     }
     library.watches.recorded.raise();
     Ok(told)
+}
+
+/// Creates the folder, and warns if its parent was missing, too: that may be a drive that is not plugged in. Blocks.
+fn create(folder: &Folder) -> Result<Option<Notice>, Failure> {
+    let missing = folder.path.parent().filter(|parent| !parent.exists());
+    mark(&folder.path).map_err(unwritable)?;
+    Ok(missing.map(|parent| {
+        notice!(
+            "{} did not exist, so it was created. If you meant a drive that is not plugged in, plug it in \
+             and choose the working folder again.",
+            parent
+        )
+    }))
 }
 
 /// Returns whether the old folder is to be watched. Blocks.
