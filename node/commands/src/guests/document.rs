@@ -96,16 +96,18 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
             "Their library has shut this computer out. Ask them before you delete anything.".into()
         }
         _ if is_spare && overall_verdict(node, &engine.names) >= Verdict::AtRisk => {
-"What is here no longer helps them, but their photos are at risk. Ask them whether you should keep it after all.".into()
-}
-_ if is_spare => "They no longer need it, so you can remove it.".into(),
+            "What is here no longer helps them, but their photos are at risk. Ask them whether you should \
+             keep it after all."
+                .into()
+        }
+        _ if is_spare => "They no longer need it, so you can remove it.".into(),
         Some(_) if is_over => {
             "Your notice has run out, but they may still need it. Tell them before you remove it.".into()
         }
         _ if is_given_up => {
-"They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
-}
-_ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
+            "They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
+        }
+        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
         Some(end) if is_alone => format!(
             "Their computers are off, so tell them of your notice yourself. It ends on {}.",
             moment(&rfc3339(end))

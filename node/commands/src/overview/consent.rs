@@ -59,7 +59,7 @@ fn elsewhere(node: &Node) -> impl Iterator<Item = Notice> {
         notice!(
             "awaits-consent",
             "{} still keeps {} that were deleted or are not needed there any more. They go when its owner \
-             says, on that computer: {}. If you are a guest there, its list of guests asks instead",
+             says, on that computer: {}. If you are a guest there, ask your host to release them",
             public(&node.name_of(&host)),
             public(&bytes(info.waits)),
             Step::ReleaseBrake.there()

@@ -89,7 +89,9 @@ impl Request {
             reporter.notice(notice!(
                 "This makes a plain copy, shoot by shoot, and edits in it are not backed up. For your folders and catalogs \
                  as they were, choose another, empty folder afterwards with `{}`, and fill it with `{}`.",
-Step::WorkingFolder, Step::RestoreWorking));
+                Step::WorkingFolder,
+                Step::RestoreWorking
+            ));
         }
         let job =
             Job { request: self.clone(), begun_ms: wall_millis(), disk_bytes: disk.map(|disk| disk.total) };

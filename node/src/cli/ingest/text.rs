@@ -37,7 +37,7 @@ pub fn page(document: &IngestDoc) -> String {
         }
         (true, Verdict::Safe) => {
             "Stored on this computer. Do NOT format yet: some drives that keep it have not answered lately.\n\
-             Next: safelight status names them. Once they are back, take the card in again\n"
+             Next: see which ones with `safelight status`. Once they are back, take the card in again\n"
         }
         (true, Verdict::CatchingUp) => {
             "Stored on this computer. Do NOT format yet: it is still being copied to other places.\n"
