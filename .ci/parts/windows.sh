@@ -8,6 +8,6 @@ run() {
   step "toolchains" toolchains wine
   step "tests are built" cross cargo test --locked --workspace --target "$target" --no-run
   # Wine starts programs slowly, so the stories of the real program would only wait for each other.
-  step "tests" cross offline cargo test --locked --workspace --target "$target" -- --test-threads "$(nproc)"
+  step "tests" cross offline cargo test --locked --workspace --target "$target" --no-fail-fast -- --test-threads "$(nproc)"
   step "demo" cross offline on-windows "target/cross/build/$target/debug/safelight.exe" demo
 }
