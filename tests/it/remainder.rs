@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use crate::support::moments::{fire, studio_and_friend};
-use crate::support::photos::one;
+use crate::support::moments::{fire, state, studio_and_friend, until_friend_has_all, until_moment};
+use crate::support::photos::{one, write};
 use crate::support::{Cluster, assert_same, column, disk, eventually, tree, warns};
 use crate::words;
 
@@ -16,11 +16,16 @@ fn lost_out_of_touch() -> (Cluster, PathBuf) {
     cluster.stop("friend");
     one(&cluster.place("card"), "A.CR3", 750, 20_000);
     cluster.ingest("studio", &cluster.place("card"), "Smith");
+    let drive = lose_all_but_the_drive(&mut cluster);
+    (cluster, drive)
+}
+
+fn lose_all_but_the_drive(cluster: &mut Cluster) -> PathBuf {
     cluster.stop("studio");
     let drive = cluster.volume("new", "hdd");
     fs::rename(cluster.volume("studio", "hdd"), &drive).expect("moved");
     cluster.start("friend");
-    (cluster, drive)
+    drive
 }
 
 fn has_drive(status: &Value, state: &str) -> bool {
@@ -47,6 +52,42 @@ fn a_shoot_that_only_a_surviving_drive_has_counts_until_it_is_taken_in() {
     cluster.until("new", "the drive can go", |status| {
         status["not_backed_up"]["files"] == 0 && has_drive(status, "retired")
     });
+}
+
+#[test]
+fn sorting_and_edits_without_new_bytes_count_if_only_a_surviving_drive_has_them() {
+    let (mut cluster, work) = studio_and_friend();
+    for name in ["1.jpg", "2.jpg", "3.jpg", "4.jpg"] {
+        write(&work.join("Smith"), name, name.as_bytes());
+    }
+    for text in ["3 stars", "rejected"] {
+        write(&work, "Smith/1.xmp", text.as_bytes());
+        until_moment(&cluster, "studio", &work, &state(&work));
+    }
+    until_friend_has_all(&cluster);
+    cluster.stop("friend");
+    write(&work, "Smith/1.xmp", b"3 stars");
+    fs::rename(work.join("Smith/2.jpg"), work.join("Smith/best.jpg")).expect("renamed");
+    fs::remove_file(work.join("Smith/3.jpg")).expect("culled");
+    until_moment(&cluster, "studio", &work, &state(&work));
+    let last = tree(&work.join("Smith"));
+    let drive = lose_all_but_the_drive(&mut cluster);
+    fs::remove_dir_all(&work).expect("lost");
+
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["hdd"]));
+    let recovered = cluster.ask("new", &recover);
+    assert!(recovered.err.contains("sorting or culling"), "{recovered:#?}");
+    cluster.start("new");
+    let status = cluster.status("new");
+    assert!(status["verdict"] == "at-risk" && status["not_backed_up"]["files"] == 3, "{status:#}");
+    let back = cluster.place("back");
+    cluster
+        .ask("new", &words!["salvage", drive, "--phrase-file", cluster.phrase(), "--folders", "--to", back])
+        .json();
+    assert_same(&last, &back.join("work/Smith"));
+    cluster.ask("new", &words!["watch", "leave-out", drive]).done();
+    assert_eq!(cluster.status("new")["not_backed_up"]["files"], 0);
 }
 
 #[test]

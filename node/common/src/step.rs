@@ -66,6 +66,7 @@ steps! {
     RecoverFromPeer => "recover --phrase-file FILE --peer HOST",
     Salvage => "salvage",
     SalvageDrives => "salvage DRIVE... --phrase-file FILE --to DIR",
+    SalvageFolders => "salvage DRIVE... --phrase-file FILE --folders --to DIR",
     Verify => "verify",
     Nodes => "nodes",
     NodeAddress => "nodes address NODE HOST:PORT",

@@ -74,6 +74,22 @@ pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
 
 /// The same, and these folders are lost with the studio.
 pub fn fire_destroying(cluster: &mut Cluster, folders: &[&Path], extra: &[&str]) -> Value {
+    until_friend_has_all(cluster);
+    cluster.burn("studio");
+    folders.iter().for_each(|folder| std::fs::remove_dir_all(folder).expect("deleted"));
+    let extra = extra.iter().map(Into::into).collect();
+    let recover = [
+        cluster.recover_words("new", &cluster.address("friend")),
+        cluster.volume_words("new", &["ssd"]),
+        extra,
+    ];
+    let recovered = cluster.ask("new", &recover.concat()).done();
+    cluster.start("new");
+    cluster.until_online("new", 2);
+    recovered
+}
+
+pub fn until_friend_has_all(cluster: &Cluster) {
     // By the holdings: a power cut can leave files on a drive that belong to no roll. What a repair left over is never sent.
     let used = |status: &Value, media: &str| {
         let volumes = status["volumes"].as_array().expect("a list");
@@ -87,16 +103,4 @@ pub fn fire_destroying(cluster: &mut Cluster, folders: &[&Path], extra: &[&str])
         let is_there = status["verdict"] == "safe" && used(&status, "nas") >= used(&status, "hdd");
         if is_there { Ok(()) } else { Err(status.to_string()) }
     });
-    cluster.burn("studio");
-    folders.iter().for_each(|folder| std::fs::remove_dir_all(folder).expect("deleted"));
-    let extra = extra.iter().map(Into::into).collect();
-    let recover = [
-        cluster.recover_words("new", &cluster.address("friend")),
-        cluster.volume_words("new", &["ssd"]),
-        extra,
-    ];
-    let recovered = cluster.ask("new", &recover.concat()).done();
-    cluster.start("new");
-    cluster.until_online("new", 2);
-    recovered
 }

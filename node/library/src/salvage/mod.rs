@@ -6,6 +6,7 @@
 mod error;
 mod files;
 mod journal;
+mod rework;
 pub mod strays;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -17,15 +17,17 @@ use safelight_engine::tasks::{Job, Next, Worker};
 use safelight_engine::workers::drives::strays::{Stray, Strays, is_known};
 use safelight_proto::catalog::{Entry, Identity};
 use safelight_proto::id::{Hash, RollId};
-use safelight_proto::journal::is_journal;
+use safelight_proto::journal::{Page, is_journal};
 use safelight_store::db::backlog::{Gap, Inlet};
 
 use super::files::{Reads, ShardFile};
 use super::name_of;
+use super::rework::reworked;
 use crate::backlog::{Gaps, file_gap};
 use crate::context::Library;
 use crate::index::catch_up;
 use crate::ingest::identify::writer_of;
+use crate::journal::read_new;
 use crate::store::with_store;
 
 /// After a slow check the pause is so many times as long.
@@ -37,11 +39,15 @@ const MAX_NAMED_SHOOTS: usize = 5;
 static CHECKING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 /// What the library lacks of a roll.
-struct Lacking {
-    /// Nothing if its catalog cannot be rebuilt from these drives.
-    shoot: Option<String>,
-    /// Such a roll counts as one.
-    files: u64,
+enum Lacking {
+    Files {
+        /// Nothing if its catalog cannot be rebuilt from these drives.
+        shoot: Option<String>,
+        /// Such a roll counts as one.
+        files: u64,
+    },
+    /// See [`reworked`].
+    Rework(BTreeMap<Vec<u8>, String>),
 }
 
 /// Keeps the backlog up to date. Drives are searched whenever one is opened: it may have been lent.
@@ -113,6 +119,7 @@ async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
     let mut lacks = BTreeMap::new();
     if !shards.is_empty() {
         catch_up(&library.engine).await?;
+        read_new(&library.engine).await?;
         let engine = Arc::clone(&library.engine);
         let was_interrupted =
             library.backlog.inlets().iter().any(|inlet| matches!(inlet, Inlet::Card(_) | Inlet::Import(_)));
@@ -160,7 +167,7 @@ async fn unknown_on(
     Ok(unknown.await?)
 }
 
-/// The rolls of these shards that may list a file which the library lacks. `leftovers` may be those of an interrupted ingest. Blocks.
+/// The rolls of these shards that may hold work which the library lacks. `leftovers` may be those of an interrupted ingest. Blocks.
 fn lacking(
     engine: &Engine,
     shards: &[(RollId, PathBuf)],
@@ -184,12 +191,19 @@ fn lacking(
     };
     let rolls: BTreeSet<RollId> = shards.iter().map(|(roll, _)| *roll).collect();
     let examine = |roll| match salvage.catalog(roll) {
-        Ok(catalog) if is_journal(catalog.shoot) => None,
+        Ok(catalog) if is_journal(catalog.shoot) => {
+            // This computer's own folders answer for its pages.
+            let page = Page::decode(&catalog.journal).ok().filter(|page| page.studio != engine.me)?;
+            match reworked(&engine.store, &page) {
+                Ok(files) => (!files.is_empty()).then_some((roll, Lacking::Rework(files))),
+                Err(_) => Some((roll, Lacking::Files { shoot: None, files: 1 })),
+            }
+        }
         Ok(catalog) => {
             let files = catalog.entries.iter().filter(|entry| is_lacking(&roll, entry)).count() as u64;
-            (files > 0).then(|| (roll, Lacking { shoot: Some(name_of(&catalog)), files }))
+            (files > 0).then(|| (roll, Lacking::Files { shoot: Some(name_of(&catalog)), files }))
         }
-        Err(_) => Some((roll, Lacking { shoot: None, files: 1 })),
+        Err(_) => Some((roll, Lacking::Files { shoot: None, files: 1 })),
     };
     rolls.into_iter().filter_map(examine).collect()
 }
@@ -207,7 +221,7 @@ fn sort_out(
         match lacking.get(&RollId(stray.roll)).filter(|_| !(is_left_out && was_counted)) {
             None => _ = after.settled.insert(stray.roll),
             // On this computer's own drive, a part of a roll is what an interrupted ingest left.
-            Some(Lacking { shoot: None, .. }) if !(was_counted || before.is_unread) => {}
+            Some(Lacking::Files { shoot: None, .. }) if !(was_counted || before.is_unread) => {}
             Some(_) => _ = after.counted.insert(stray),
         }
     }
@@ -218,14 +232,32 @@ fn sort_out(
 fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Option<Gap> {
     let mut files = 0;
     let mut shoots = BTreeSet::new();
+    let mut rework = BTreeMap::new();
+    let mut is_only_rework = true;
     for stray in strays {
-        let roll = lacking.get_mut(&RollId(stray.roll))?;
-        files += std::mem::take(&mut roll.files);
-        shoots.extend(roll.shoot.clone());
+        match lacking.get_mut(&RollId(stray.roll))? {
+            Lacking::Files { shoot, files: uncounted } => {
+                files += std::mem::take(uncounted);
+                shoots.extend(shoot.clone());
+                is_only_rework = false;
+            }
+            Lacking::Rework(paths) => rework.append(paths),
+        }
+    }
+    // Rework ends by leaving the drive out, so it is told only once no file depends on that drive.
+    if is_only_rework {
+        files = rework.len() as u64;
+        shoots.extend(rework.into_values());
     }
     let names: Vec<String> =
         shoots.iter().take(MAX_NAMED_SHOOTS).map(|shoot| format!("'{}'", plain(shoot))).collect();
-    let reason = if names.is_empty() {
+    let reason = if is_only_rework {
+        notice!(
+            "this drive holds later edits, sorting or culling than your library knows. Get your folders out as they last were: {}. \
+             Copy what you need into today's folders, then leave this out",
+            Step::SalvageFolders
+        )
+    } else if names.is_empty() {
         "this drive holds a part of some work that your library does not know: too little to name or rebuild it. Add the old \
          computer's other drives. If they are gone, take in its last cards again, then leave this out"
             .into()
