@@ -222,3 +222,34 @@ fn a_working_folder_that_died_comes_back_in_the_next() {
     cluster.ask("studio", &words!["working", "restore"]).done();
     assert_same(&all, &new);
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn work_that_is_saved_beneath_an_unplugged_drive_counts_until_it_is_moved_or_protected() {
+    let cluster = Cluster::easily_safe();
+    let [point, image, aside] = ["media/T7", "image", "aside"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let work = point.join("Photos");
+    let is_told =
+        |status: &serde_json::Value| status["not_backed_up"].to_string().contains("saved here while");
+    write(&work, "Adams/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    recorded(&cluster, &work);
+    drop(drive);
+    write(&work, "Brown/1.jpg", b"an export");
+    cluster.until("studio", "she is told", |status| is_told(status) && status["verdict"] == "at-risk");
+
+    let drive = Plugged::at(&point, &image, "ext4");
+    write(&work, "Adams/1.xmp", b"an edit");
+    recorded(&cluster, &work);
+    assert!(is_told(&cluster.status("studio")), "the drive only hides it");
+    drop(drive);
+    fs::rename(&work, &aside).expect("moved");
+    cluster.until("studio", "it is gone", |status| !is_told(status));
+
+    fs::rename(&aside, &work).expect("moved");
+    cluster.until("studio", "she is told", is_told);
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    until_files(&cluster, "Brown", 1);
+    cluster.until("studio", "it is protected", |status| !is_told(status));
+}

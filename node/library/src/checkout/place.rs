@@ -102,8 +102,13 @@ fn births(last: &Place, now: Option<i64>) -> (Option<i64>, Option<i64>) {
     if is_made_up { (None, None) } else { (last.born_ns, now) }
 }
 
+/// Where the drive that has `path` is mounted.
+pub fn drive_of(path: &Path) -> &Path {
+    path.ancestors().find(|above| is_mount(above)).unwrap_or(path)
+}
+
 pub fn describe(top: &Path) -> Place {
-    let drive = top.ancestors().find(|above| is_mount(above)).unwrap_or(top);
+    let drive = drive_of(top);
     let device = Device::of(top).ok();
     Place {
         top: top.to_owned().into(),

@@ -22,7 +22,7 @@ pub enum Inlet {
     Uploads,
     /// Such a file that was damaged while it waited, by shoot and name.
     DamagedUpload(String),
-    /// Work that a drive brought along from another computer, by the id of its volume. Photo drives share one name.
+    /// Work that a drive brought along from another computer, by the id of its volume. Unwatched work on photo drives has other names.
     Drive(String),
     /// Ended links and sign-ins that the journal lacks.
     Withdrawals,

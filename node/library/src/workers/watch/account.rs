@@ -13,6 +13,7 @@ use safelight_store::db::backlog::Gap;
 
 use super::catalogs::{is_paused, open_note};
 use super::gathering::ONLY_HERE;
+use super::misplaced;
 use super::remarks::reminder;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
@@ -181,6 +182,7 @@ impl Watcher {
         let Ok(Some(seen_ms)) = self.folder.with(|folder| folder.unplugged_since_ms()).await else {
             return self.report_stuck(why).await;
         };
+        misplaced::count(&self.folder).await;
         let (library, inlet, path) =
             (&self.folder.library, self.subject.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));

@@ -8,6 +8,7 @@ mod catalogs;
 mod gathered;
 mod gathering;
 mod losses;
+mod misplaced;
 mod origin;
 mod recent;
 mod remarks;

@@ -17,6 +17,7 @@ use safelight_platform::watch::{ChangeHints, Changed};
 use super::catalogs::is_paused;
 use super::gathered::Gathered;
 use super::losses::LossCheck;
+use super::misplaced;
 use super::round::Round;
 use crate::checkout::drive::{Drive, as_path};
 use crate::checkout::folder::{Folder, Within};
@@ -224,6 +225,7 @@ impl Watcher {
             self.note_damage(next).await?;
         }
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
+        misplaced::settle(&self.folder).await?;
         self.pace.files = self.totals().0 as u32;
         self.pace.note(!self.failed.is_empty(), hears_all.map(|_| cost));
         if cost > timing().folder_pause {
