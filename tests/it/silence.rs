@@ -76,3 +76,17 @@ fn what_nothing_within_reach_has_is_at_risk_and_the_remedy_names_who_is_missing(
     }
     cluster.until_safe("studio", "Smith wedding");
 }
+
+#[test]
+fn after_a_recovery_the_remedy_names_the_silent_vault_and_not_the_burnt_studio() {
+    let mut cluster = with_a_safe_shoot();
+    cluster.burn("studio");
+    cluster.stop("cloud");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    cluster.ask("new", &recover).json();
+    cluster.start("new");
+    cluster.until("new", "the vault is named", |status| {
+        status["shoots"][0]["remedy"] == "Turn on or plug in: cloud."
+    });
+}

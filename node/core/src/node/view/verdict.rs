@@ -210,9 +210,12 @@ impl State {
             alike.iter().all(|codings| codings.iter().any(enough))
         };
         let mut left_out = BTreeSet::new();
-        // Who was given up or has never answered is the last to hope for.
+        // Who was given up or has never answered is the last to hope for. After a recovery nobody has, and what was lost is a studio.
         let mut order: Vec<Missing> = missing.keys().copied().collect();
-        order.sort_by_key(|one| matches!(one, Missing::Node(id) if self.counts(id) && self.has_answered(id)));
+        order.sort_by_key(|one| match one {
+            Missing::Node(id) if self.counts(id) => (self.has_answered(id), !self.is_studio(id)),
+            _ => (false, false),
+        });
         for one in order {
             left_out.insert(one);
             if !readable_without(&left_out) {
