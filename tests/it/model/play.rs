@@ -3,6 +3,7 @@
 //! The pauses here only give things a chance to happen. On a slow machine less is called safe, and the law still holds.
 
 use std::ffi::OsString;
+use std::net::{TcpListener, UdpSocket};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use std::{process, thread};
@@ -138,7 +139,14 @@ impl Player {
 
     fn start(&mut self, node: Node) {
         let port = self.first_port + NODES.iter().position(|other| *other == node).expect("one of them");
-        self.cluster.start_with(node, &["--listen", &format!("127.0.0.1:{port}")]);
+        let address = format!("127.0.0.1:{port}");
+        // Under Wine, a killed node's port can still be in use.
+        if cfg!(windows) {
+            eventually(|| {
+                TcpListener::bind(&address).and(UdpSocket::bind(&address)).map_err(|error| error.to_string())
+            });
+        }
+        self.cluster.start_with(node, &["--listen", &address]);
     }
 
     fn configure(&self, key: &str, value: &str) {
