@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::support::moments::{fire, state, studio_and_friend, until_friend_has_all, until_moment};
 use crate::support::photos::{one, write};
+use crate::support::ports::{own_ports, start_at};
 use crate::support::{Cluster, assert_same, column, disk, eventually, tree, warns};
 use crate::words;
 
@@ -110,9 +111,11 @@ fn unknown_work_on_a_damaged_drive_that_is_added_later_can_be_left_out() {
     cluster.until("friend", "the drive can go", |status| has_drive(status, "retired"));
 }
 
-#[test]
-fn a_drive_that_was_lent_comes_back_with_unknown_work() {
-    let mut cluster = Cluster::easily_safe();
+/// The studio's drive is back from a laptop, which put a card on it and is off. Gives that drive.
+fn back_from_the_road() -> (Cluster, PathBuf) {
+    let (mut cluster, port) = (Cluster::easily_safe(), own_ports());
+    cluster.stop("studio");
+    start_at(&mut cluster, "studio", port);
     cluster.join_studio("laptop", &["ssd"]);
     cluster.stop("studio");
     cluster.start("laptop");
@@ -122,10 +125,41 @@ fn a_drive_that_was_lent_comes_back_with_unknown_work() {
     one(&cluster.place("card"), "A.CR3", 752, 20_000);
     cluster.ingest("laptop", &cluster.place("card"), "Road");
     cluster.stop("laptop");
-    cluster.start("studio");
+    start_at(&mut cluster, "studio", port);
     cluster.until("studio", "the work is named", |status| {
         status["not_backed_up"].to_string().contains("'Road'")
     });
+    (cluster, drive)
+}
+
+#[test]
+fn work_on_a_drive_that_left_again_counts_until_the_library_hears_of_it() {
+    let (mut cluster, drive) = back_from_the_road();
+    cluster.ask("studio", &words!["volume", "eject", drive]).done();
+    assert_eq!(cluster.status("studio")["not_backed_up"]["files"], 1);
+    cluster.start("laptop");
+    cluster.until("studio", "it knows the work", |status| status["not_backed_up"]["files"] == 0);
+}
+
+#[test]
+fn leaving_out_the_work_on_a_drive_does_not_cover_its_next_card() {
+    let (mut cluster, drive) = back_from_the_road();
+    cluster.ask("studio", &words!["volume", "eject", drive]).done();
+    cluster.ask("studio", &words!["watch", "leave-out"]).done();
+    cluster.stop("studio");
+    cluster.start("laptop");
+    cluster.ask("laptop", &words!["volume", "add", drive]).done();
+    one(&cluster.place("next card"), "B.CR3", 755, 20_000);
+    cluster.ingest("laptop", &cluster.place("next card"), "Road");
+    cluster.stop("laptop");
+    cluster.start("studio");
+    cluster.ask("studio", &words!["volume", "add", drive]).done();
+    assert_eq!(cluster.status("studio")["not_backed_up"]["files"], 1);
+}
+
+#[test]
+fn a_drive_that_was_lent_comes_back_with_unknown_work() {
+    let (cluster, drive) = back_from_the_road();
     let retired = cluster.ask("studio", &words!["volume", "retire", drive]).done();
     assert!(has_drive(&retired, "leaving"), "{retired}");
 

@@ -3,10 +3,8 @@
 //! The pauses here only give things a chance to happen. On a slow machine less is called safe, and the law still holds.
 
 use std::ffi::OsString;
-use std::net::{TcpListener, UdpSocket};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{process, thread};
 
 use serde_json::Value;
 
@@ -16,6 +14,7 @@ use super::told::{SAVED, Told};
 use crate::buckets::server::Server;
 use crate::hours::another_hour;
 use crate::support::photos::write;
+use crate::support::ports::{own_ports, start_at};
 use crate::support::process::{Job, PATIENCE};
 use crate::support::{Cluster, Reply, eventually, warns};
 use crate::words;
@@ -34,9 +33,6 @@ const NEWS: Duration = Duration::from_secs(2);
 
 /// A salvage from drives in use can miss a piece that is moving, so it gets several tries.
 const SALVAGES: usize = 4;
-
-/// Below the ports that the system hands out.
-const FIRST_PORT: usize = 23_210;
 
 /// Plays the story of a seed; gives the most files that had to come back at one time.
 pub fn play(seed: u64) -> usize {
@@ -67,13 +63,6 @@ fn media(node: Node) -> &'static [&'static str] {
         "friend" => &["nas"],
         _ => &["cloud"],
     }
-}
-
-/// The first port of one story alone: nodes have to find each other again after all of them were off.
-fn own_ports() -> usize {
-    static STORIES: AtomicUsize = AtomicUsize::new(0);
-    FIRST_PORT
-        + (process::id() as usize % 8 * 250 + STORIES.fetch_add(1, Ordering::Relaxed) % 250) * NODES.len()
 }
 
 struct Player {
@@ -139,14 +128,7 @@ impl Player {
 
     fn start(&mut self, node: Node) {
         let port = self.first_port + NODES.iter().position(|other| *other == node).expect("one of them");
-        let address = format!("127.0.0.1:{port}");
-        // Under Wine, a killed node's port can still be in use.
-        if cfg!(windows) {
-            eventually(|| {
-                TcpListener::bind(&address).and(UdpSocket::bind(&address)).map_err(|error| error.to_string())
-            });
-        }
-        self.cluster.start_with(node, &["--listen", &address]);
+        start_at(&mut self.cluster, node, port);
     }
 
     fn configure(&self, key: &str, value: &str) {

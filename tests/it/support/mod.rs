@@ -11,6 +11,7 @@ pub mod http;
 pub mod mail;
 pub mod moments;
 pub mod photos;
+pub mod ports;
 pub mod process;
 #[cfg(unix)]
 pub mod terminal;

@@ -76,8 +76,14 @@ impl Worker for StraySearch {
         let searches = open.iter().any(|volume| !self.searched.iter().any(|known| known.ptr_eq(volume)));
         check(&self.library, searches).await?;
         self.searched = open;
+        let is_waiting = settle_known(&self.library).await?;
         Ok(Next::unless(
-            engine.volumes.open().iter().all(|volume| !Strays::on(engine, volume.id()).may_hold_work()),
+            !is_waiting
+                && engine
+                    .volumes
+                    .open()
+                    .iter()
+                    .all(|volume| !Strays::on(engine, volume.id()).may_hold_work()),
         ))
     }
 
@@ -138,12 +144,35 @@ async fn check(library: &Library, searches: bool) -> Result<Gaps, Failure> {
         let after = sort_out(&before, found, &lacks, is_left_out);
         let gaps = Gaps::from_iter(gap(&after.counted, &mut lacks).map(|gap| (path, gap)));
         all.extend(gaps.clone());
-        library.backlog.report(vec![(inlet, gaps)]).await;
+        // New work can read just like what the owner left out, and must not inherit that choice.
+        let reset = (!after.counted.is_subset(&before.counted)).then(|| (inlet.clone(), Gaps::new()));
+        library.backlog.report(reset.into_iter().chain([(inlet, gaps)]).collect()).await;
         if after != before {
             with_store(&library.engine, move |store| after.keep(store, id)).await?;
         }
     }
     Ok(all)
+}
+
+/// Closes the gaps of drives, absent ones too, whose rolls the library has heard of since. Returns whether any still counts.
+async fn settle_known(library: &Library) -> Result<bool, Failure> {
+    let _alone = CHECKING.lock().await;
+    let mut is_waiting = false;
+    for inlet in library.backlog.inlets() {
+        let Inlet::Drive(name) = &inlet else { continue };
+        let Ok(id) = name.parse() else { continue };
+        let mut strays = Strays::on(&library.engine, id);
+        let counted = std::mem::take(&mut strays.counted);
+        let are_known = library.engine.core.ask(move |node| {
+            !counted.is_empty() && counted.iter().all(|stray| is_known(node, &RollId(stray.roll)))
+        });
+        if are_known.await? && !strays.is_unread {
+            library.backlog.close(|other| *other == inlet).await;
+            with_store(&library.engine, move |store| strays.keep(store, id)).await?;
+        }
+        is_waiting |= library.backlog.gaps(&inlet).values().any(|gap| !gap.is_left_out);
+    }
+    Ok(is_waiting)
 }
 
 /// The shards on a drive whose rolls are neither known nor settled.

@@ -66,7 +66,9 @@ pub(super) async fn report(library: &Library) {
 /// The news for the backlog that a received file was damaged here, or that one of its name is stored now.
 pub(super) fn news_of(arrival: &Arrival, is_damaged: bool) -> (Inlet, Gaps) {
     let reason = "it was damaged or removed on this computer before it was stored. Send it again";
-    let gap = is_damaged.then(|| (shown(arrival), file_gap(reason, Some(&arrival.route.shoot))));
+    // With a new mark, the choice to leave out an earlier file of this name does not hold.
+    let gap = Gap { mark: Some(wall_millis()), ..file_gap(reason, Some(&arrival.route.shoot)) };
+    let gap = is_damaged.then(|| (shown(arrival), gap));
     (Inlet::DamagedUpload(shown(arrival)), gap.into_iter().collect())
 }
 
