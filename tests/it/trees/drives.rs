@@ -99,7 +99,10 @@ fn a_drive_that_leaves_right_after_a_copy_is_not_safe() {
     until_files(&cluster, "Jobs", 2);
     assert!(cluster.status("studio")["not_backed_up"].to_string().contains("unplugged before"));
     let _first = Plugged::at(&cluster.place("media/T7 1"), &image, "ext4");
-    cluster.until("studio", "she is told", |status| warns(status, "since another has its name"));
+    cluster.until("studio", "she is told", |status| {
+        warns(status, "since another has its name")
+            && status["not_backed_up"].to_string().contains("taken its old path")
+    });
 }
 
 #[cfg(target_os = "linux")]
@@ -247,8 +250,12 @@ fn work_that_is_saved_beneath_an_unplugged_drive_counts_until_it_is_moved_or_pro
     fs::rename(&work, &aside).expect("moved");
     cluster.until("studio", "it is gone", |status| !is_told(status));
 
+    let drive = Plugged::at(&cluster.place("media/T7 1"), &image, "ext4");
+    write(&cluster.place("media/T7 1"), "Photos/Adams/2.jpg", b"under another name");
+    until_files(&cluster, "Adams", 3);
     fs::rename(&aside, &work).expect("moved");
     cluster.until("studio", "she is told", is_told);
+    drop(drive);
     cluster.ask("studio", &words!["config", "working.folder", work]).done();
     until_files(&cluster, "Brown", 1);
     cluster.until("studio", "it is protected", |status| !is_told(status));

@@ -13,7 +13,6 @@ use safelight_store::db::backlog::Gap;
 
 use super::catalogs::{is_paused, open_note};
 use super::gathering::ONLY_HERE;
-use super::misplaced;
 use super::remarks::reminder;
 use super::watcher::Watcher;
 use crate::backlog::{Gaps, file_gap};
@@ -30,6 +29,7 @@ const RESTLESS: &str = "it keeps changing. It is taken in once the program that 
 const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
 const IN_PACKAGE: &str =
     "it is recorded together with the rest of its catalog, once that can be read and has stopped changing";
+const DISPLACED: &str = "new work in this whole folder is not backed up, since another has taken its old path. Watch it here, too";
 /// The code of the gap that stands for all files in the queue.
 const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
@@ -157,7 +157,9 @@ impl Watcher {
             );
         }
         course.notes.extend(open_catalog);
-        course.notes.extend(self.remarks(drive, scan).await);
+        let (remarks, displaced) = self.remarks(drive, scan).await;
+        course.notes.extend(remarks);
+        gaps.extend(displaced.map(|top| (top.display().to_string(), file_gap(DISPLACED, None))));
         library.watches.note(self.subject.clone(), course);
         library.backlog.report(vec![(self.subject.inlet(), gaps)]).await;
     }
@@ -182,7 +184,6 @@ impl Watcher {
         let Ok(Some(seen_ms)) = self.folder.with(|folder| folder.unplugged_since_ms()).await else {
             return self.report_stuck(why).await;
         };
-        misplaced::count(&self.folder).await;
         let (library, inlet, path) =
             (&self.folder.library, self.subject.inlet(), self.folder.path.display().to_string());
         let (last, mut gaps) = (library.watches.course(&self.subject), library.backlog.gaps(&inlet));

@@ -146,6 +146,7 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
                 Duration::ZERO
             }
         };
+        misplaced::report(&watcher.folder).await;
         if !watcher.waits {
             shared.caught_up.send_replace(asked);
         }
@@ -225,7 +226,6 @@ impl Watcher {
             self.note_damage(next).await?;
         }
         self.report(&drive, &scan, &next.map(|next| next.done).unwrap_or_default(), course).await;
-        misplaced::settle(&self.folder).await?;
         self.pace.files = self.totals().0 as u32;
         self.pace.note(!self.failed.is_empty(), hears_all.map(|_| cost));
         if cost > timing().folder_pause {
