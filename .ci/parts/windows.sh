@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # .ci/full sources this after lib.sh.
 about="the portable tests and the demo under Wine"
-inputs=("${test_sources[@]}" deploy/toolchains simulations/ simulations/DURABILITY.md README.md)
+# One test compares figures in the prose with the simulator. The gate answers for that.
+inputs=("${test_sources[@]}" deploy/toolchains simulations/)
 
 run() {
   local target=x86_64-pc-windows-gnu
