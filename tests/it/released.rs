@@ -166,6 +166,10 @@ fn answers_like(release: &Path) {
         write(&here, path, &noise(70, number as u64, bytes));
     }
     let mut known = Known::from([("$here", here.display().to_string().replace('\\', "/"))]);
+    if cfg!(windows) {
+        // The requests were recorded on Linux, where this is an absolute path.
+        known.insert(r#""/friend""#, r#""C:/friend""#.into());
+    }
     let (mut running, mut wrong) = (0, Vec::new());
     for step in list(&kept["answers"]) {
         let node = text(&step["node"]);

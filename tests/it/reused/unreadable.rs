@@ -35,7 +35,11 @@ fn large_shard(cluster: &Cluster) -> PathBuf {
 fn a_version_stays_while_the_pieces_of_its_edit_are_bad() {
     let cluster = Cluster::easily_safe();
     for bytes in [10, 20, LARGE_BYTES] {
-        write(&cluster.place("job"), "IMG_1.xmp", &noise(2, 0, bytes));
+        // A sidecar that is no XMP would be read again in the background, which finds the damage too early.
+        let filling =
+            String::from_iter(noise(2, 0, 2 * bytes).iter().map(|byte| char::from(b'a' + byte % 26)));
+        let sidecar = format!("<x:xmpmeta xmlns:x='adobe:ns:meta/' xmp:Rating='3'>{filling}</x:xmpmeta>");
+        write(&cluster.place("job"), "IMG_1.xmp", sidecar.as_bytes());
         cluster.ingest("studio", &cluster.place("job"), "Job");
     }
     disk::flip(&large_shard(&cluster));

@@ -77,7 +77,7 @@ impl Cluster {
 
     /// A place in the cluster's folder.
     pub fn place(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.folder.path().join(name.replace('/', std::path::MAIN_SEPARATOR_STR))
     }
 
     /// The home of a node.

@@ -152,7 +152,8 @@ fn a_name_that_looks_like_jargon_is_shown_as_it_is_and_stays_out_of_the_bundle()
     for name in names {
         fs::create_dir(cluster.place(name)).unwrap();
         cluster.ask("studio", &words!["watch", "add", cluster.place(name), "--shoot", "Smith"]).done();
-        fs::remove_dir_all(cluster.place(name)).unwrap();
+        // Under Wine, a deleted folder stays for as long as it is watched.
+        fs::rename(cluster.place(name), cluster.place(&format!("moved {name}"))).unwrap();
     }
     cluster.until("studio", "the folders are missed", |status| {
         names.iter().all(|name| status["warnings"].to_string().contains(name))
