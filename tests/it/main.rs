@@ -30,6 +30,8 @@ mod deletion;
 mod drill;
 mod drives;
 mod elsewhere;
+#[cfg(target_os = "linux")]
+mod erased;
 mod evening;
 #[cfg(target_os = "linux")]
 mod failing;

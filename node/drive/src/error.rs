@@ -97,6 +97,12 @@ pub enum Unavailable {
     /// An empty directory where a volume was: most likely a drive that is not mounted.
     #[error("{0} has no photos of Safelight in it; is its drive mounted?")]
     NotMounted(PathBuf),
+    /// The volume's own drive is here without it.
+    #[error("the drive is there, but Safelight's folder on it was erased or moved")]
+    Erased,
+    /// Another drive has the mount point, or the same one with new partitions.
+    #[error("the drive that is now at {0} does not have this backup")]
+    Displaced(PathBuf),
     /// Somebody else has removed or truncated shard files. Opening it again tells which.
     #[error("pieces on {0} are missing or damaged; what is left is being counted")]
     LostFiles(PathBuf),
@@ -176,14 +182,30 @@ pub enum Unavailable {
     },
 }
 
+impl Unavailable {
+    /// Whether the system answered, and the volume is not in its folder.
+    pub fn is_not_found(&self) -> bool {
+        matches!(
+            self,
+            Self::Missing(_) | Self::NotADirectory(_) | Self::NotMounted(_) | Self::OtherVolume { .. }
+        )
+    }
+}
+
 impl DriveError {
     /// The code of the notice about a drive that is a copy of another.
     pub const COPY: &str = "drive-is-a-copy";
+    pub const ERASED: &str = "drive-erased";
+    pub const DISPLACED: &str = "drive-displaced";
 
     /// Why a drive cannot be used, for its owner.
     pub fn notice(&self) -> Notice {
-        let is_copy = matches!(self, Self::Unavailable(Unavailable::Copy { .. }));
-        Notice::of_error(self).coded(if is_copy { Self::COPY } else { "drive-unavailable" })
+        Notice::of_error(self).coded(match self {
+            Self::Unavailable(Unavailable::Copy { .. }) => Self::COPY,
+            Self::Unavailable(Unavailable::Erased) => Self::ERASED,
+            Self::Unavailable(Unavailable::Displaced(_)) => Self::DISPLACED,
+            _ => "drive-unavailable",
+        })
     }
 
     /// Whether there was no room.

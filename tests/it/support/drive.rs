@@ -47,6 +47,18 @@ impl MortalDrive {
         Ok(drive)
     }
 
+    pub fn unmount(&self) {
+        system("umount", &[text(&self.at)]).expect("not in use");
+    }
+
+    /// Makes a new file system on the unmounted drive, and mounts that.
+    pub fn format(&mut self, at: PathBuf) {
+        self.at = at;
+        fs::create_dir_all(&self.at).expect("a folder");
+        system("mkfs.ext4", &["-q", "-F", &self.device]).expect("formatted");
+        system("mount", &[&self.device, text(&self.at)]).expect("mounted");
+    }
+
     /// No sector of it can be read or written any more.
     pub fn die(&self) {
         let image = File::options().write(true).open(&self.image).expect("an image");

@@ -9,8 +9,8 @@ use safelight_common::notice::public;
 use safelight_common::{Notice, Step, Verdict, notice, units, wall_millis};
 use safelight_core::node::{Node, TurnedAway};
 use safelight_core::place::Topology;
-use safelight_drive::FsVolume;
 use safelight_drive::volumes::State;
+use safelight_drive::{DriveError, FsVolume};
 use safelight_engine::Engine;
 use safelight_engine::workers::drives::origin;
 use safelight_proto::id::{NodeId, VolumeId};
@@ -265,9 +265,23 @@ pub fn full(node: &Node, local: &Local, volumes: &[VolumeDoc], verdict: Verdict)
 /// Drives of this node that cannot be read or written any more: one sentence for each.
 pub fn failed(engine: &Engine) -> Vec<Notice> {
     let sentence = |(id, (path, state)): (VolumeId, (PathBuf, State))| match state {
+        State::Unavailable(why) if why.code() == DriveError::ERASED => Some(notice!(
+            "drive-erased",
+            "{}: {}. If you can, put that folder back. If not, add the drive anew, and give up its old backup: {}",
+            public(&path.display()),
+            why.disclosed(),
+            Step::LostVolume { id: id.short() }
+        )),
         State::Unavailable(why) if engine.volumes.has_failed(&id) => Some(notice!(
             "drive-failed",
             "{}: {}. What was on it is copied to other drives. If it will not come back: {}",
+            public(&path.display()),
+            why.disclosed(),
+            Step::LostVolume { id: id.short() }
+        )),
+        State::Unavailable(why) if why.code() == DriveError::DISPLACED => Some(notice!(
+            "drive-displaced",
+            "{}: {}, so yours counts as unplugged. If you have erased or replaced it, say so: {}",
             public(&path.display()),
             why.disclosed(),
             Step::LostVolume { id: id.short() }

@@ -4,12 +4,18 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use safelight_platform::device::mount_folders;
+use safelight_platform::fs::file::is_mount;
 use safelight_proto::id::VolumeId;
 
 use crate::folder::marker::Marker;
 
 /// Folders that are looked at in one place at most.
 const MAX_FOLDERS: usize = 256;
+
+/// Where the drive that has `path` is mounted.
+pub fn drive_of(path: &Path) -> &Path {
+    path.ancestors().find(|above| is_mount(above)).unwrap_or(path)
+}
 
 /// Searches the usual mount points for `volume`, which was in `home` before. Reads only markers. Blocks.
 pub fn find(volume: VolumeId, home: &Path) -> Option<PathBuf> {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use safelight_common::wall_millis;
+use safelight_drive::volumes::mounts::drive_of;
 use safelight_folders::tree::{Tree, files};
 use safelight_folders::whereabouts::{Identity, Sighting};
 use safelight_platform::device::{Device, mount_folders};
@@ -100,11 +101,6 @@ fn born_ns(top: &Path) -> Option<i64> {
 fn births(last: &Place, now: Option<i64>) -> (Option<i64>, Option<i64>) {
     let is_made_up = last.is_share && now != last.born_ns && is_mount(last.drive.as_path());
     if is_made_up { (None, None) } else { (last.born_ns, now) }
-}
-
-/// Where the drive that has `path` is mounted.
-pub fn drive_of(path: &Path) -> &Path {
-    path.ancestors().find(|above| is_mount(above)).unwrap_or(path)
 }
 
 pub fn describe(top: &Path) -> Place {

@@ -1,9 +1,9 @@
-//! A drive that died: nothing on it counts any more, so that what it held is made anew elsewhere.
+//! A drive that died or was erased: nothing on it counts any more, so that what it held is made anew elsewhere.
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use safelight_common::{Notice, blocking, timing};
+use safelight_common::{blocking, timing};
 use safelight_core::event::Event;
 use safelight_drive::{DriveError, Unavailable};
 use safelight_proto::id::VolumeId;
@@ -13,8 +13,8 @@ use crate::context::Engine;
 use crate::driver::Stopped;
 
 /// Closes a volume on which nothing can be read, and withdraws all that it held. Only this node's home is written to.
-pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: Notice) -> Result<(), Stopped> {
-    let error = DriveError::from(Unavailable::Dead(why));
+pub async fn give_up(engine: &Arc<Engine>, id: VolumeId, why: Unavailable) -> Result<(), Stopped> {
+    let error = DriveError::from(why);
     let store = Arc::clone(&engine.store);
     let shards = blocking(move || store.shards(&id)).await.unwrap_or_else(|error| {
         tracing::error!(volume = %id, "the ledger of a drive that has failed cannot be read: {error}");

@@ -2,9 +2,11 @@
 //! closed, and everybody hears of it.
 //!
 //! A drive may keep a question for ever, so each is looked after by itself. [`open`] takes drives up and lets go of them,
-//! [`tell`] says what is to be known of them, [`dead`] is about those on which nothing can be read any more.
+//! [`tell`] says what is to be known of them, [`dead`] is about those on which nothing can be read any more, and
+//! [`erased`] tells an emptied drive from an absent one.
 
 mod dead;
+mod erased;
 mod fresh;
 mod listing;
 mod open;
@@ -165,10 +167,16 @@ async fn check(engine: Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
     match engine.volumes.get(&id) {
         Some(volume) => match still_ours(&engine, &volume).await {
             Ok(()) => {}
-            Err(DriveError::Unavailable(Unavailable::Dead(why))) => dead::give_up(&engine, id, why).await?,
+            Err(DriveError::Unavailable(why @ Unavailable::Dead(_))) => {
+                dead::give_up(&engine, id, why).await?
+            }
             Err(why) => {
                 tracing::warn!(volume = %id, "a volume went away, nothing on it is given up: {why}");
                 open::close(&engine, volume, &why).await;
+                // In the same check, so that no verdict takes an erased drive for an absent one.
+                if matches!(why, DriveError::Unavailable(why) if why.is_not_found()) {
+                    seek(&engine, id).await?;
+                }
             }
         },
         None => seek(&engine, id).await?,
@@ -257,15 +265,23 @@ async fn seek(engine: &Arc<Engine>, id: VolumeId) -> Result<(), Stopped> {
     };
     match there {
         Ok(()) => open::take_up(engine, id, home).await,
-        Err(DriveError::Unavailable(Unavailable::Dead(why))) => dead::give_up(engine, id, why).await?,
+        Err(DriveError::Unavailable(why @ Unavailable::Dead(_))) => dead::give_up(engine, id, why).await?,
         Err(why) => match elsewhere.await {
             Some(path) => open::take_up(engine, id, path).await,
-            None => {
-                open::miss(engine, id, &why).await;
-                let left = engine.core.ask(move |node| node.drive_has_left(&id)).await?;
-                engine.volumes.set_left(id, left);
-            }
+            None => note_missing(engine, id, why).await?,
         },
     }
+    Ok(())
+}
+
+/// Records that a volume was found nowhere.
+async fn note_missing(engine: &Arc<Engine>, id: VolumeId, why: DriveError) -> Result<(), Stopped> {
+    let has_left = || engine.core.ask(move |node| node.drive_has_left(&id));
+    let cause = if has_left().await? { None } else { erased::explain(engine, id).await };
+    match cause {
+        Some(Unavailable::Erased) => dead::give_up(engine, id, Unavailable::Erased).await?,
+        cause => open::miss(engine, id, &cause.map_or(why, DriveError::from)).await,
+    }
+    engine.volumes.set_left(id, has_left().await?);
     Ok(())
 }

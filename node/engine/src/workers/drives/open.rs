@@ -10,7 +10,7 @@ use safelight_drive::{DriveError, FsVolume, LedgerRow, Reconciled, Unavailable};
 use safelight_proto::id::{Hash, VolumeId};
 use safelight_proto::vocabulary::Role;
 
-use super::{origin, tell};
+use super::{erased, origin, tell};
 use crate::context::Engine;
 use crate::transfer;
 
@@ -70,6 +70,7 @@ async fn open_now(engine: &Arc<Engine>, id: VolumeId, path: PathBuf) {
     match try_open(engine, id, &path).await {
         Ok((volume, shards, found)) => {
             tracing::info!(volume = %id, path = %path.display(), shards = shards.len(), "volume open");
+            erased::remember(engine, &volume).await;
             let volume = Arc::new(volume);
             engine.volumes.set_open(id, Arc::clone(&volume));
             engine.core.tell(Event::VolumeOpened { volume: id, shards }).await;

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
+use safelight_drive::volumes::mounts::drive_of;
 use safelight_platform::fs::file::is_mount;
 use safelight_platform::fs::times::modified_ns;
 use safelight_platform::path::real;
@@ -11,7 +12,6 @@ use safelight_store::db::folders::Place;
 
 use crate::backlog::{Gaps, file_gap};
 use crate::checkout::folder::Folder;
-use crate::checkout::place::drive_of;
 use crate::ingest::survey::{Found, sources};
 
 /// No more are counted, since they are listed again at every look.

@@ -1,0 +1,91 @@
+//! A volume is away only while its drive is. One that is not found although its drive is here was deleted or formatted.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use safelight_common::{RawPath, blocking};
+use safelight_drive::volumes::mounts::drive_of;
+use safelight_drive::{FsVolume, Unavailable};
+use safelight_platform::device::Device;
+use safelight_platform::fs::file::is_mount;
+use safelight_platform::path::canonical;
+use safelight_proto::id::VolumeId;
+use serde::{Deserialize, Serialize};
+
+use crate::context::Engine;
+
+/// Where a volume was last open.
+#[derive(PartialEq, Serialize, Deserialize)]
+struct LastSeen {
+    /// Without links.
+    folder: RawPath,
+    /// Where its drive was mounted.
+    mount: RawPath,
+    /// See [`Device::identity`].
+    device: String,
+}
+
+impl LastSeen {
+    fn key(id: VolumeId) -> String {
+        format!("drive of {id}")
+    }
+
+    fn of(engine: &Engine, id: VolumeId) -> Option<Self> {
+        serde_json::from_str(&engine.store.setting(&Self::key(id))?).ok()
+    }
+
+    fn was_on(&self, device: &Device) -> bool {
+        device.is_known() && device.identity(None) == self.device
+    }
+
+    /// What is mounted in its place says about the volume. Blocks.
+    fn look(&self, id: VolumeId) -> Option<Unavailable> {
+        let (folder, mount) = (self.folder.as_path(), self.mount.as_path());
+        let device = (is_mount(mount) && lacks(folder, id)).then(|| Device::of(mount))?.ok()?;
+        match self.was_on(&device) {
+            // Asked again, since the drive may have been unmounted for a moment.
+            true => lacks(folder, id).then_some(Unavailable::Erased),
+            false => Some(Unavailable::Displaced(mount.to_owned())),
+        }
+    }
+}
+
+fn lacks(folder: &Path, id: VolumeId) -> bool {
+    FsVolume::identify(folder, id).is_err_and(|why| why.is_not_found())
+}
+
+/// Notes the drive of a volume that was just opened.
+pub(super) async fn remember(engine: &Engine, volume: &FsVolume) {
+    let (id, dir, device) = (volume.id(), volume.dir().to_owned(), volume.device().identity(None));
+    let seen = engine.volumes.ask(&id, move || {
+        let folder = canonical(&dir).ok()?;
+        Some(LastSeen { mount: drive_of(&folder).to_owned().into(), folder: folder.into(), device })
+    });
+    let store = Arc::clone(&engine.store);
+    if let Some(seen) = seen.await.flatten()
+        && LastSeen::of(engine, id).as_ref() != Some(&seen)
+        && let Err(error) = blocking(move || store.keep_document(&LastSeen::key(id), &seen)).await
+    {
+        tracing::warn!(volume = %id, %error, "a volume's drive is noted when it is next opened");
+    }
+}
+
+/// Why a volume is found nowhere, unless its drive simply seems to be away.
+pub(super) async fn explain(engine: &Engine, id: VolumeId) -> Option<Unavailable> {
+    // Where folders pass for drives, the real drive says nothing about them.
+    let last = LastSeen::of(engine, id).filter(|_| !engine.trust_declared)?;
+    let known = engine.core.ask(move |node| {
+        let (_, info) = node.manifest().volume(&id).filter(|(host, _)| *host == node.id())?;
+        Some((node.missed_since(&id), info.site.is_some() || info.carried_to.is_some()))
+    });
+    let (missed_since, is_meant_to_travel) = known.await.ok()??;
+    // It was formatted under another name, and added again.
+    let is_successor = |other: &Arc<FsVolume>| {
+        last.was_on(other.device()) && missed_since.is_some_and(|since| other.marker().made > since)
+    };
+    if engine.volumes.open().iter().any(is_successor) {
+        return Some(Unavailable::Erased);
+    }
+    let seen = engine.volumes.ask(&id, move || last.look(id)).await?;
+    seen.filter(|why| !(is_meant_to_travel && matches!(why, Unavailable::Displaced(_))))
+}
