@@ -254,3 +254,15 @@ fn a_site_is_lost_while_its_shards_are_on_the_way_and_nothing_acknowledged_is_lo
     assert_same(&went, &back.join("first"));
     assert_same(&second, &back.join("second"));
 }
+
+#[test]
+fn a_new_computer_with_the_old_name_gives_the_old_one_up_by_that_name() {
+    let (mut cluster, _) = a_safe_wedding(7);
+    let mut args = cluster.recover_words("studio", &cluster.address("friend"));
+    args.extend(cluster.volume_words("new", &["ssd"]));
+    cluster.burn("studio");
+    cluster.ask("new", &args).done();
+    cluster.start("new");
+    let lost = cluster.ask("new", &words!["lost", "studio"]).done();
+    assert!(lost["lost"][0]["state"] == "lost" && lost["lost"][1].is_null(), "{lost}");
+}

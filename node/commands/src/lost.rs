@@ -6,8 +6,10 @@ use safelight_common::notice::public;
 use safelight_common::units::{counted, plain};
 use safelight_common::{Explain, Failure, Notice, Outcome, Reporter, Step, Verdict, notice};
 use safelight_core::event::Event;
-use safelight_engine::resolve::{LostSubject, resolve_nodes};
+use safelight_core::node::Node;
+use safelight_engine::resolve::{LostSubject, nodes_named, resolve_nodes};
 use safelight_engine::rights::studio_only;
+use safelight_proto::id::NodeId;
 use safelight_proto::record::{Body, Lost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,7 +34,7 @@ impl Action for DeclareLost {
 
     async fn perform(self, app: &Arc<App>, reporter: &Reporter) -> Result<Outcome<LostDoc>, Failure> {
         studio_only(&app.engine, "give up another computer")?;
-        let mut found = app.engine.core.ask(move |node| resolve_nodes(node, &self.what)).await??;
+        let mut found = app.engine.core.ask(move |node| meant(node, &self.what)).await??;
         // A new studio often stands at the place that burned.
         found.retain(|node| *node != app.engine.me);
         if found.is_empty() {
@@ -70,6 +72,18 @@ impl Action for DeclareLost {
         let lost = after.nodes.into_iter().filter(is_found).collect();
         Ok(Outcome::done(LostDoc { lost, verdict: after.verdict }))
     }
+}
+
+/// A new computer often gets the name of the one that it replaces. That name then means the one that can still be given up.
+fn meant(node: &Node, what: &LostSubject) -> Result<Vec<NodeId>, Failure> {
+    if let LostSubject::Node(name) = what {
+        let mut others = nodes_named(node, name);
+        others.retain(|id| *id != node.id() && !node.manifest().is_lost(id));
+        if others.len() == 1 {
+            return Ok(others);
+        }
+    }
+    resolve_nodes(node, what)
 }
 
 /// `lost`.
