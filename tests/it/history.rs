@@ -4,6 +4,7 @@ use std::fs;
 use std::time::{Duration, SystemTime};
 
 use crate::support::camera::{jpeg, shoot};
+use crate::support::process::{Job, command};
 
 use crate::support::folders::{text, until_files};
 use crate::support::moments::{fire, fire_destroying, state, studio_and_friend, until_moment};
@@ -172,6 +173,15 @@ fn two_edits_of_one_version_are_both_kept_and_told() {
         String::from_utf8_lossy(&client.get("/zip").body).contains("IMG_1 (other edit"),
         "a client gets the same names"
     );
+
+    // In the folder, this studio's edit has the plain name, whichever it has in the library.
+    let own = tree(&back)
+        .into_keys()
+        .find(|name| fs::read(back.join(name)).expect("read") == b"edited on the studio");
+    let own = format!("DCIM/{}", own.expect("restored").display());
+    let delete = command(Some(&cluster.home("studio")), &["delete", "Smith", &own, "--with-copies"]);
+    let said = Job::spawn(&cluster.place("logs"), delete).finish().err;
+    assert!(said.contains(&format!("'{DAY}/IMG_1.xmp'")), "{said}");
 }
 
 #[test]

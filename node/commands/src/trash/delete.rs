@@ -34,6 +34,8 @@ use crate::app::App;
 use crate::links::{self, recall};
 use crate::takeover::others::recall_deleted;
 
+const MAX_NAMED_COPIES: usize = 10;
+
 /// Puts a shoot, or some of its files, into the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Delete {
@@ -162,7 +164,7 @@ async fn deal_with_copies(
                 Failure::new(notice!("nothing was deleted, since {}", failure.message))
                     .next("try again when that folder is there, or delete without the copies")
             })?;
-            checkouts.push((checkout, BTreeSet::from_iter(found.keys().map(|path| text(parent(path))))));
+            checkouts.push((checkout, found));
         } else {
             reporter.notice(notice!(
                 "{} in {}, where they count as not backed up. Remove them there, or undelete and delete \
@@ -174,15 +176,19 @@ async fn deal_with_copies(
         }
     }
     let mut is_all = true;
-    for (checkout, jobs) in checkouts {
+    for (checkout, found) in checkouts {
+        // A copy may have another name than the library's file. Of many, their folders say more.
+        let named =
+            found.keys().map(|path| text(if found.len() > MAX_NAMED_COPIES { parent(path) } else { path }));
+        let named = Vec::from_iter(BTreeSet::from_iter(named));
         let (files, kept) = free(&checkout, Arc::clone(&copies))
             .await
             .map_or_else(|failure| (0, vec![failure.message.to_string()]), |done| (done.files, done.kept));
         reporter.notice(notice!(
-            "Removed from {}: {}, in {}.",
+            "Removed from {}: {}, at {}.",
             checkout.mounted.folder.path,
             counted(files, "copy", "copies"),
-            sample(&Vec::from_iter(jobs))
+            sample(&named)
         ));
         is_all &= kept.is_empty();
         if !kept.is_empty() {

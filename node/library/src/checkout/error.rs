@@ -22,7 +22,7 @@ pub enum WorkingError {
     FolderGone { path: String },
     #[error(
         "the folder {path} is not there. Mount its drive or share. If you have moved it, watch it where it is now. \
-         If it is lost, make an empty folder there and watch that: then its files can be put back"
+         If it is lost, make an empty folder there and watch that with the same options: then its files can be put back"
     )]
     WatchedFolderGone { path: String },
     #[error("the drive of the working folder does not answer")]

@@ -55,7 +55,7 @@ pub async fn lack(
         .await?;
     let advice = match folders.len() < present {
         true => notice!(
-            "Originals do not count on the same drive as their backup: plug in your backup drive, or add one"
+            "Originals do not count on the same drive as their backup: plug in your backup drive, make room on it, or add one"
         )
         .offering(Step::AddVolume),
         false => notice!(

@@ -126,7 +126,7 @@ impl Judge<'_> {
                 )
             } else if let Some(file) = &share.damaged {
                 (
-                    "one of its originals looks damaged".into(),
+                    "at least one of its originals looks damaged".into(),
                     notice!(
                         "check {} in {}. If it does not open, delete it there and bring it back: `{}`. If it is fine: `{}`",
                         text(file),
@@ -156,8 +156,11 @@ impl Judge<'_> {
             {
                 (
                     "its originals and a backup of them share a drive".into(),
-                    notice!("plug in your backup drive, or add one that does not hold {}", path)
-                        .offering(Step::AddVolume),
+                    notice!(
+                        "plug in your backup drive, make room on it, or add one that does not hold {}",
+                        path
+                    )
+                    .offering(Step::AddVolume),
                 )
             } else {
                 files += share.files;

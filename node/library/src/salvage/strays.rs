@@ -283,12 +283,12 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
     let reason = if is_only_rework {
         notice!(
             "this drive holds later edits, sorting or culling than your library knows. Get your folders out as they last were: {}. \
-             Copy what you need into today's folders, then leave this out",
+             Copy what you need into today's folders, then leave this drive's files out",
             Step::SalvageFolders
         )
     } else if names.is_empty() {
         "this drive holds a part of some work that your library does not know: too little to name or rebuild it. Add the old \
-         computer's other drives. If they are gone, take in its last cards again, then leave this out"
+         computer's other drives. If they are gone, take in its last cards again, then leave this drive's files out"
             .into()
     } else {
         notice!(

@@ -29,7 +29,7 @@ const RESTLESS: &str = "it keeps changing. It is taken in once the program that 
 const HELD: &str = "many files here may be damaged, so these are not taken in until you decide";
 const IN_PACKAGE: &str =
     "it is recorded together with the rest of its catalog, once that can be read and has stopped changing";
-const DISPLACED: &str = "new work in this whole folder is not backed up, since another has taken its old path. Watch it here, too";
+const DISPLACED: &str = "new work in this whole folder is not backed up, since another folder has taken its old path. Watch it here, too";
 /// The code of the gap that stands for all files in the queue.
 const QUEUED: &str = "queued";
 /// The code of the gap of a folder that cannot be scanned.
