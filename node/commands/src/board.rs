@@ -12,6 +12,7 @@ use safelight_engine::Engine;
 use safelight_engine::names::{Names, normal_name};
 use safelight_library::browse::index;
 use safelight_library::originals::verdict::{Judge, names_of};
+use safelight_library::pending::is_arriving;
 use safelight_library::remedy::cheapest;
 use safelight_library::risk::{self, RiskDoc};
 use safelight_library::shoots::{ShootDoc, ShootView, all_shoots, shoots_among};
@@ -45,7 +46,8 @@ pub struct Row {
     /// What its index is called in the cache.
     pub index: Arc<str>,
     pub standing: Standing,
-    pub was_safe: bool,
+    /// By its shards alone.
+    was_safe: bool,
     ids: Vec<ShootId>,
     rule: Rule,
     /// Its own, and those that they refer to.
@@ -285,7 +287,8 @@ impl Row {
         matches!(self.holds, Holds::UntilRoomChanges | Holds::Never { lacks_room: true })
     }
 
-    /// Folders change without a record, so their part of the verdict is not kept.
+    /// Folders change without a record, so their part of the verdict is not kept. Returns whether nobody answers, and the
+    /// shoot was safe when somebody last did.
     pub fn add_originals(
         &self,
         node: &Node,
@@ -293,15 +296,15 @@ impl Row {
         sight: &VisibleDrives,
         [originals, without_silent]: &[Judge<'_>; 2],
         document: &mut Arc<ShootDoc>,
-    ) {
+    ) -> bool {
         let is_whole = document.rule.copies.survives_volumes >= self.rule.copies.into();
         let all_answer = sight.judged.volumes().iter().all(|view| sight.answering.volume(view.id).is_some());
         if !self.rule.originals
             || (is_whole && all_answer)
             || !node.can_read()
-            || document.verdict != Verdict::Safe.into()
+            || (document.verdict != Verdict::Safe.into() && !self.was_safe)
         {
-            return;
+            return self.was_safe;
         }
         let shoot = Arc::make_mut(document);
         let names = names_of(names, self.ids.iter().copied(), shoot.name.as_deref());
@@ -310,18 +313,23 @@ impl Row {
             || without_silent.count(&names, &self.rule, rolls).is_ok()
             || node.completes_originals(&sight.answering, &self.rule.whole(), &rolls());
         if is_whole {
-            return;
+            return self.was_safe;
         }
-        match originals.count(&names, &self.rule, rolls) {
+        let counted = originals.count(&names, &self.rule, rolls);
+        let was_safe = self.was_safe && counted.is_ok();
+        match counted {
+            // What its shards lack comes first.
+            _ if shoot.verdict >= Verdict::AtRisk.into() => {}
             Ok(files) => shoot.files_without_original = Some(shoot.files.saturating_sub(files)),
             Err(lack) => {
-                shoot.remedy = (shoot.pending_bytes == 0).then_some(lack.remedy);
+                shoot.remedy = (!is_arriving(node, self.rolls.iter().copied())).then_some(lack.remedy);
                 shoot.verdict =
                     if shoot.remedy.is_some() { Verdict::AtRisk } else { Verdict::CatchingUp }.into();
                 (shoot.reason, shoot.rule.copies.met, shoot.safe_without_silent) =
                     (Some(lack.reason), false, false);
             }
         }
+        was_safe
     }
 
     /// Its own rolls, if anything of them is on its way.

@@ -120,7 +120,14 @@ fn pieces_beside_the_originals_do_not_make_up_for_an_unplugged_drive() {
     super::protect(&cluster, &cluster.place("Jobs"));
     cluster.ask("studio", &words!["rule", "set", "3-2-1", "--originals"]).done();
     assert_eq!(cluster.until_safe("studio", "Adams")["safe_without_silent"], true);
+    cluster.ask("studio", &words!["config", "working.folder", cluster.place("work")]).done();
+    one(&cluster.place("card"), "DCIM/A.CR3", 5, 300_000);
     drop(usb);
+    // Before the drive is missed, so that the card may be laid out for it.
+    let hotel =
+        cluster.ask("studio", &words!["ingest", cluster.place("card"), "--shoot", "Hotel", "--wait", "safe"]);
+    assert!(hotel.exit(3)["safe_to_format"] == false, "{hotel:#?}");
+    until_advised(&cluster, "plug in your backup drive");
     let status = cluster.until("studio", "it is missed", |status| status["silent"][0].is_object());
     assert_eq!(status["shoots"][0]["safe_without_silent"], false, "{status}");
 }

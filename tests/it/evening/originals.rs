@@ -48,6 +48,20 @@ fn the_laptop_keeps_nothing_of_the_archive_and_a_further_drive_gets_the_third_co
 }
 
 #[test]
+fn a_laptop_that_reaches_nobody_still_judges_its_originals() {
+    let mut cluster = laptop();
+    let [jobs, bin] = ["Jobs", "bin"].map(|name| cluster.place(name));
+    protect(&cluster, &jobs);
+    fs::rename(&jobs, &bin).expect("moved");
+    until_advised(&cluster, "plug in the drive with");
+    cluster.stop("friend");
+    let status = cluster.until("studio", "it is alone", |status| status["last_answer"].is_object());
+    assert!(status["last_answer"]["safe"] == 0 && status["shoots"][0]["verdict"] == "at-risk", "{status:#}");
+    fs::rename(&bin, &jobs).expect("moved");
+    cluster.until("studio", "they count again", |status| status["last_answer"]["safe"] == 1);
+}
+
+#[test]
 fn a_card_needs_its_originals_and_goes_to_the_backup_drive_once_that_is_back() {
     let (cluster, card) = (laptop(), "card");
     one(&cluster.place(card), "DCIM/A.CR3", 1, 300_000);

@@ -61,10 +61,10 @@ pub fn status(
     };
     let mut documents = board.documents(node, engine, &sight, &chosen);
     let originals = [&sight.judged, &sight.answering].map(|drives| local.originals.beside(node, drives));
-    chosen
-        .iter()
-        .zip(&mut documents)
-        .for_each(|(row, document)| row.add_originals(node, names, &sight, &originals, document));
+    let mut were_safe = 0;
+    for (row, document) in chosen.iter().zip(&mut documents) {
+        were_safe += u64::from(row.add_originals(node, names, &sight, &originals, document));
+    }
     let notices_given = members::notices_given(node);
     let risk = if has_risks { board.add_risks(node, &sight, &chosen, &mut documents) } else { None };
     tell_of_trash(node, &mut documents);
@@ -132,7 +132,7 @@ pub fn status(
         volumes,
         risk,
         silent: silence::silent(node, local),
-        last_answer: silence::last_answer(node, chosen.iter().filter(|row| row.was_safe).count() as u64),
+        last_answer: silence::last_answer(node, were_safe),
         // The shell knows these.
         not_backed_up_elsewhere: Vec::new(),
         not_backed_up: BacklogDoc::default(),

@@ -18,6 +18,7 @@ use safelight_proto::vocabulary::Rule;
 use crate::catalogs::local_catalogs_by_id;
 use crate::lookup::twins::twins;
 use crate::originals;
+use crate::pending::is_arriving;
 
 /// Why a card may have to wait although its shoot is safe.
 pub const ON_A_LEAVING_DRIVE: &str = "A drive that is being retired does not count for a card. Keep the card until your other drives protect it.";
@@ -50,7 +51,7 @@ pub async fn judge(engine: &Arc<Engine>, files: &mut Places) -> Result<CardVerdi
     }
     if judged.lacks_originals.is_some() {
         let rolls = judged.rolls.clone();
-        let is_moving = engine.core.ask(move |node| !node.pending(rolls).is_empty()).await?;
+        let is_moving = engine.core.ask(move |node| is_arriving(node, rolls)).await?;
         (judged.may_format, judged.verdict) =
             (false, if is_moving { Verdict::CatchingUp } else { Verdict::AtRisk });
     }
