@@ -69,10 +69,13 @@ impl Action for Retire {
 /// Gives this studio's drives and buckets to the one that replaces it. Returns whether it has any: then it retires once they have moved.
 async fn hand_over(app: &Arc<App>, reporter: &Reporter) -> Result<bool, Failure> {
     let engine = &app.engine;
-    let asked = engine
-        .core
-        .ask(|node| heir(node).map(|(id, _)| (id, node.name_of(&id), !movable(node, node.id()).is_empty())));
-    let Some((heir, name, has_any)) = asked.await? else { return Ok(false) };
+    let asked = engine.core.ask(|node| heir(node).map(|(id, _)| (id, node.name_of(&id))));
+    let Some((heir, name)) = asked.await? else { return Ok(false) };
+    if Handover::of(app).is_none() {
+        // It may have been retired before it had an heir.
+        say_retired(engine, Leaver::Node(engine.me), false).await?;
+    }
+    let has_any = engine.core.ask(|node| !movable(node, node.id()).is_empty()).await?;
     with_store(engine, move |store| store.keep_document(handover::KEY, &heir.0)).await?;
     // Its drives take nothing once it is retired.
     app.library.watches.send_gathered().await;

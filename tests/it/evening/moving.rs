@@ -21,6 +21,21 @@ fn take_over(cluster: &mut Cluster, parts: &[&str]) {
 }
 
 #[test]
+fn a_laptop_that_was_retired_too_early_still_hands_over() {
+    let mut cluster = laptop();
+    protect(&cluster, &cluster.place("Jobs"));
+    cluster.join_studio("new", &["ssd"]);
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.start("new");
+    cluster.until("studio", "it asks", |status| {
+        cluster.ask("new", &words!["takeover", "studio"]);
+        warns(status, "new replaces this computer")
+    });
+    cluster.ask("studio", &words!["retire", "studio"]).done();
+    cluster.until("new", "it goes on", |status| warns(status, "Eject the backup drive"));
+}
+
+#[test]
 fn work_on_the_old_laptop_is_stored_after_it_has_handed_over() {
     let mut cluster = laptop();
     let jobs = cluster.place("Jobs");
