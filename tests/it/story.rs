@@ -261,8 +261,11 @@ fn a_new_computer_with_the_old_name_gives_the_old_one_up_by_that_name() {
     let mut args = cluster.recover_words("studio", &cluster.address("friend"));
     args.extend(cluster.volume_words("new", &["ssd"]));
     cluster.burn("studio");
-    cluster.ask("new", &args).done();
+    let recovered = cluster.ask("new", &args);
+    recovered.done();
     cluster.start("new");
     let lost = cluster.ask("new", &words!["lost", "studio"]).done();
     assert!(lost["lost"][0]["state"] == "lost" && lost["lost"][1].is_null(), "{lost}");
+    let id = lost["lost"][0]["id"].as_str().expect("an id");
+    assert!(recovered.err.contains(&format!("safelight lost {}", &id[..8])), "{recovered:#?}");
 }

@@ -107,12 +107,16 @@ fn a_guests_brake_is_released_apart_from_the_hosts() {
 fn a_notice_that_is_taken_back_leaves_the_off_site_copy_in_use() {
     let (anna, went, ben) = anna_at_bens();
     ben.ask("studio", &words!["guests", "notice", "Anna"]).done();
-    anna.until("studio", "she is told", |status| warns(status, "may stop keeping"));
+    anna.until("studio", "she is told", |status| warns(status, "New cards and edits no longer go there"));
+    one(&anna.place("later"), "B.CR3", 77, 100_000);
+    let later = words!["ingest", anna.place("later"), "--shoot", "Later", "--wait", "safe"];
+    assert_eq!(anna.ask("studio", &later).exit(3)["safe_to_format"], false);
     ben.ask("studio", &words!["guests", "keep", "Anna"]).done();
     anna.until("studio", "it is over", |status| {
         !warns(status, "may stop keeping") && !warns(status, "not needed")
     });
     anna.until_safe("studio", "Anna wedding");
+    anna.until_safe("studio", "Later");
     assert_eq!(guests(&ben, "studio")[0]["held_bytes"], 0);
     anna.restore_all("studio", "back", &["--without", "studio"]);
     assert_same(&went, &anna.place("back/Anna wedding"));

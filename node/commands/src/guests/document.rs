@@ -107,20 +107,20 @@ fn describe(node: &Node, engine: &Engine) -> GuestDoc {
         _ if is_given_up => {
             "They have given its drive up. Remove it; to go on hosting, take a new invite afterwards.".into()
         }
-        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back.".into(),
+        _ if is_broken => "Its folder is not there. Plug its drive in, or move the folder back. If the drive is dead, ask them to declare it lost.".into(),
         Some(end) if is_alone => format!(
             "Their computers are off, so tell them of your notice yourself. It ends on {}.",
             moment(&rfc3339(end))
         ),
         Some(end) => {
-            format!("It is moving elsewhere. Please keep it until then, or until {}.", moment(&rfc3339(end)))
+            format!("Their new work is no longer backed up here. Please keep the rest until they have moved it, or until {}.", moment(&rfc3339(end)))
         }
         None if held_bytes > 0 => format!(
             "Their library asks to erase {} here. Ask them whether they meant it before you release that.",
             bytes(held_bytes)
         ),
         None if is_alone => last_answer.map_or("Their computers have not answered yet.".into(), |at| {
-            format!("Their computers last answered on {}.", moment(&rfc3339(at)))
+            format!("Their computers have not answered since {}.", moment(&rfc3339(at)))
         }),
         None if node.ledger().keys().any(|volume| node.refuses(volume) > 0) => "It has no room left.".into(),
         None if node.wants().next().is_some() => "More is arriving.".into(),

@@ -68,7 +68,7 @@ fn conflict((shoot, files): (&String, &Vec<String>)) -> Option<Notice> {
     };
     Some(notice!(
         "edit-conflict",
-        "{}{} of {} had two edits that knew nothing of each other. Both are kept. Your folder may have their names the other way round, so restore both and compare them before you delete one; `{}` lists them",
+        "{}{} of {} had two edits that knew nothing of each other. Neither replaces the other. Your folder may have their names the other way round, so restore both and compare them before you delete one; `{}` lists them",
         plain(file),
         public(&others),
         plain(shoot),

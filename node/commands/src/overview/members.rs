@@ -77,7 +77,7 @@ pub fn notices_given(node: &Node) -> Vec<Notice> {
             Condition::Retired => (now < end).then(|| notice!("host-gave-notice", "{} has given notice, and your photos no longer need it. If you lack a place, ask its owner to take that back", name)),
             _ => Some(notice!(
                 "host-gave-notice",
-                "{} has given notice, and may stop keeping your photos on {}. They move by themselves if your other drives and places meet your rule without it. If not, add one now: {}",
+                "{} has given notice, and may stop keeping your photos on {}. New cards and edits no longer go there. Your photos move by themselves if your other drives and places meet your rule without it. If not, add one now: {}",
                 name, public(&moment(&rfc3339(end))), Step::Invite
             )),
         }

@@ -33,6 +33,7 @@ use safelight_engine::provision::folders::check_target;
 use safelight_engine::provision::init::studio_records;
 use safelight_engine::provision::make::NodePlan;
 use safelight_engine::provision::node_id;
+use safelight_engine::resolve::nodes_named;
 use safelight_engine::startup::{Loaded, Running, StartError};
 use safelight_engine::tending::{BucketNodes, Tending};
 use safelight_library::naming::template::Template;
@@ -303,9 +304,13 @@ async fn restore_and_tell(
         bucket.trouble().inspect(|trouble| reporter.notice(trouble));
     }
     for node in &silent {
+        let (id, name) = (node.id.chars().take(8).collect(), node.name.clone());
+        let has_namesake = engine.core.ask(move |core| nodes_named(core, &name).len() > 1).await?;
         let (fate, step) = match stolen && node.role == "studio" {
-            true => ("the stolen one", Step::RemoveStolen { id: node.id.chars().take(8).collect() }),
-            false => ("gone for good", Step::LostNode { node: node.name.clone() }),
+            true => ("the stolen one", Step::RemoveStolen { id }),
+            false => {
+                ("gone for good", Step::LostNode { node: if has_namesake { id } else { node.name.clone() } })
+            }
         };
         reporter.notice(
             notice!(
