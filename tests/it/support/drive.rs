@@ -35,28 +35,31 @@ impl MortalDrive {
         let made = fs::create_dir(&at).and_then(|()| fs::create_dir(sectors));
         made.map_err(|error| error.to_string())?;
         system("mount", &["-t", "tmpfs", "-o", &format!("size={bytes}"), "none", text(sectors)])?;
-        let image = sectors.join("image");
-        File::create(&image)
-            .and_then(|file| file.set_len(bytes * 9 / 10))
-            .map_err(|error| error.to_string())?;
-        system("mkfs.ext4", &["-q", text(&image)])?;
-        // Without the system's memory between the two, a read beyond the image's end fails as that of a bad sector does.
-        let device = system("losetup", &["--find", "--show", "--direct-io=on", text(&image)])?;
-        let drive = Self { image, device, at };
-        system("mount", &[&drive.device, text(&drive.at)])?;
+        let mut drive = Self { image: sectors.join("image"), device: String::new(), at };
+        drive.make_file_system(bytes * 9 / 10)?;
         Ok(drive)
     }
 
-    pub fn unmount(&self) {
-        system("umount", &[text(&self.at)]).expect("not in use");
+    fn make_file_system(&mut self, bytes: u64) -> Result<(), String> {
+        File::create(&self.image).and_then(|file| file.set_len(bytes)).map_err(|error| error.to_string())?;
+        system("mkfs.ext4", &["-q", text(&self.image)])?;
+        // Without the system's memory between the two, a read beyond the image's end fails as that of a bad sector does.
+        self.device = system("losetup", &["--find", "--show", "--direct-io=on", text(&self.image)])?;
+        system("mount", &[&self.device, text(&self.at)]).map(drop)
     }
 
-    /// Makes a new file system on the unmounted drive, and mounts that.
+    pub fn unmount(&self) {
+        system("umount", &["--lazy", text(&self.at)]).expect("mounted");
+    }
+
+    /// Makes a new file system on the unmounted drive, and mounts that. It gets a new image on the same sectors, since another
+    /// test's mount namespace may still hold the old one.
     pub fn format(&mut self, at: PathBuf) {
+        let bytes = self.image.metadata().expect("an image").len();
+        system("losetup", &["--detach", &std::mem::take(&mut self.device)]).expect("attached");
+        fs::remove_file(&self.image).and_then(|()| fs::create_dir_all(&at)).expect("ours");
         self.at = at;
-        fs::create_dir_all(&self.at).expect("a folder");
-        system("mkfs.ext4", &["-q", "-F", &self.device]).expect("formatted");
-        system("mount", &[&self.device, text(&self.at)]).expect("mounted");
+        self.make_file_system(bytes).expect("formatted");
     }
 
     /// No sector of it can be read or written any more.
