@@ -4,7 +4,7 @@ use crate::deletion::{NODES, configure, ingested, paths, trash, until_gone};
 use crate::hours::another_hour;
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{noise, one, write};
-use crate::support::{Cluster, Tree, assert_same, column, eventually, tree, warns};
+use crate::support::{Cluster, Tree, assert_same, column, eventually, fs, tree, warns};
 use crate::words;
 
 #[track_caller]
@@ -245,7 +245,7 @@ fn what_the_studio_took_in_by_any_way_cannot_be_refused() {
     cluster.ask("studio", &words!["ingest", cluster.place("old"), "--shoot-per-folder"]).done();
     cluster.ask("studio", &words!["watch", "add", cluster.place("watched"), "--shoot", "Watched"]).done();
     cluster.ask("studio", &words!["config", "working.folder", cluster.place("work")]).done();
-    std::fs::rename(cluster.place("copy"), cluster.place("work/Job")).expect("moved");
+    fs::rename(cluster.place("copy"), cluster.place("work/Job")).expect("moved");
     eventually(|| {
         let left = column(&cluster.ask("studio", &words!["inbox"]).done()["inbox"], "shoot");
         if left.is_empty() { Ok(()) } else { Err(format!("{left:?} can be refused")) }

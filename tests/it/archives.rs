@@ -1,6 +1,5 @@
 //! Every file of an archive is accounted for, and an import counts in the verdict until all of it is in.
 
-use std::fs;
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -10,7 +9,7 @@ use crate::support::folders::{
     chmod, edit_keeping_date, lose_the_drive, not_backed_up, run_unprivileged, tally, text,
 };
 use crate::support::photos::write;
-use crate::support::{Cluster, Reply, column, tree};
+use crate::support::{Cluster, Reply, column, fs, tree};
 use crate::words;
 
 /// Each file holds its own name.

@@ -1,6 +1,5 @@
 //! Files in watched, working and landing folders count in the verdict while the library does not have them.
 
-use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
@@ -11,7 +10,7 @@ use crate::support::folders::{
 use crate::support::http::Http;
 use crate::support::photos::write;
 use crate::support::web::WebServer;
-use crate::support::{Cluster, eventually, tree, warns};
+use crate::support::{Cluster, eventually, fs, tree, warns};
 use crate::words;
 
 /// A studio with the watched folder "Tether" and the folder "Job" in its working folder, each with one photo that is in.

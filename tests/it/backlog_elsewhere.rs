@@ -8,7 +8,7 @@ use crate::support::folders::{text, until_files};
 use crate::support::http::Http;
 use crate::support::photos::{handful, write};
 use crate::support::web::WebServer;
-use crate::support::{Cluster, eventually, warns};
+use crate::support::{Cluster, eventually, fs, warns};
 use crate::words;
 
 const KEY: &str = "not_backed_up_elsewhere";
@@ -75,7 +75,7 @@ fn an_absent_laptop_counts_as_last_heard_until_it_is_replaced_or_lost() {
     cluster.stop("laptop");
     until_warned(&cluster, LAST_HEARD);
     // Else the studio would watch the same folder.
-    std::fs::remove_dir_all(cluster.place("Tether")).expect("ours");
+    fs::remove_dir_all(cluster.place("Tether")).expect("ours");
     eventually(|| {
         let reply = cluster.ask("studio", &words!["takeover", "laptop"]);
         if reply.code == Some(0) { Ok(()) } else { Err(format!("{reply:?}")) }

@@ -1,11 +1,10 @@
 //! A file that the library knows never pulls a folder of the working folder into another client's shoot.
 
-use std::fs;
 use std::path::PathBuf;
 
-use crate::support::Cluster;
 use crate::support::folders::until_files;
 use crate::support::photos::write;
+use crate::support::{Cluster, fs};
 use crate::words;
 
 const OLD: [&str; 4] = ["1.jpg", "2.jpg", "3.jpg", "logo.png"];

@@ -1,7 +1,6 @@
 //! A home that was copied: started elsewhere it ends by itself, and everybody is told; a new key shuts it out for good. What
 //! only looks like it, a restart or a backup that takes the place of a computer that is gone, goes on.
 
-use std::fs;
 #[cfg(unix)]
 use std::os::unix::fs::{MetadataExt, chown};
 use std::process::Command;
@@ -15,7 +14,7 @@ use crate::support::cluster::DEADLINE;
 use crate::support::disk::{copy_all, files};
 use crate::support::photos::handful;
 use crate::support::process::{Job, command};
-use crate::support::{Cluster, Tree, assert_same, warns};
+use crate::support::{Cluster, Tree, assert_same, fs, warns};
 use crate::words;
 
 /// Pause before something is looked at again.

@@ -1,11 +1,9 @@
 //! Damage on the disks: found by hash before use, read from elsewhere, never passed on.
 
-use std::fs;
-
 use crate::drill::a_spread_wedding;
 use crate::support::cluster::failures;
 use crate::support::photos::wedding;
-use crate::support::{Cluster, assert_same, disk, tree};
+use crate::support::{Cluster, assert_same, disk, fs, tree};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";

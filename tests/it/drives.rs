@@ -1,6 +1,5 @@
 //! Drives travel: from a computer that is gone, as copies, in pools, into a bank box, and never back.
 
-use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -8,7 +7,7 @@ use serde_json::Value;
 
 use crate::support::disk::copy_all;
 use crate::support::photos::handful;
-use crate::support::{Cluster, assert_same, disk};
+use crate::support::{Cluster, assert_same, disk, fs};
 use crate::words;
 
 /// What `status` tells of the volume in a folder or with an id.

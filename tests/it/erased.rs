@@ -1,6 +1,5 @@
 //! A backup drive that is plugged in without its pieces is not merely away.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use safelight_common::QUICK_VARIABLE;
@@ -11,7 +10,7 @@ use crate::skip::skip;
 use crate::support::drive::{MortalDrive, Share};
 use crate::support::photos::handful;
 use crate::support::process::Job;
-use crate::support::{Cluster, disk, warns};
+use crate::support::{Cluster, disk, fs, warns};
 use crate::words;
 
 /// A shoot that is safe only with the USB drive.

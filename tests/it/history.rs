@@ -1,6 +1,5 @@
 //! Any earlier day, and what is recorded of files: their versions, their shoots' names, their cards.
 
-use std::fs;
 use std::time::{Duration, SystemTime};
 
 use crate::support::camera::{jpeg, shoot};
@@ -9,7 +8,7 @@ use crate::support::process::{Job, command};
 use crate::support::folders::{text, until_files};
 use crate::support::moments::{fire, fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
+use crate::support::{Cluster, assert_same, column, eventually, fs, tree, warns};
 use crate::web::client::{Client, send};
 use crate::words;
 

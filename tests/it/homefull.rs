@@ -2,7 +2,7 @@
 //!
 //! This takes root, for a small file system of its own. Where it cannot be had, the tests say so and pass.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::skip::skip;
 use crate::support::folders::not_backed_up;
 use crate::support::photos::{handful, wedding};
-use crate::support::{Cluster, assert_same, eventually, warns};
+use crate::support::{Cluster, assert_same, eventually, fs, warns};
 use crate::words;
 
 /// What a node keeps for a full disk, beside its database.

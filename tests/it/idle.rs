@@ -1,7 +1,6 @@
 //! A node that has nothing to do rests, and what it says is fresh all the same.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -10,7 +9,7 @@ use serde_json::Value;
 
 use crate::support::http::Http;
 use crate::support::photos::handful;
-use crate::support::{Cluster, disk, eventually};
+use crate::support::{Cluster, disk, eventually, fs};
 use crate::words;
 
 fn runs(status: &Value, worker: &str) -> u64 {

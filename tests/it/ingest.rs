@@ -1,6 +1,5 @@
 //! Taking photos in: everything once, under its own name, on any node, connected or not.
 
-use std::fs;
 #[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
 use std::time::Instant;
@@ -9,7 +8,7 @@ use serde_json::Value;
 
 use crate::support::cluster::{DEADLINE, failures, no_failures, shoot_of};
 use crate::support::photos::{self, handful, odd, wedding, write};
-use crate::support::{Cluster, Tree, assert_same, tree};
+use crate::support::{Cluster, Tree, assert_same, fs, tree};
 use crate::words;
 
 /// One node with one volume.

@@ -1,12 +1,10 @@
 //! Drives and nodes that come and go in order: added, filled, emptied, moved, lost and found.
 
-use std::fs;
-
 use serde_json::Value;
 
 use crate::support::cluster::shoot_of;
 use crate::support::photos::{handful, wedding, write};
-use crate::support::{Cluster, assert_same, column, disk, warns};
+use crate::support::{Cluster, assert_same, column, disk, fs, warns};
 use crate::words;
 
 fn volume_state<'a>(status: &'a Value, path_or_node: &str) -> Option<&'a str> {

@@ -1,9 +1,7 @@
 //! A backup drive that still answers, but was tidied up or turned read-only.
 
-use std::fs;
-
 use crate::support::photos::handful;
-use crate::support::{Cluster, disk, eventually};
+use crate::support::{Cluster, disk, eventually, fs};
 use crate::words;
 
 #[test]

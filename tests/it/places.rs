@@ -1,6 +1,5 @@
 //! Homes, volumes and ports that are full, gone, taken or broken: said so, and nothing on them is given up.
 
-use std::fs;
 use std::net::{TcpListener, UdpSocket};
 use std::process::Command;
 use std::thread;
@@ -10,7 +9,7 @@ use crate::skip::skip;
 use crate::support::cluster::DEADLINE;
 use crate::support::photos::{self, handful, noise, write};
 use crate::support::process::{Job, NodeProcess, command};
-use crate::support::{Cluster, assert_same, tree, warns};
+use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
 
 /// One node with one volume.

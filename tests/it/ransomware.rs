@@ -1,6 +1,5 @@
 //! Many photos that stop being photos raise an alarm, and many edits do not.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::notify::{until_told, webhook};
@@ -9,7 +8,7 @@ use crate::support::folders::until_files;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::{noise, write};
 use crate::support::web::WebServer;
-use crate::support::{Cluster, tree, warns};
+use crate::support::{Cluster, fs, tree, warns};
 use crate::words;
 
 pub fn studio(photos: u64) -> (Cluster, PathBuf) {

@@ -1,6 +1,5 @@
 //! A recovery tells what it has left undone, and replaces the right studio.
 
-use std::fs;
 use std::path::PathBuf;
 
 use serde_json::Value;
@@ -8,7 +7,7 @@ use serde_json::Value;
 use crate::support::moments::{fire, state, studio_and_friend, until_friend_has_all, until_moment};
 use crate::support::photos::{one, write};
 use crate::support::ports::{own_ports, start_at};
-use crate::support::{Cluster, assert_same, column, disk, eventually, tree, warns};
+use crate::support::{Cluster, assert_same, column, disk, eventually, fs, tree, warns};
 use crate::words;
 
 /// The studio takes in "Smith" while its friend is off, and is lost but for one drive. Gives that drive.

@@ -1,11 +1,10 @@
 //! Bare shard files and the phrase are enough: no home, no node, no database, no network.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::support::cluster::{failures, no_failures};
 use crate::support::photos::{noise, odd, wedding};
-use crate::support::{Cluster, Seeded, Tree, assert_same, disk, tree};
+use crate::support::{Cluster, Seeded, Tree, assert_same, disk, fs, tree};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";

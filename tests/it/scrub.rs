@@ -1,6 +1,5 @@
 //! Scrub and audits: decay is found before anybody asks for the photos, said, and made good.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -10,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::drill::a_spread_wedding;
 use crate::support::cluster::DEADLINE;
-use crate::support::{Cluster, Seeded, assert_same, disk};
+use crate::support::{Cluster, Seeded, assert_same, disk, fs};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";

@@ -1,10 +1,8 @@
 //! What a person is told when computers or drives do not answer: never "safe" of photos that nothing within reach has.
 
-use std::fs;
-
-use crate::support::Cluster;
 use crate::support::cluster::shoot_of;
 use crate::support::photos::handful;
+use crate::support::{Cluster, fs};
 use crate::words;
 
 /// Three sites with one safe shoot, "Smith wedding".

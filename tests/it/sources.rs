@@ -1,6 +1,5 @@
 //! What is named to an ingest and is no card full of photos: nothing is told as stored that is not.
 
-use std::fs;
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -10,7 +9,7 @@ use serde_json::Value;
 use crate::skip::skip;
 use crate::support::cluster::failures;
 use crate::support::photos::{handful, noise, one, write};
-use crate::support::{Cluster, assert_same, tree};
+use crate::support::{Cluster, assert_same, fs, tree};
 use crate::words;
 
 /// What the document says of a named path.

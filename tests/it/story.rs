@@ -1,7 +1,6 @@
 //! The story: a wedding is taken in at the studio, any one site is lost, and every byte comes back.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 
 use serde_json::Value;
@@ -9,7 +8,7 @@ use serde_json::Value;
 use crate::support::cluster::{failures, no_failures, shoot_of};
 use crate::support::photos::{self, bytes, wedding};
 use crate::support::process::{Job, command};
-use crate::support::{Cluster, Reply, Tree, assert_same, tree};
+use crate::support::{Cluster, Reply, Tree, assert_same, fs, tree};
 use crate::words;
 
 const SHOOT: &str = "2026-11-21 Smith wedding";

@@ -1,11 +1,9 @@
 //! Background work that keeps failing is reported, until it works again.
 
-use std::fs;
-
 use crate::notify::webhook;
 use crate::support::http::Http;
 use crate::support::web::WebServer;
-use crate::support::{Cluster, column, eventually, warns};
+use crate::support::{Cluster, column, eventually, fs, warns};
 use crate::words;
 
 #[test]

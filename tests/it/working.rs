@@ -1,6 +1,5 @@
 //! The working folder: filled by the ingest, a source of edits, and never what counts.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::support::camera::{jpeg, shoot};
@@ -8,7 +7,7 @@ use crate::support::cluster::shoot_of;
 use crate::support::folders::{edit_keeping_date, until_files};
 use crate::support::moments::{fire_destroying, state, studio_and_friend, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, column, tree, warns};
+use crate::support::{Cluster, assert_same, column, fs, tree, warns};
 use crate::words;
 
 const DAY: &str = "2021/2021-11-21 Smith";

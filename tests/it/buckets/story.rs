@@ -1,7 +1,7 @@
 //! The fire and the thief.
 
+use std::thread;
 use std::time::Duration;
-use std::{fs, thread};
 
 use safelight_common::units::rfc3339;
 use safelight_common::wall_millis;
@@ -11,7 +11,7 @@ use super::server::{KEY_ID, SECRET, Server};
 use super::{check, first_evening, recover, until_bucket, wedding};
 use crate::photos::collection;
 use crate::support::folders::text;
-use crate::support::{Cluster, assert_same, column, eventually, photos, tree, warns};
+use crate::support::{Cluster, assert_same, column, eventually, fs, photos, tree, warns};
 use crate::words;
 
 fn assert_nowhere(folder: &std::path::Path, words: &[&str]) {

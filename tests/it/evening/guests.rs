@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::notify::{until_told, webhook};
 use crate::support::photos::one;
 use crate::support::web::WebServer;
-use crate::support::{Cluster, Reply, Tree, assert_same, column, disk, eventually, warns};
+use crate::support::{Cluster, Reply, Tree, assert_same, column, disk, eventually, fs, warns};
 use crate::words;
 
 /// A library of its own, with a shoot that is named after its owner.
@@ -128,7 +128,7 @@ fn a_guest_whose_drive_has_died_gets_another() {
     let volumes = anna.status("studio")["volumes"].clone();
     let at = column(&volumes, "media").iter().position(|media| media == "nas").expect("her drive at Ben's");
     ben.kill("studio");
-    std::fs::remove_dir_all(ben.place("Anna")).expect("it has died");
+    fs::remove_dir_all(ben.place("Anna")).expect("it has died");
     ben.start("studio");
     eventually(|| {
         let reply = anna.ask("studio", &words!["volume", "lost", column(&volumes, "id")[at]]);

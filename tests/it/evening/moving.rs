@@ -1,13 +1,11 @@
 //! A new laptop, while the old one works or after it has died.
 
-use std::fs;
-
 use super::{laptop, protect};
 use crate::buckets::NEW;
 use crate::buckets::server::Server;
 use crate::support::folders::{not_backed_up, until_files};
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, column, eventually, tree, warns};
+use crate::support::{Cluster, assert_same, column, eventually, fs, tree, warns};
 use crate::trees::Plugged;
 use crate::words;
 

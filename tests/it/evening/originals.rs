@@ -1,6 +1,5 @@
 //! The textbook 3-2-1: the files that she works on, a USB drive, and another place.
 
-use std::fs;
 use std::path::Path;
 
 use serde_json::Value;
@@ -13,7 +12,7 @@ use crate::support::clock::start_days_ahead;
 use crate::support::disk::write_at;
 use crate::support::folders::{not_backed_up, text};
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, disk, eventually, tree};
+use crate::support::{Cluster, assert_same, disk, eventually, fs, tree};
 use crate::trees::Plugged;
 use crate::words;
 

@@ -1,11 +1,9 @@
 //! The way back and making room, as forms send them.
 
-use std::fs;
-
 use super::{laptop, protect, until_advised};
 use crate::support::http::Http;
 use crate::support::photos::{differences, one};
-use crate::support::{Tree, eventually, tree};
+use crate::support::{Tree, eventually, fs, tree};
 
 #[track_caller]
 fn until_page(pages: &Http, path: &str, words: &str) {

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::process::Job;
-use crate::support::{Cluster, Tree, assert_same, column, eventually, photos, warns};
+use crate::support::{Cluster, Tree, assert_same, column, eventually, fs, photos, warns};
 use crate::words;
 
 /// A recovery that has brought the newest of three shoots back, over a line that is slow from then on.
@@ -44,10 +44,10 @@ fn the_node_goes_on_by_itself_once_the_folder_is_there() {
     job.kill();
     set(&cluster, "friend", "limit.up", "none");
     let (back, away) = (cluster.place("back"), cluster.place("away"));
-    std::fs::rename(&back, &away).expect("unplugged");
+    fs::rename(&back, &away).expect("unplugged");
     cluster.start("new");
     cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
-    std::fs::rename(&away, &back).expect("plugged in");
+    fs::rename(&away, &back).expect("plugged in");
     let status = cluster.until("new", "it is done", |status| warns(status, "recovery has finished: 3 files"));
     assert!(!warns(&status, "was interrupted"), "{status:#}");
     assert_same(&went, &back);
@@ -79,26 +79,26 @@ fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
     cluster.until_safe("studio", "Smith");
     until_all_safe(&cluster, "studio");
     cluster.burn("studio");
-    std::fs::remove_dir_all(&old).expect("burnt");
+    fs::remove_dir_all(&old).expect("burnt");
     let recover =
         [cluster.recover_words("new", &cluster.address("friend")), cluster.volume_words("new", &["ssd"])];
     cluster.ask("new", &recover.concat()).done();
     cluster.kill("friend");
     cluster.start("new");
-    std::fs::create_dir(&new).expect("made");
+    fs::create_dir(&new).expect("made");
     cluster.ask("new", &words!["config", "working.folder", new]).done();
     cluster.ask("new", &words!["working", "restore", "--timeout", "1s"]).exit(3);
     cluster.until("new", "it waits", |status| warns(status, "goes on by itself"));
     cluster.kill("new");
     assert!(!new.join("Smith/A.CR3").exists());
     let away = cluster.place("away");
-    std::fs::rename(&new, &away).expect("unplugged");
+    fs::rename(&new, &away).expect("unplugged");
     cluster.start("friend");
     cluster.start("new");
     cluster.introduce("new", "friend");
     cluster.until("new", "it waits", |status| warns(status, "waits for that folder"));
-    std::fs::rename(&away, &new).expect("plugged in");
-    let back = eventually(|| std::fs::read(new.join("Smith/A.CR3")).map_err(|error| error.to_string()));
+    fs::rename(&away, &new).expect("plugged in");
+    let back = eventually(|| fs::read(new.join("Smith/A.CR3")).map_err(|error| error.to_string()));
     assert!(back == photos::noise(44, 0, 1_500_000));
     cluster.until("new", "it is done", |status| !warns(status, "goes on by itself"));
 }
@@ -108,7 +108,7 @@ fn a_folder_goes_on_filling_after_an_outage_and_a_kill() {
 fn a_folder_is_awaited_for_90_days_and_that_it_never_came_is_told_for_30() {
     let (cluster, _, _, job) = under_way(&[]);
     job.kill();
-    std::fs::rename(cluster.place("back"), cluster.place("away")).expect("unplugged");
+    fs::rename(cluster.place("back"), cluster.place("away")).expect("unplugged");
     for (days, wanted) in
         [(89, [true, false]), (91, [false, true]), (120, [false, true]), (122, [false, false])]
     {

@@ -3,7 +3,7 @@
 use super::{archive, large_shards, set, two_places, until_all_safe};
 use crate::support::cluster::shoot_of;
 use crate::support::photos::one;
-use crate::support::{Cluster, assert_same, column, disk, eventually, warns};
+use crate::support::{Cluster, assert_same, column, disk, eventually, fs, warns};
 use crate::words;
 
 #[test]
@@ -33,7 +33,7 @@ fn a_drive_carries_the_archive_to_a_friend_and_back_after_a_fire() {
     set(&cluster, "studio", "pause", "30d");
     let (went, usb) = (archive(&cluster, 3, 2_000_000), cluster.volume("new", "usb"));
     let fill = |cluster: &Cluster, node: &str, drive: &std::path::Path, site: &str| {
-        std::fs::create_dir_all(drive).expect("made");
+        fs::create_dir_all(drive).expect("made");
         cluster
             .ask(node, &words!["volume", "add", format!("{},media=usb,site={site}", drive.display())])
             .done();
@@ -76,7 +76,7 @@ fn with_a_carrier_on_its_way() -> (Cluster, std::path::PathBuf) {
     set(&cluster, "studio", "pause", "30d");
     archive(&cluster, 1, 2_000_000);
     let carrier = cluster.place("carrier");
-    std::fs::create_dir_all(&carrier).expect("made");
+    fs::create_dir_all(&carrier).expect("made");
     let mistyped = cluster
         .ask("studio", &words!["volume", "add", format!("{},media=usb,site=freind", carrier.display())]);
     assert!(mistyped.err.contains("one of these places: friend"), "{mistyped:#?}");
@@ -142,7 +142,7 @@ fn a_carrier_with_work_that_the_friend_has_not_heard_of_is_not_called_empty() {
     cluster.kill("studio");
     cluster.start("friend");
     let there = cluster.place("carrier there");
-    std::fs::rename(&carrier, &there).expect("carried");
+    fs::rename(&carrier, &there).expect("carried");
     cluster.ask("friend", &words!["volume", "add", there]).done();
     let status = cluster.until("friend", "it warns", |status| warns(status, "may be its only copy"));
     assert!(status["has_unknown_cargo"] == true && !warns(&status, "unloaded"), "{status:#}");

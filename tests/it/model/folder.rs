@@ -1,6 +1,5 @@
 //! The law of folders, on drawn days: a folder comes back as it was, at any kept moment. A plain reading of it is the truth.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -8,7 +7,7 @@ use crate::support::camera::{jpeg, shoot};
 use crate::support::folders::chmod;
 use crate::support::moments::{State, fire, state, studio_and_friend, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, Seeded, column};
+use crate::support::{Cluster, Seeded, column, fs};
 use crate::words;
 
 const MOMENTS: u64 = 4;

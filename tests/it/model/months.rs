@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{fs, io, thread};
+use std::{io, thread};
 
 use safelight_platform::fs::tags;
 use walkdir::WalkDir;
@@ -19,7 +19,7 @@ use crate::reused::work_in;
 use crate::support::folders::run_unprivileged;
 use crate::support::photos::write;
 use crate::support::process::Job;
-use crate::support::{Cluster, eventually};
+use crate::support::{Cluster, eventually, fs};
 use crate::trees::Plugged;
 use crate::words;
 

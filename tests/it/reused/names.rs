@@ -1,7 +1,6 @@
 //! Different files under one name.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 
 use super::{contents, recorded, thin_all, work_in};
@@ -10,7 +9,7 @@ use crate::support::clock::start_days_ahead;
 use crate::support::http::Http;
 use crate::support::moments::{fire, state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, assert_same, eventually, tree};
+use crate::support::{Cluster, assert_same, eventually, fs, tree};
 use crate::web::forms::send;
 use crate::{photos, words};
 

@@ -1,13 +1,12 @@
 //! The records say that a file is there, and its pieces do not give it.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
 use super::{contents, recorded, thin_all, work_in};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, disk};
+use crate::support::{Cluster, disk, fs};
 use crate::words;
 
 const LARGE_BYTES: usize = 300_000;

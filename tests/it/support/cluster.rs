@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,7 +11,7 @@ use tempfile::TempDir;
 
 use super::http::Http;
 use super::process::{Job, NodeProcess, Reply};
-use super::{RETRY_PAUSE, pause};
+use super::{RETRY_PAUSE, fs, pause};
 
 /// Longest wait for something that has to come true.
 pub const DEADLINE: Duration = Duration::from_secs(120);

@@ -1,6 +1,5 @@
 //! What the tests of archives, watched folders and the working folder share.
 
-use std::fs;
 use std::path::Path;
 use std::process::Command;
 
@@ -11,7 +10,7 @@ use serde_json::Value;
 
 use super::cluster::shoot_of;
 use super::process::{Job, command};
-use super::{Cluster, column, eventually};
+use super::{Cluster, column, eventually, fs};
 use crate::words;
 
 /// Runs the studio so that file permissions bind it, also under root. It is killed when the job is dropped.

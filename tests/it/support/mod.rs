@@ -7,6 +7,7 @@ pub mod disk;
 #[cfg(target_os = "linux")]
 pub mod drive;
 pub mod folders;
+pub mod fs;
 pub mod http;
 pub mod mail;
 pub mod moments;

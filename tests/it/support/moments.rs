@@ -9,7 +9,7 @@ use safelight_platform::path::portable;
 use serde_json::Value;
 use walkdir::WalkDir;
 
-use super::{Cluster, eventually};
+use super::{Cluster, eventually, fs};
 use crate::words;
 
 /// Each file and folder with its rights; a file also with its hash and date.
@@ -23,7 +23,7 @@ pub fn state(root: &Path) -> State {
         .filter_entry(|entry| !entry.file_name().to_string_lossy().starts_with(".safelight"));
     let line = |entry: walkdir::DirEntry| {
         let meta = entry.metadata().expect("it is there");
-        let hash = || blake3::hash(&std::fs::read(entry.path()).expect("readable")).to_string();
+        let hash = || blake3::hash(&fs::read(entry.path()).expect("readable")).to_string();
         let file = meta.is_file().then(|| (hash(), modified_ns(&meta)));
         (entry.path().strip_prefix(root).expect("below").to_owned(), (mode(&meta) & 0o777, file))
     };
@@ -76,7 +76,7 @@ pub fn fire(cluster: &mut Cluster, extra: &[&str]) -> Value {
 pub fn fire_destroying(cluster: &mut Cluster, folders: &[&Path], extra: &[&str]) -> Value {
     until_friend_has_all(cluster);
     cluster.burn("studio");
-    folders.iter().for_each(|folder| std::fs::remove_dir_all(folder).expect("deleted"));
+    folders.iter().for_each(|folder| fs::remove_dir_all(folder).expect("deleted"));
     let extra = extra.iter().map(Into::into).collect();
     let recover = [
         cluster.recover_words("new", &cluster.address("friend")),

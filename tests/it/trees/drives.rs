@@ -1,12 +1,10 @@
 //! Absent is not empty, and the same path is not the same folder.
 
-use std::fs;
-
 use super::{Plugged, studio};
 use crate::reused::recorded;
 use crate::support::folders::until_files;
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, tree, warns};
+use crate::support::{Cluster, assert_same, fs, tree, warns};
 use crate::words;
 
 #[cfg(target_os = "linux")]

@@ -1,6 +1,5 @@
 //! A job lies, and is shown, as it is in her folders now.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::studio;
@@ -9,7 +8,7 @@ use crate::support::folders::until_files;
 use crate::support::http::Http;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::write;
-use crate::support::{Cluster, assert_same, column, tree};
+use crate::support::{Cluster, assert_same, column, fs, tree};
 use crate::web::client::{Client, send};
 use crate::words;
 

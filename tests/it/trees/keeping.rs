@@ -1,11 +1,9 @@
 //! What a moment keeps, and what it leaves out.
 
-use std::fs;
-
 use super::studio;
 use crate::support::folders::{not_backed_up, text, until_files};
 use crate::support::photos::write;
-use crate::support::{tree, warns};
+use crate::support::{fs, tree, warns};
 use crate::words;
 use safelight_platform::fs::tags;
 

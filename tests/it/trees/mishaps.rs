@@ -1,14 +1,12 @@
 //! Damage does not become the latest, and what was called safe lies at its path after a fire.
 
-use std::fs;
-
 use super::{studio, take_card};
 use crate::reused::{contents, recorded, work_in};
 use crate::support::disk::copy_all;
 use crate::support::folders::until_files;
 use crate::support::moments::{fire, fire_destroying, studio_and_friend};
 use crate::support::photos::write;
-use crate::support::{assert_same, tree, warns};
+use crate::support::{assert_same, fs, tree, warns};
 use crate::words;
 
 #[test]

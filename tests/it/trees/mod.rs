@@ -1,13 +1,12 @@
 //! The laws of `node/docs/folders.md`, on the real program.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::reused::work_in;
 use crate::skip::skip;
-use crate::support::Cluster;
 use crate::support::camera::shoot;
+use crate::support::{Cluster, fs};
 
 mod drives;
 mod jobs;

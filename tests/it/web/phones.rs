@@ -1,6 +1,5 @@
 //! What the tests of uploads and of WebDAV share, and what holds for both.
 
-use std::fs;
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 
@@ -13,7 +12,7 @@ use crate::homefull::small_disk;
 use crate::support::cluster::{DEADLINE, shoot_of};
 use crate::support::http::Http;
 use crate::support::photos::noise;
-use crate::support::{Cluster, column, warns};
+use crate::support::{Cluster, column, fs, warns};
 use crate::words;
 
 pub const PASSWORD: &str = "correct horse battery";

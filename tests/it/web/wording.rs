@@ -1,7 +1,6 @@
 //! No page shows a command, a setting's key, a peer id or an error number outside a folded "Details".
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use safelight_engine::settings::list::SETTINGS;
 
@@ -9,7 +8,7 @@ use super::access::{PASSWORD, between, signed_in};
 use super::forms::send;
 use super::pages::crawl;
 use crate::support::http::Http;
-use crate::support::{Cluster, camera};
+use crate::support::{Cluster, camera, fs};
 use crate::words;
 
 /// Forms that are not sent, since they would end the visit or take the library apart.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::Read;
 #[cfg(unix)]
 use std::os::unix::ffi::OsStrExt;
@@ -13,7 +13,7 @@ use super::client::{Client, send};
 use crate::released::{releases, unpack};
 use crate::support::disk::write_at;
 use crate::support::photos::{odd, one, wedding, write};
-use crate::support::{Cluster, assert_same, disk, tree};
+use crate::support::{Cluster, assert_same, disk, fs, tree};
 use crate::words;
 
 #[track_caller]

@@ -5,7 +5,7 @@ use crate::deletion::{NODES, configure, shards, trash};
 use crate::support::disk::copy_all;
 use crate::support::moments::{state, studio_and_friend, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, disk, tree, warns};
+use crate::support::{Cluster, disk, fs, tree, warns};
 use crate::{ransomware, words};
 
 const ONLY_THE_LATEST: [&str; 7] = ["thin", "--all", "0s", "--daily", "0s", "--weekly", "0s"];
@@ -36,7 +36,7 @@ fn small_rolls_are_joined_and_forgotten_and_a_node_that_returns_revives_none() {
     assert!(trash(&cluster, "studio").is_empty());
 
     cluster.stop("friend");
-    std::fs::remove_dir_all(&home).expect("ours");
+    fs::remove_dir_all(&home).expect("ours");
     copy_all(&backup, &home);
     cluster.start("friend");
     cluster.until_online("friend", 3);
@@ -90,7 +90,7 @@ fn a_pinned_moment_outlasts_thinning() {
     let (cluster, work) = ransomware::studio(12);
     let photo = work.join(tree(&work).into_keys().find(|path| path.extension().is_some()).expect("a photo"));
     let edit = |text: &str| {
-        std::fs::write(photo.with_extension("xmp"), text).expect("saved");
+        fs::write(photo.with_extension("xmp"), text).expect("saved");
         let truth = state(&work);
         (until_moment(&cluster, "studio", &work, &truth), truth)
     };
@@ -98,7 +98,7 @@ fn a_pinned_moment_outlasts_thinning() {
     ransomware::encrypt(&work, |path, _| path.to_owned());
     cluster.until("studio", "the alarm", |status| warns(status, "ransomware"));
     cluster.ask("studio", &words!["working", "restore"]).done();
-    std::fs::remove_dir_all(work.join(".safelight-set-aside")).expect("deleted");
+    fs::remove_dir_all(work.join(".safelight-set-aside")).expect("deleted");
     edit("after it");
     edit("latest");
     cluster.until("studio", "all is safe", |status| status["verdict"] == "safe");

@@ -2,7 +2,7 @@
 
 use super::stored;
 use crate::support::photos::{noise, one, write};
-use crate::support::{Cluster, assert_same, tree};
+use crate::support::{Cluster, assert_same, fs, tree};
 use crate::words;
 
 /// A laptop with so much room, and three places with plenty.
@@ -31,7 +31,7 @@ fn a_film_and_an_archive_larger_than_the_laptop_flow_through_it() {
 
     let back = cluster.restore_all("studio", "back", &["--without", "studio"]);
     assert_same(&film, &back.join("Film"));
-    std::fs::remove_dir_all(back.join("Film")).expect("ours");
+    fs::remove_dir_all(back.join("Film")).expect("ours");
     assert_same(&tree(&archive), &back);
 }
 

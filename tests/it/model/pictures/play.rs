@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{fs, thread};
 
 use super::story::{Act, Heir, draw};
 use super::truth::{Truth, content, folder};
@@ -13,7 +13,7 @@ use crate::buckets::server::Server;
 use crate::support::cluster::DEADLINE;
 use crate::support::moments::{state, until_moment};
 use crate::support::photos::{noise, write};
-use crate::support::{Cluster, Seeded, camera, eventually};
+use crate::support::{Cluster, Seeded, camera, eventually, fs};
 use crate::words;
 
 const JOB: &str = "Smith";

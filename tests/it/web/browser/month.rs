@@ -2,7 +2,6 @@
 //!
 //! Commands are given only on the cloud server, as its cloud-init file gives them, and to make the test's authority trusted.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::driver::{Browser, DESKTOP, PHONE, PUBLIC_IP};
@@ -10,7 +9,7 @@ use super::jobs::{choose, describe, new_computer, write_the_words_down};
 use super::readme::{SHOOTS, landscape};
 use crate::support::process::Job;
 use crate::support::web::WebServer;
-use crate::support::{Cluster, camera, disk, eventually, photos};
+use crate::support::{Cluster, camera, disk, eventually, fs, photos};
 use crate::web::access::PASSWORD;
 use crate::web::client::send;
 use crate::web::network::acme::Pebble;

@@ -2,14 +2,13 @@
 //!
 //! Every node sees every mount, so `tests/web/run` plays these one at a time.
 
-use std::fs;
 use std::path::PathBuf;
 
 use super::driver::{Browser, DESKTOP};
 use super::jobs::{open, write_the_words_down};
 use crate::buckets::server::{KEY_ID, SECRET, Server};
 use crate::support::process::{Job, command};
-use crate::support::{Cluster, Tree, assert_same, camera, disk, photos, tree};
+use crate::support::{Cluster, Tree, assert_same, camera, disk, fs, photos, tree};
 use crate::trees::Plugged;
 
 /// Words that a photographer would have to look up.

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 
 use super::*;
-use crate::support::disk;
+use crate::support::{disk, fs};
 
 #[test]
 fn a_phone_installs_the_certificate_once() {
@@ -79,7 +79,7 @@ fn certificate_files_are_followed() {
     assert!(port.serves("photos.test", Some(&first)) && port.serves("127.0.0.1", Some(&port.authority())));
 
     certify(&cluster, "other.test");
-    std::fs::rename(cluster.place("other.test.key"), cluster.place("photos.test.key")).expect("replaced");
+    fs::rename(cluster.place("other.test.key"), cluster.place("photos.test.key")).expect("replaced");
     until("it is noticed", || troubled(&web(&cluster, "studio"), "belongs to another").then_some(()));
     assert!(port.serves("photos.test", Some(&first)));
     let second = certify(&cluster, "photos.test");

@@ -1,7 +1,5 @@
 //! The set-up after a fire or a theft: links, people, phones, alerts, folders and names.
 
-use std::fs;
-
 use serde_json::Value;
 
 use super::super::client::{Client, send};
@@ -12,7 +10,7 @@ use crate::support::disk::find;
 use crate::support::http::Http;
 use crate::support::moments::{fire, studio_and_friend};
 use crate::support::web::WebServer;
-use crate::support::{Cluster, column};
+use crate::support::{Cluster, column, fs};
 use crate::words;
 
 /// A studio with all that can be set up, and a link of it.
