@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 use crate::support::moments::{fire, state, studio_and_friend, until_friend_has_all, until_moment};
-use crate::support::photos::{one, write};
+use crate::support::photos::{noise, one, write};
 use crate::support::ports::{own_ports, start_at};
 use crate::support::{Cluster, assert_same, column, disk, eventually, fs, tree, warns};
 use crate::words;
@@ -88,6 +88,40 @@ fn sorting_and_edits_without_new_bytes_count_if_only_a_surviving_drive_has_them(
     assert_same(&last, &back.join("work/Smith"));
     cluster.ask("new", &words!["watch", "leave-out", drive]).done();
     assert_eq!(cluster.status("new")["not_backed_up"]["files"], 0);
+}
+
+#[test]
+fn the_last_edit_of_a_large_file_is_salvaged_together_with_the_new_drives() {
+    let (mut cluster, work) = studio_and_friend();
+    let mut album = noise(756, 0, 3_000_000);
+    write(&work, "Smith/album.psd", &album);
+    until_moment(&cluster, "studio", &work, &state(&work));
+    until_friend_has_all(&cluster);
+    let earlier = disk::shards(&cluster.volume("studio", "hdd"));
+    cluster.stop("friend");
+    album.extend(b"another page");
+    write(&work, "Smith/album.psd", &album);
+    until_moment(&cluster, "studio", &work, &state(&work));
+    cluster.stop("studio");
+    // Among more drives, this one would have too few pieces of the earlier version.
+    earlier.iter().try_for_each(fs::remove_file).expect("removed");
+    cluster.start("friend");
+
+    let (drive, back) = (cluster.volume("studio", "hdd"), cluster.place("back"));
+    let mut salvage = words!["salvage", "--phrase-file", cluster.phrase(), "--to", back, drive].to_vec();
+    let is_back = || disk::files(&back).iter().any(|file| fs::read(file).is_ok_and(|bytes| bytes == album));
+    cluster.homeless(&salvage).json();
+    assert!(!is_back());
+
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    cluster.ask("new", &recover).done();
+    cluster.start("new");
+    cluster.ask("new", &words!["lost", "studio"]).json();
+    cluster.until("new", "the repairs are done", |status| status["shoots"][0]["verdict"] == "safe");
+    salvage.extend(words![cluster.volume("new", "ssd")]);
+    let salvaged = cluster.ask("new", &salvage);
+    assert!(is_back(), "{salvaged:#?}");
 }
 
 #[test]
