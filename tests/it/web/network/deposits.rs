@@ -11,6 +11,7 @@ use crate::support::camera::{jpeg, shoot};
 use crate::support::disk::{files, find, flip};
 use crate::support::moments::{fire, studio_and_friend};
 use crate::support::photos::{noise, write};
+use crate::support::ports::own_ports;
 
 const IP: &str = "127.0.0.1";
 const TIME: &str = "2026:06:13 14:30:05";
@@ -44,9 +45,10 @@ impl Scene {
         write(&cluster.place("card"), "Vows.mp4", &noise(3, 0, 13_000_000));
         cluster.ingest("studio", &cluster.place("card"), "Smith");
         let root = certify(&cluster, IP);
-        let port = Port::of(&set(&cluster, "friend", "gateway.listen", "127.0.0.1:0")["gateway"]);
-        // So that it has the same port after a restart.
-        set(&cluster, "friend", "gateway.listen", port.0.to_string());
+        // Fixed, so that the gateway has the same port after a restart.
+        let address = format!("{IP}:{}", own_ports());
+        let port = Port::of(&set(&cluster, "friend", "gateway.listen", &address)["gateway"]);
+        assert_eq!(port.0.to_string(), address);
         set(&cluster, "friend", "web.key", cluster.place("127.0.0.1.key"));
         set(&cluster, "friend", "web.certificate", cluster.place("127.0.0.1.pem"));
         set(&cluster, "friend", "gateway.room", "30MB");
