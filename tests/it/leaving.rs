@@ -147,6 +147,10 @@ fn a_drive_in_a_bank_box_is_off_site_while_it_is_there() {
     let back = cluster.place("back");
     cluster.ask("studio", &words!["restore", "Box", "--to", back]).done();
     assert_same(&went, &back);
+    cluster
+        .until("studio", "it says where to take it", |status| status.to_string().contains("take it to Bank"));
+    cluster.ask("studio", &words!["volume", "eject", drive]).done();
+    cluster.until_safe("studio", "Box");
 }
 
 #[test]
