@@ -117,6 +117,7 @@ pub(super) const TIMEOUTS: Patience = Patience {
     answer: Duration::from_secs(3),
     doubt: Duration::from_secs(15),
     silence: Duration::from_secs(45),
+    stranger: STRANGER_LIFETIME,
 };
 pub(super) const SELDOM_PINGS: Patience =
     Patience { ping: Duration::from_secs(15), doubt: Duration::from_secs(25), ..TIMEOUTS };
@@ -138,6 +139,8 @@ pub(super) struct Patience {
     /// A connection on which nothing is heard for this long is dead. Released nodes let up to 40 s pass between two signs
     /// of life when their answers queue behind photos on a slow uplink.
     pub silence: Duration,
+    /// See [`STRANGER_LIFETIME`].
+    pub stranger: Duration,
 }
 
 const _: () = assert!(JOIN_FRAME < MEMBER_FRAME);

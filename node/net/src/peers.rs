@@ -127,14 +127,9 @@ impl Peers {
         relayed.map(|other| other.since).filter(|since| *since > link.since).min()
     }
 
-    /// Whether `link` to a relay may carry connections to other nodes: those that were made before there was a newer link to it.
-    pub fn passes_others_on(&self, node: &NodeId, link: &Link) -> bool {
-        let newer = self.nodes.get(node).into_iter().flat_map(|peer| peer.links.values());
-        let newer = newer.map(|other| other.since).filter(|since| *since > link.since).min();
-        let others = self.nodes.values().flat_map(|peer| peer.links.values());
-        let through =
-            |other: &Link| relay_of(other.address.place()).is_some_and(|relay| relay.node() == *node);
-        others.filter(|other| through(other)).any(|other| newer.is_none_or(|newer| other.since <= newer))
+    /// Whether this node is connected to others through `relay`.
+    pub fn passes_others_on(&self, relay: &NodeId) -> bool {
+        self.links().filter_map(|(.., link)| relay_of(link.address.place())).any(|way| way.node() == *relay)
     }
 
     /// A ping was answered on a connection.

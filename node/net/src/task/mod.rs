@@ -242,19 +242,23 @@ impl Task {
             let left = self.peers.is_overtaken(&node, link).then(|| link.answered + self.patience.doubt);
             Some((direct.into_iter().chain(left).min()?, None))
         } else if !self.member_set.borrow().contains(&node) {
-            let end = link.since + limits::STRANGER_LIFETIME;
+            let end = link.since + self.patience.stranger;
             Some((link.until.map_or(end, |until| until.min(end)), Some("a stranger's time is over")))
-        } else if self.exchanges.is_joining(&node) || self.carries_others(&node, link) {
+        } else if self.exchanges.is_joining(&node) {
             None
+        } else if self.carries_others(&node) {
+            // Nobody dials a connected node, so this connection would keep a member's from being made.
+            (!self.peers.is_open(&node)).then_some((link.since + self.patience.stranger, None))
         } else {
             Some((join.unwrap_or(link.since).max(link.since) + limits::LINGER, None))
         }
     }
 
     /// Whether a connection between this node and a relay, whichever of the two it is, may carry others.
-    fn carries_others(&self, node: &NodeId, link: &Link) -> bool {
+    /// A newer connection does not relieve it: libp2p puts every circuit on the oldest.
+    fn carries_others(&self, node: &NodeId) -> bool {
         let relay = &self.swarm.behaviour().relay;
-        self.peers.passes_others_on(node, link) || peer_id(node).is_ok_and(|peer| relay.connects(&peer))
+        self.peers.passes_others_on(node) || peer_id(node).is_ok_and(|peer| relay.connects(&peer))
     }
 
     fn on_wake(&mut self) {

@@ -1,5 +1,6 @@
 //! Whole networks on loopback, with real sockets.
 
+mod relayed;
 mod silence;
 
 use std::collections::BTreeSet;
@@ -60,10 +61,13 @@ impl TestNode {
     }
 
     async fn start_with(config: NetConfig) -> Result<Self, NetError> {
-        let (net, events) = Net::start(config).await?;
+        Net::start(config).await.map(Self::new)
+    }
+
+    fn new((net, events): (NetHandle, mpsc::Receiver<NetEvent>)) -> Self {
         let (tell, seen) = mpsc::unbounded_channel();
         tokio::spawn(engine(events, tell));
-        Ok(Self { net, seen })
+        Self { net, seen }
     }
 
     fn id(&self) -> NodeId {
@@ -681,39 +685,4 @@ fn port(node: &TestNode) -> u16 {
         text.rsplit_once("/tcp/").and_then(|(_, port)| port.parse().ok())
     });
     tcp.expect("a TCP address")
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_behind_a_wall_are_reached_through_a_member() {
-    // The relay has a public address, if only by its own word.
-    let mut public = config(1, 0);
-    public.called = Some("198.51.100.7:4000".parse().expect("an address"));
-    let relay = TestNode::start_with(public).await.expect("a relay");
-    let (hidden, guest) = (TestNode::start(2).await, TestNode::start(3).await);
-    relay.admit(&[&hidden]);
-    hidden.admit(&[&relay]);
-    hidden.net.keep(relay.id(), relay.net.addresses());
-    let is_relayed = |address: &&Address| address.is_relayed();
-    until(|| async { hidden.net.addresses().iter().any(|address| is_relayed(&address)) }).await;
-    let told = hidden.net.addresses().iter().find(is_relayed).expect("a way").to_string();
-    // Nobody is at the announced address here: the guest takes the real one.
-    let (_, through) = told.split_once("/p2p/").expect("a relay");
-    let way = format!("/ip4/127.0.0.1/tcp/{}/p2p/{through}", port(&relay));
-    let way: Address = way.parse().expect("an address");
-    assert_eq!((way.node(), way.is_relayed()), (hidden.id(), true));
-
-    // A stranger to both may ask to join.
-    assert_eq!(guest.net.dial(vec![way.clone()]).await, Ok(hidden.id()));
-    assert!(guest.net.connected()[&hidden.id()].relayed);
-    assert!(guest.ask(&hidden, Channel::Join, "please").await.is_ok());
-    guest.net.disconnect(hidden.id(), "as a member now");
-    until(|| async { !hidden.net.connected().contains_key(&guest.id()) }).await;
-
-    // Members exchange what they like.
-    for node in [&relay, &hidden, &guest] {
-        node.admit(&[&relay, &hidden, &guest]);
-    }
-    assert_eq!(guest.net.dial(vec![way]).await, Ok(hidden.id()));
-    guest.meet(&hidden).await;
-    send(&guest.net, hidden.id(), 1, 1 << 20).await;
 }

@@ -13,6 +13,7 @@ const SHORT: Patience = Patience {
     answer: Duration::from_millis(400),
     doubt: Duration::from_millis(1600),
     silence: Duration::from_millis(4800),
+    ..limits::TIMEOUTS
 };
 
 /// No connection is given up within a test.
@@ -20,10 +21,7 @@ const LONG: Patience = Patience { silence: DEADLINE.saturating_mul(10), ..SHORT 
 
 impl TestNode {
     async fn patient(seed: u8, patience: Patience) -> Self {
-        let (net, events) = task::start(config(seed, 0), patience).await.expect("a node that starts");
-        let (tell, seen) = mpsc::unbounded_channel();
-        tokio::spawn(engine(events, tell));
-        Self { net, seen }
+        Self::new(task::start(config(seed, 0), patience).await.expect("a node that starts"))
     }
 }
 
