@@ -41,13 +41,14 @@ pub(super) async fn absent(engine: &Arc<Engine>, id: VolumeId, travels: bool) {
 /// Tells everyone of a volume and its room, when that is news.
 pub(super) async fn volume(engine: &Arc<Engine>, volume: &Arc<FsVolume>) -> Result<(), Stopped> {
     let measured = Arc::clone(volume);
-    let measure = move || (measured.usage(), Marker::read(measured.dir()));
+    let measure = move || (measured.usage(), FsVolume::identify(measured.dir(), measured.id()));
     // Its own site and the name of its drive may have been given to it since it was opened.
-    let Some((Ok(usage), read)) = engine.volumes.ask(&volume.id(), measure).await else {
+    let Some((Ok(usage), Ok(Marker { site, carried_to, drive, .. }))) =
+        engine.volumes.ask(&volume.id(), measure).await
+    else {
+        // It was pulled just now. The next check says so, and needs the site in its record.
         return Ok(());
     };
-    let (site, carried_to, drive) =
-        read.ok().flatten().map(|marker| (marker.site, marker.carried_to, marker.drive)).unwrap_or_default();
     let unused = volume.capacity().map(|_| usage.space.free.saturating_sub(usage.space.total / KEPT_FREE));
     engine.headroom.lock().insert(volume.id(), unused.unwrap_or(0).saturating_sub(usage.room));
     let used = usage.shards + usage.bad + usage.reserved;
