@@ -1,14 +1,13 @@
 //! Drills: recoveries that are rehearsed really rebuild, find what is bad, and say so to everyone.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use safelight_proto::shard::{BLOCK, ShardId};
 use serde_json::{Value, json};
 
 use crate::support::photos::{handful, wedding};
-use crate::support::{Cluster, Tree, disk};
+use crate::support::{Cluster, Tree, disk, fs};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";
@@ -134,6 +133,25 @@ fn a_flipped_byte_at_a_friends_fails_the_drill_and_is_repaired() {
     assert_eq!(again["files_tested"].as_u64(), Some(went.len() as u64), "{again}");
     let status = cluster.status("studio");
     assert_eq!(certificate(&status, "studio").expect("its certificate")["passed"], true, "{status:#}");
+}
+
+#[test]
+fn a_friends_unplugged_drive_is_not_called_damaged() {
+    let (cluster, _) = a_spread_wedding(504);
+    let (drive, away) = (cluster.volume("friend", "nas"), cluster.place("away"));
+    let until_present = |is_present: bool| {
+        cluster.until("studio", "the studio knows where the drive is", |status| {
+            list(status, "volumes").iter().all(|volume| volume["state"] == "ok") == is_present
+        })
+    };
+    fs::rename(&drive, &away).expect("unplugged");
+    until_present(false);
+    cluster.ask("studio", &words!["drill", "--without", "cloud", "--all"]).done();
+    let said = cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).exit(3).to_string();
+    assert!(said.contains("drive unplugged") && !said.contains("damaged"), "{said}");
+    fs::rename(&away, &drive).expect("plugged in");
+    until_present(true);
+    cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).done();
 }
 
 #[test]

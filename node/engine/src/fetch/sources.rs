@@ -31,6 +31,8 @@ pub struct Source {
     pub is_bucket: bool,
     /// It can be read now.
     pub within_reach: bool,
+    /// Its holder is connected, and has said that it misses the drive. It is still asked, since that may be old news.
+    pub is_absent: bool,
     /// Its holder's word is believed.
     pub believed: bool,
     /// Its holder was declared lost.
@@ -149,6 +151,9 @@ fn source(
             false if is_bucket => node.answers(&volume),
             false => node.connected().contains(&host),
         },
+        is_absent: !is_bucket
+            && node.connected().contains(&host)
+            && manifest.volume(&volume).is_some_and(|(_, info)| info.absent != 0),
         believed: manifest.believed(roll, &volume),
         lost: !node.counts(&host),
         claim: manifest.claim(roll, &volume),
@@ -165,7 +170,7 @@ impl Source {
         };
         let arithmetic = if self.index < k { 0 } else { 10 };
         let doubt = if self.here || self.believed { 0 } else { 50 };
-        distance + arithmetic + doubt + if self.lost { 10_000 } else { 0 }
+        distance + arithmetic + doubt + if self.lost || self.is_absent { 10_000 } else { 0 }
     }
 }
 
@@ -219,12 +224,14 @@ impl RollSources {
         };
         let have = of(coding, &may);
         let mut silent = BTreeSet::new();
+        let mut absent = BTreeSet::new();
         let mut left_out = BTreeSet::new();
         let mut failed = BTreeSet::new();
         for source in coding.shards.iter().filter(|source| !have.contains(&source.index)) {
             let place = format!("{} ({})", source.name, source.site.name());
             match () {
                 () if without.contains(&source.site) => left_out.insert(source.site.name().to_owned()),
+                () if source.is_absent => absent.insert(place),
                 () if !source.within_reach => silent.insert(place),
                 () => failed.insert(place),
             };
@@ -237,6 +244,7 @@ impl RollSources {
         );
         for (places, what) in [
             (silent, notice!("not within reach")),
+            (absent, notice!("drive unplugged or not answering")),
             (left_out, notice!("left out{}", terminal(" by --without", ""))),
             (failed, notice!("damaged")),
         ] {
@@ -265,6 +273,7 @@ mod tests {
             distance: if near { Distance::Here } else { Distance::Vault },
             reached_ms: u64::MAX,
             within_reach: true,
+            is_absent: false,
             believed: true,
             lost: false,
             is_bucket: false,

@@ -43,7 +43,7 @@ impl Obstacle {
 #[derive(Debug, Default)]
 struct Trouble {
     times: u32,
-    /// Its stream broke off, which says nothing of the shard.
+    /// Its stream broke off or its drive is away, which says nothing of the shard.
     is_passing: bool,
     /// When it may be tried again; never, when nothing.
     until: Option<Instant>,
@@ -105,7 +105,7 @@ impl SourceFailures {
         let trouble = self.known.entry((source.volume, source.hash)).or_default();
         trouble.times += 1;
         let again = matches!(fault, Fault::Passing(_) | Fault::Refused(_) | Fault::Damaged);
-        trouble.is_passing = matches!(fault, Fault::Passing(_));
+        trouble.is_passing = source.is_absent || matches!(fault, Fault::Passing(_));
         let retries =
             if trouble.is_passing && self.patient_since.is_some() { PATIENT_RETRIES } else { RETRIES };
         let pause = LONGEST_RETRY.min(RETRY * (1 << trouble.times.saturating_sub(RETRIES).min(4)));

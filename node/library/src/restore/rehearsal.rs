@@ -142,6 +142,7 @@ impl Work<'_> {
             _ if mishap.bad => Some(notice!("it was damaged; it is moved aside and will be made again")),
             _ if source.here => self.inspect_here(of, reading).await,
             Fault::Bad(why) => Some(why.into()),
+            _ if source.is_absent && !mishap.begun => None,
             _ => self.inspect_there(of, reading, mishap).await?.map(Notice::from),
         };
         if let Some(why) = why {
