@@ -145,9 +145,7 @@ fn a_name_is_taken_literally_first_and_what_is_not_there_is_named() {
     assert_eq!(there(&cluster.place("rest")), names(&[("1 f.JPG", "draft"), ("2.JPG", "two")]));
 
     restore("none", &["--include", "no-such.JPG"]).refused(&["no-such.JPG", "nothing was restored"]);
-    // Windows keeps the empty folder if the writer's thread still has it open.
-    let none = cluster.place("none");
-    assert!(!none.exists() || cfg!(windows) && there(&none).is_empty());
+    assert!(!cluster.place("none").exists());
     let some = restore("some", &["--include", "2.JPG", "--include", "3.JPG"]).exit(3);
     assert_eq!(failures(&some).iter().map(|(path, _)| path.as_str()).collect::<Vec<_>>(), ["3.JPG"]);
     assert_eq!(there(&cluster.place("some")), names(&[("2.JPG", "two")]));

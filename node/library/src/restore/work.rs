@@ -165,7 +165,7 @@ impl<'a> Work<'a> {
     /// Brings these files back, each in the newest version that can be read; gives those that came.
     pub async fn files(&mut self, mut files: Vec<WantedFile>) -> Result<Vec<WantedFile>, Failure> {
         let mut came = Vec::new();
-        loop {
+        while !files.is_empty() {
             for job in self.attempt(std::mem::take(&mut files)).await? {
                 if job.came {
                     came.push(job.file);
@@ -173,10 +173,8 @@ impl<'a> Work<'a> {
                     files.extend(job.file.stand_in());
                 }
             }
-            if files.is_empty() {
-                return Ok(came);
-            }
         }
+        Ok(came)
     }
 
     async fn attempt(&mut self, mut files: Vec<WantedFile>) -> Result<Vec<Job>, Failure> {
