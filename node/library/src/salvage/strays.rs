@@ -293,7 +293,7 @@ fn gap(strays: &BTreeSet<Stray>, lacking: &mut BTreeMap<RollId, Lacking>) -> Opt
     } else {
         notice!(
             "this drive holds work on {} that your library does not know, and may be its only copy. Keep it plugged in. Take in the \
-             cards again, or what this gets out of the old computer's drives: {}",
+             cards again, or what this gets out of the old computer's drives and this one's together: {}",
             names.join(", "),
             Step::SalvageDrives
         )
