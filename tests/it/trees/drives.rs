@@ -258,3 +258,27 @@ fn work_that_is_saved_beneath_an_unplugged_drive_counts_until_it_is_moved_or_pro
     until_files(&cluster, "Brown", 1);
     cluster.until("studio", "it is protected", |status| !is_told(status));
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn every_file_beneath_an_unplugged_drive_counts_however_many_were_left_out() {
+    let cluster = Cluster::easily_safe();
+    let [point, image] = ["media/T7", "image"].map(|name| cluster.place(name));
+    let Some(drive) = Plugged::at(&point, &image, "ext4") else { return };
+    let work = point.join("Photos");
+    write(&work, "Adams/1.jpg", b"a photo");
+    cluster.ask("studio", &words!["config", "working.folder", work]).done();
+    recorded(&cluster, &work);
+    drop(drive);
+    for number in 0..1002 {
+        write(&work, &format!("Brown/{number}.jpg"), b"an export");
+    }
+    for (files, save) in [(1002, "an edit"), (1003, "another edit")] {
+        cluster.until("studio", "all are left out", |status| {
+            cluster.ask("studio", &words!["watch", "leave-out"]);
+            status["not_backed_up"]["left_out"] == files && status["verdict"] == "safe"
+        });
+        write(&work, "Young/1.psd", save.as_bytes());
+        cluster.until("studio", "she is told", |status| status["verdict"] == "at-risk");
+    }
+}

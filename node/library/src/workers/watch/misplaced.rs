@@ -14,8 +14,8 @@ use crate::backlog::{Gaps, file_gap};
 use crate::checkout::folder::Folder;
 use crate::ingest::survey::{Found, sources};
 
-/// No more are counted, since they are listed again at every look.
-const MAX_FILES: usize = 1000;
+/// Further files share one gap, under the folder's name.
+const MAX_NAMED: usize = 1000;
 const MISPLACED: &str = "it was saved here while this folder's drive was not at this path, so it lies on another drive. \
     With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back";
 
@@ -47,12 +47,18 @@ fn inlet(folder: &Folder) -> Inlet {
 
 /// Blocks.
 fn files(folder: &Folder) -> Gaps {
-    let gaps = sources(std::slice::from_ref(&folder.path)).filter_map(|(_, found)| match found {
+    let mut gaps = sources(std::slice::from_ref(&folder.path)).filter_map(|(_, found)| match found {
         Found::File(file) => {
             let mark = file.path.metadata().ok().map(|meta| modified_ns(&meta) as u64);
             Some((file.path.display().to_string(), Gap { mark, ..file_gap(MISPLACED, None) }))
         }
         _ => None,
     });
-    gaps.take(MAX_FILES).collect()
+    let mut named: Gaps = gaps.by_ref().take(MAX_NAMED).collect();
+    let rest = gaps.map(|(_, gap)| gap).reduce(|rest, gap| {
+        let mark = rest.mark.unwrap_or(0).wrapping_add(gap.mark.unwrap_or(0));
+        Gap { files: rest.files + gap.files, mark: Some(mark), ..rest }
+    });
+    named.extend(rest.map(|rest| (folder.path.display().to_string(), rest)));
+    named
 }

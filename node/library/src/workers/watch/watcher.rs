@@ -146,7 +146,9 @@ pub async fn keep(folder: Folder, subject: WatchTarget, watched: Option<WatchedF
                 Duration::ZERO
             }
         };
+        let listing_began = Instant::now();
         misplaced::report(&watcher.folder).await;
+        let cost = cost + listing_began.elapsed();
         if !watcher.waits {
             shared.caught_up.send_replace(asked);
         }
