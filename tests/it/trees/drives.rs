@@ -279,6 +279,8 @@ fn every_file_beneath_an_unplugged_drive_counts_however_many_were_left_out() {
             status["not_backed_up"]["left_out"] == files && status["verdict"] == "safe"
         });
         write(&work, "Young/1.psd", save.as_bytes());
-        cluster.until("studio", "she is told", |status| status["verdict"] == "at-risk");
+        cluster.until("studio", "she is told", |status| {
+            status["verdict"] == "at-risk" && status["not_backed_up"].to_string().contains("Young")
+        });
     }
 }

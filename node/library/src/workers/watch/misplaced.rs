@@ -14,7 +14,7 @@ use crate::backlog::{Gaps, file_gap};
 use crate::checkout::folder::Folder;
 use crate::ingest::survey::{Found, sources};
 
-/// Further files share one gap, under the folder's name.
+/// Further files are counted by the folder that they are in.
 const MAX_NAMED: usize = 1000;
 const MISPLACED: &str = "it was saved here while this folder's drive was not at this path, so it lies on another drive. \
     With the folder's drive unplugged, move it somewhere else. Then plug the drive in and move it back";
@@ -47,18 +47,16 @@ fn inlet(folder: &Folder) -> Inlet {
 
 /// Blocks.
 fn files(folder: &Folder) -> Gaps {
-    let mut gaps = sources(std::slice::from_ref(&folder.path)).filter_map(|(_, found)| match found {
-        Found::File(file) => {
-            let mark = file.path.metadata().ok().map(|meta| modified_ns(&meta) as u64);
-            Some((file.path.display().to_string(), Gap { mark, ..file_gap(MISPLACED, None) }))
-        }
-        _ => None,
-    });
-    let mut named: Gaps = gaps.by_ref().take(MAX_NAMED).collect();
-    let rest = gaps.map(|(_, gap)| gap).reduce(|rest, gap| {
-        let mark = rest.mark.unwrap_or(0).wrapping_add(gap.mark.unwrap_or(0));
-        Gap { files: rest.files + gap.files, mark: Some(mark), ..rest }
-    });
-    named.extend(rest.map(|rest| (folder.path.display().to_string(), rest)));
-    named
+    let mut gaps = Gaps::new();
+    for (_, found) in sources(std::slice::from_ref(&folder.path)) {
+        let Found::File(file) = found else { continue };
+        let named = file.path.parent().filter(|_| gaps.len() >= MAX_NAMED).unwrap_or(&file.path);
+        let gap = gaps
+            .entry(named.display().to_string())
+            .or_insert_with(|| Gap { files: 0, ..file_gap(MISPLACED, None) });
+        let modified = file.path.metadata().map_or(0, |meta| modified_ns(&meta) as u64);
+        gap.files += 1;
+        gap.mark = Some(modified.wrapping_add(gap.mark.unwrap_or(0)));
+    }
+    gaps
 }
