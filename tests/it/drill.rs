@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use safelight_proto::shard::{BLOCK, ShardId};
 use serde_json::{Value, json};
 
 use crate::support::photos::{handful, wedding};
-use crate::support::{Cluster, Tree, disk, fs};
+use crate::support::{Cluster, Tree, assert_same, disk, fs};
 use crate::words;
 
 const SHOOT: &str = "Smith wedding";
@@ -136,22 +137,33 @@ fn a_flipped_byte_at_a_friends_fails_the_drill_and_is_repaired() {
 }
 
 #[test]
-fn a_friends_unplugged_drive_is_not_called_damaged() {
-    let (cluster, _) = a_spread_wedding(504);
+fn a_friends_unplugged_drive_is_named_and_waited_for() {
+    let (mut cluster, went) = a_spread_wedding(504);
     let (drive, away) = (cluster.volume("friend", "nas"), cluster.place("away"));
-    let until_present = |is_present: bool| {
-        cluster.until("studio", "the studio knows where the drive is", |status| {
-            list(status, "volumes").iter().all(|volume| volume["state"] == "ok") == is_present
-        })
-    };
     fs::rename(&drive, &away).expect("unplugged");
-    until_present(false);
+    cluster.until("studio", "the studio has heard of it", |status| {
+        list(status, "volumes").iter().any(|volume| volume["state"] == "unavailable")
+    });
     cluster.ask("studio", &words!["drill", "--without", "cloud", "--all"]).done();
-    let said = cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).exit(3).to_string();
+    let said =
+        cluster.ask("studio", &words!["drill", "--without", "studio", "--timeout", "2s"]).exit(3).to_string();
     assert!(said.contains("drive unplugged") && !said.contains("damaged"), "{said}");
+
+    cluster.burn("studio");
+    let mut recover = cluster.recover_words("new", &cluster.address("friend"));
+    recover.extend(cluster.volume_words("new", &["ssd"]));
+    cluster.ask("new", &recover).json();
+    cluster.start("new");
+    cluster.until("new", "it asks for the drive, not for the lost studio", |status| {
+        status["shoots"][0]["remedy"] == "Turn on or plug in: friend's nas drive."
+    });
+    let back = cluster.place("back");
+    let job = cluster.begin("new", &words!["restore", SHOOT, "--to", back, "--timeout", "60s"]);
+    // For longer than a drive that is plugged in may refuse a shard.
+    std::thread::sleep(Duration::from_secs(9));
     fs::rename(&away, &drive).expect("plugged in");
-    until_present(true);
-    cluster.ask("studio", &words!["drill", "--without", "studio", "--all"]).done();
+    job.finish().done();
+    assert_same(&went, &back);
 }
 
 #[test]

@@ -68,7 +68,7 @@ pub(super) fn page(document: &DrillDoc) -> String {
     text.push_str(match document.verdict {
         // The verdict goes by records, and the drill has just tried them.
         Verdict::Safe => {
-            "Keep your originals until a drill passes.\nNext: safelight verify, then this drill again\n"
+            "Keep your originals until a drill passes.\nNext: turn on or plug in what is away, then safelight verify, then this drill again\n"
         }
         verdict => safety(verdict),
     });

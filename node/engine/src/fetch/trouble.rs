@@ -18,8 +18,8 @@ use crate::transfer;
 const RETRY: Duration = Duration::from_secs(2);
 
 pub const RETRIES: u32 = 3;
-/// The same for a stream that breaks off in a restore that outlasts outages, with pauses that double up to the longest. A holder
-/// that is out of reach is not asked, so only one that fails while it answers uses them up.
+/// The same for an absent drive, and for a stream that breaks off in a restore that outlasts outages, with pauses that double up to
+/// the longest. A holder that is out of reach is not asked, so only one that answers uses them up.
 const PATIENT_RETRIES: u32 = 40;
 const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
@@ -43,8 +43,10 @@ impl Obstacle {
 #[derive(Debug, Default)]
 struct Trouble {
     times: u32,
-    /// Its stream broke off or its drive is away, which says nothing of the shard.
+    /// Its stream broke off, which says nothing of the shard.
     is_passing: bool,
+    /// Its drive was known to be away, so it is tried again as soon as that is back.
+    was_absent: bool,
     /// When it may be tried again; never, when nothing.
     until: Option<Instant>,
 }
@@ -65,7 +67,11 @@ impl SourceFailures {
     /// Whether a source may be read, as far as this restore knows.
     pub fn may(&self, source: &Source) -> bool {
         let trouble = self.known.get(&(source.volume, source.hash));
-        let well = trouble.is_none_or(|trouble| trouble.until.is_some_and(|until| until <= Instant::now()));
+        let well = trouble.is_none_or(|trouble| {
+            trouble
+                .until
+                .is_some_and(|until| until <= Instant::now() || trouble.was_absent && !source.is_absent)
+        });
         well && self.answers(source) && !self.without.contains(&source.site)
     }
 
@@ -105,9 +111,10 @@ impl SourceFailures {
         let trouble = self.known.entry((source.volume, source.hash)).or_default();
         trouble.times += 1;
         let again = matches!(fault, Fault::Passing(_) | Fault::Refused(_) | Fault::Damaged);
-        trouble.is_passing = source.is_absent || matches!(fault, Fault::Passing(_));
-        let retries =
-            if trouble.is_passing && self.patient_since.is_some() { PATIENT_RETRIES } else { RETRIES };
+        trouble.was_absent = source.is_absent;
+        trouble.is_passing = matches!(fault, Fault::Passing(_));
+        let is_awaited = trouble.was_absent || trouble.is_passing && self.patient_since.is_some();
+        let retries = if is_awaited { PATIENT_RETRIES } else { RETRIES };
         let pause = LONGEST_RETRY.min(RETRY * (1 << trouble.times.saturating_sub(RETRIES).min(4)));
         trouble.until = (again && trouble.times <= retries).then(|| Instant::now() + pause);
         bad

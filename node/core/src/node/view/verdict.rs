@@ -214,7 +214,8 @@ impl State {
         let mut order: Vec<Missing> = missing.keys().copied().collect();
         order.sort_by_key(|one| match one {
             Missing::Node(id) if self.counts(id) => (self.has_answered(id), !self.is_studio(id)),
-            _ => (false, false),
+            Missing::Drive(id) => (false, !self.is_given_up(id)),
+            Missing::Node(_) => (false, false),
         });
         for one in order {
             left_out.insert(one);
