@@ -294,7 +294,7 @@ fn two_colleagues() {
     let went = anna.burn();
     let new = Desk::new(&cluster, "Annas", "Anna");
     new.recover(&phrase, |browser| browser.fill("Address of a computer", &address), &went);
-    ben.browser.click("Give notice").see("Please keep it");
+    ben.browser.click("Give notice").see("Please keep the rest");
     new.browser.click("Overview").see("Ben's computer has given notice");
     new.look("notice");
 }
