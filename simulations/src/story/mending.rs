@@ -7,7 +7,7 @@ use safelight_core::world::SECOND;
 use safelight_core::world::book::{Entry, Wish};
 use safelight_core::world::dice::Dice;
 use safelight_core::world::drive::File;
-use safelight_core::world::machine::{Machine, Power};
+use safelight_core::world::machine::Power;
 use safelight_proto::id::{Hash, RollId, VolumeId};
 use safelight_proto::record::{Body, Leaver, Retired, Trash};
 
@@ -79,19 +79,27 @@ impl Simulation {
         self.say(machine, vec![Body::Retired(Retired { what: Leaver::Volume(volume), retired: false })]);
     }
 
-    /// Where nobody is left who can be reached from outside, one of them has a port opened: else they would never meet.
-    fn open_a_port(&mut self) {
-        let gone = |machine: &Machine| matches!(machine.power, Power::Gone) || machine.stolen;
-        let joined = |machine: &Machine| machine.home.records().next().is_some();
-        let mut there: Vec<&mut Machine> = self
-            .machines
-            .iter_mut()
-            .filter(|machine| joined(machine) && !gone(machine) && machine.tender.is_none())
-            .collect();
-        if !there.iter().any(|machine| machine.public)
-            && let Some(first) = there.first_mut()
-        {
-            first.public = true;
+    /// Opens a port where a machine knows nobody who can be reached from outside: else they would never meet. A member that
+    /// joined while the machine was off is of no use to it.
+    fn open_ports(&mut self) {
+        let is_there = |number: &usize| {
+            let machine = &self.machines[*number];
+            let gone = matches!(machine.power, Power::Gone) || machine.stolen;
+            machine.home.records().next().is_some() && !gone && machine.tender.is_none()
+        };
+        let there: Vec<usize> = (0..self.machines.len()).filter(is_there).collect();
+        for &machine in there.iter().rev() {
+            let admitted = self.machines[machine].home.records().filter_map(|record| match &record.body {
+                Body::Admit(admit) => self.machine_of(&admit.node),
+                _ => None,
+            });
+            let known: BTreeSet<usize> = admitted.filter(|number| there.contains(number)).collect();
+            if !known.iter().any(|number| self.machines[*number].public)
+                && let Some(&other) = known.iter().find(|number| **number != machine)
+            {
+                self.log(|| format!("machine {machine} can reach nobody, so machine {other} opens a port"));
+                self.machines[other].public = true;
+            }
         }
     }
 
@@ -112,7 +120,7 @@ impl Simulation {
                 self.boot_after(machine, 0);
             }
         }
-        self.open_a_port();
+        self.open_ports();
         // Until everybody has woken up, for what was told to sleepers meanwhile comes first, and has found everybody.
         let awake = self.machines.iter().map(|machine| machine.paused_until).fold(self.now, u64::max);
         self.pass(awake + 60 * SECOND);
