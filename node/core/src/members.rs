@@ -184,6 +184,10 @@ impl Members {
             _ => match self.ever(author).map(|member| Permission::of(member.role, *author, body)) {
                 Some(Permission::Yes) => self.while_it_belongs(id, author, body),
                 Some(other) => other,
+                // A vault's admission may fall with the studio that gave it. Its photos must not.
+                None if matches!(body, Body::Roll(_) | Body::Coding(_)) && self.adopted.contains_key(id) => {
+                    Permission::Yes
+                }
                 None => Permission::Unknown,
             },
         }

@@ -189,9 +189,9 @@ impl Manifest {
         first.map(|entry| entry.author)
     }
 
-    /// Whether `node` belongs here, or did, in that role.
+    /// Whether `node` belongs here, or did, in that role. Only a vault can have lost its admission.
     pub(super) fn was(&self, node: &NodeId, role: Role) -> bool {
-        self.members().ever(node).is_some_and(|member| member.role == role)
+        self.members().ever(node).map_or(Role::Vault, |member| member.role) == role
     }
 
     /// The vault that took `roll` in, as long as no studio has accepted it: by saying that it has its turn, by packing it

@@ -104,7 +104,7 @@ pub struct Change {
     pub added: Vec<Record>,
     /// Records that stand no more.
     pub superseded: Vec<RecordId>,
-    /// Records that stood until now, and do so no more because their author was removed.
+    /// Records that stood until now, and do so no more because their author was removed or cut off.
     pub fallen: Vec<Entry>,
     /// Whose words count has changed: any record may stand now, or stand no more.
     pub members: bool,
@@ -309,7 +309,7 @@ impl Manifest {
         self.lineages.note(&key, &entry.body);
         self.version += 1;
         self.ids.remove(&(entry.hlc, entry.id));
-        if self.members.is_removed(&entry.author) {
+        if self.members.get(&entry.author).is_none() {
             change.fallen.push((*entry).clone());
         }
         let bears = self.members.forget(&entry.id, &entry.author, &entry.body);

@@ -178,7 +178,7 @@ impl Manifest {
         let rivals = self.of_roll(&roll.roll, |key| matches!(key, Key::Roll(..)));
         let standing = rivals.min_by_key(|rival| {
             let vault = self.members().ever(&rival.author).is_none_or(|m| m.role == Role::Vault);
-            (vault, self.members().is_removed(&rival.author), rival.rank())
+            (vault, self.members().get(&rival.author).is_none(), rival.rank())
         })?;
         (standing.id == entry.id).then_some((roll, entry.author))
     }
@@ -202,7 +202,9 @@ impl Manifest {
         let said = self.of_roll(roll, |key| matches!(key, Key::Coding(_, coding, _) if chosen(coding)));
         let mut said: Vec<&Entry> = said.filter(may).collect();
         if said.len() > 1 {
-            said.sort_by_key(|e| (self.members().is_removed(&e.author), Some(e.author) != author, e.rank()));
+            said.sort_by_key(|e| {
+                (self.members().get(&e.author).is_none(), Some(e.author) != author, e.rank())
+            });
         }
         let mut codings: BTreeMap<CodingId, &Coding> = BTreeMap::new();
         for entry in said {

@@ -120,7 +120,7 @@ impl Writer<'_> {
         self.state.dirty.mark(Topic::Deletions);
     }
 
-    /// Adopts rolls and codings that stood here until their author was removed. Whoever removed it adopted those that
+    /// Adopts rolls and codings that stood here until their author was removed or cut off. The remover kept those that
     /// were known there. What comes later is never taken: a removed node could say anything of the past.
     fn adopt(&mut self, fallen: Vec<Entry>) {
         if fallen.is_empty() || !self.am_studio() {

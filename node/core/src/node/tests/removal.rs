@@ -384,6 +384,39 @@ fn a_vault_that_only_a_studio_apart_knew_is_cut_off_until_it_is_let_in_again() {
 }
 
 #[test]
+fn what_a_vault_took_in_stays_when_it_is_cut_off() {
+    let mut world = studios();
+    world.part(1, 2);
+    world.part(1, 3);
+    world.tell(
+        3,
+        Event::Say(vec![Body::Admit(Admit { node: id(4), role: Role::Vault, site: site("attic") })]),
+    );
+    let known = world.records(3);
+    world.add(4, known);
+    world.tell(4, Event::Say(vec![volume_info(4, Media::Nas)]));
+    world.tell(4, Event::VolumeOpened { volume: volume(4), shards: vec![] });
+    let roll = ingested(&mut world, 4, 50, 4);
+    world.pass(2_000);
+    world.meet(2, 4);
+    world.pass(10_000);
+    assert!(world.node(2).manifest().roll(&roll).is_some());
+
+    world.tell(1, remove(3, true));
+    world.meet(1, 2);
+    world.pass(30_000);
+    let backdated = forge(&mut world, 4, 51, Hlc(3), 2, 1);
+    for n in [1, 2] {
+        world.restart(n);
+        let manifest = world.node(n).manifest();
+        assert!(manifest.members().get(&id(4)).is_none() && manifest.roll(&backdated).is_none());
+        assert_eq!(manifest.roll(&roll).map(|(_, author)| author), Some(id(4)), "at {n}");
+        assert!(!manifest.codings(&roll).is_empty());
+        assert_eq!(manifest.unaccepted_from(&roll), Some(id(4)), "it is still a vault's");
+    }
+}
+
+#[test]
 fn a_vault_gets_in_by_a_studio_that_nobody_else_heard_of_unless_that_was_removed() {
     for was_removed in [false, true] {
         let mut world = three_sites();
