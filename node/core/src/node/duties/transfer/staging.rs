@@ -25,8 +25,8 @@ pub(super) fn review_staging(cx: &mut Context<Transfer>, roll: RollId) {
     let holdings = cx.manifest().holdings(&roll);
     let Some(held) = holdings.get(&layout.coding) else { return };
     let is_doubtful = |volume: &VolumeId| {
-        cx.manifest().host_of(volume).is_some_and(|host| cx.is_overdue(cx.care_grace(), &host))
-            && cx.volume_counts(volume)
+        let may_be_gone = |host| !cx.has_answered(&host) || cx.is_overdue(cx.care_grace(), &host);
+        cx.manifest().host_of(volume).is_some_and(may_be_gone) && cx.volume_counts(volume)
     };
     if layout.volumes.iter().any(|volume| held.contains_key(volume) && is_doubtful(volume)) {
         return;
