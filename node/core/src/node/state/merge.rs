@@ -123,7 +123,7 @@ impl Writer<'_> {
     /// Adopts rolls and codings that stood here until their author was removed or cut off. The remover kept those that
     /// were known there. What comes later is never taken: a removed node could say anything of the past.
     fn adopt(&mut self, fallen: Vec<Entry>) {
-        if fallen.is_empty() || !self.am_studio() {
+        if fallen.is_empty() {
             return;
         }
         // What others say, too, is not to stand by a thief's word.
@@ -136,6 +136,10 @@ impl Writer<'_> {
             _ => false,
         };
         let records: Vec<Record> = fallen.iter().filter(kept).filter_map(Entry::adoptable).collect();
-        self.say(Adopt::of(records).into_iter().map(Body::Adopt).collect());
+        if self.am_studio() {
+            self.say(Adopt::of(records).into_iter().map(Body::Adopt).collect());
+        } else {
+            self.republish_held(records);
+        }
     }
 }

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use safelight_proto::id::{NodeId, RollId};
+use safelight_proto::journal::is_journal;
 use safelight_proto::record::{Body, Coding, Hlc, Record, Roll};
 use safelight_proto::vocabulary::Role;
 
@@ -49,6 +50,22 @@ impl Writer<'_> {
         for (roll, words) in known {
             if !agree(&words, &self.words_on(&roll)) {
                 words.into_iter().for_each(|(at, body)| self.say_as_of(at, body));
+            }
+        }
+    }
+
+    /// Publishes under this vault's name the `fallen` rolls of which it holds shards. It may not adopt them, and perhaps no
+    /// studio has heard of them. A journal counts only from a studio.
+    pub(super) fn republish_held(&mut self, fallen: Vec<Record>) {
+        let rolls = fallen.iter().filter_map(|record| match &record.body {
+            Body::Roll(roll) if !is_journal(roll.shoot) => Some(roll.roll),
+            _ => None,
+        });
+        let held: BTreeSet<RollId> =
+            rolls.filter(|roll| self.ledger.of_roll(roll).next().is_some()).collect();
+        for record in fallen {
+            if record.key().roll().is_some_and(|roll| held.contains(roll)) {
+                self.say_as_of(record.hlc.following(), record.body);
             }
         }
     }

@@ -417,6 +417,24 @@ fn what_a_vault_took_in_stays_when_it_is_cut_off() {
 }
 
 #[test]
+fn a_vault_keeps_a_roll_that_no_studio_knew_when_its_author_was_removed() {
+    let mut world = three_sites();
+    world.part(1, 2);
+    world.part(1, 3);
+    let roll = ingested(&mut world, 2, 51, 3);
+    world.pass(10_000);
+    assert!(world.node(3).shards().of_roll(&roll).next().is_some());
+    assert!(world.node(1).manifest().roll(&roll).is_none());
+
+    world.tell(1, remove(2, false));
+    world.meet(1, 3);
+    world.pass(30_000);
+    let manifest = world.node(1).manifest();
+    assert_eq!(manifest.roll(&roll).map(|(_, author)| author), Some(id(3)));
+    assert!(!manifest.codings(&roll).is_empty());
+}
+
+#[test]
 fn a_vault_gets_in_by_a_studio_that_nobody_else_heard_of_unless_that_was_removed() {
     for was_removed in [false, true] {
         let mut world = three_sites();
