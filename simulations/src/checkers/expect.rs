@@ -7,7 +7,7 @@ use safelight_core::place::{Topology, Verdict, evaluate};
 use safelight_core::world::book::Wish;
 use safelight_proto::id::RollId;
 
-use super::{standing, view};
+use super::{meets_rule, view};
 use crate::checkers::simulation::Simulation;
 use crate::mutant::Mutant;
 
@@ -133,7 +133,7 @@ impl Simulation {
 
     fn is_met(&self, roll: RollId) -> bool {
         if !self.observer.rule.full {
-            return standing(&self.book, roll, &self.drives, &self.machines, None, u64::MAX).0;
+            return meets_rule(&self.book, roll, &self.drives, &self.machines, u64::MAX);
         }
         // Literal copies are a matter of the whole shoot.
         let of = |roll: &RollId| self.book.rolls.get(roll).map(|entry| entry.shoot);

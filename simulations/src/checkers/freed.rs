@@ -2,24 +2,64 @@
 
 use std::collections::BTreeMap;
 
-use safelight_core::place::{RollView, Topology, evaluate_roll};
-use safelight_core::world::book::Book;
+use safelight_core::place::{Holding, RollView, Topology, evaluate_roll};
+use safelight_core::world::book::{Book, Missing};
 use safelight_core::world::drive::Drive;
 use safelight_core::world::machine::Machine;
 use safelight_proto::id::{Hash, RollId, VolumeId};
 
-use super::view;
+use super::{Checkers, view};
+
+/// What is really so.
+type Truth<'a> = (&'a Book, &'a [Machine], &'a BTreeMap<VolumeId, Drive>);
+
+impl Checkers {
+    /// The shards of `roll` on which machine `number` may rely, but for one. Among them are those that a fault took from
+    /// another machine since `unknown`, until it hears so. Not among them are those that it gave up just before a power cut.
+    pub(super) fn knowable(
+        &self,
+        (book, machines, drives): Truth,
+        number: usize,
+        roll: RollId,
+        without: Option<(VolumeId, Hash)>,
+        unknown: u64,
+    ) -> Option<RollView> {
+        let (machine, entry) = (&machines[number], book.rolls.get(&roll)?);
+        let claims = machine.node().map(|node| node.manifest().holdings(&roll)).unwrap_or_default();
+        let mut view = book.view(roll, drives.values(), without, Some(unknown))?;
+        for (coding, view) in entry.codings.values().zip(&mut view.codings) {
+            for (index, hash) in (0u8..).zip(&coding.shards) {
+                for (&volume, drive) in drives {
+                    let holding = Holding { index: index.into(), volume };
+                    let claim = claims.get(&coding.coding).and_then(|held| held.get(&volume));
+                    if !claim.is_some_and(|indexes| indexes.contains(&index)) {
+                        if self.staged.get(&(number, volume, *hash)).is_some_and(|life| *life < machine.life)
+                        {
+                            view.holdings.retain(|held| *held != holding);
+                        }
+                    } else if drive.home != number
+                        && drive.file(hash).is_none()
+                        && matches!(book.missing(Some(drive), volume, hash), Some(Missing::Taken(at)) if at >= unknown)
+                    {
+                        view.holdings.push(holding);
+                    }
+                }
+            }
+        }
+        Some(view)
+    }
+}
 
 /// Whether a roll that falls short of its rule survives less without one shard on machine `number`: by what lies where its
 /// layout wants it, and by what else that machine has. What others have beside may go in this very moment.
 pub(super) fn is_missed(
-    (book, machines, drives): (&Book, &[Machine], &BTreeMap<VolumeId, Drive>),
+    (book, machines, drives): Truth,
     number: usize,
-    roll: RollId,
-    (volume, hash): (VolumeId, Hash),
+    volume: VolumeId,
+    (with, without): (RollView, RollView),
     unknown: u64,
 ) -> bool {
-    let node = machines[number].node();
+    let (node, roll) = (machines[number].node(), with.roll);
     let laid_out = node.and_then(|node| node.manifest().laid_out(&roll));
     let (Some((layout, _)), Some(entry)) = (laid_out, book.rolls.get(&roll)) else { return false };
     // On a drive that has only just come back nobody relies.
@@ -41,17 +81,16 @@ pub(super) fn is_missed(
     if layout.volumes.iter().any(has_just_died) {
         return false;
     }
-    let only = |without| -> Option<RollView> {
-        let mut view = book.view(roll, drives.values(), without, Some(unknown))?;
+    let only = |mut view: RollView| {
         for (coding, view) in entry.codings.keys().zip(&mut view.codings) {
             view.holdings.retain(|held| {
                 let wanted = layout.volumes.get(usize::from(held.index)) == Some(&held.volume);
                 wanted && layout.coding == *coding || is_here(&held.volume)
             });
         }
-        Some(view)
+        view
     };
-    let (Some(before), Some(after)) = (only(None), only(Some((volume, hash)))) else { return false };
+    let (before, after) = (only(with), only(without));
     let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
     let standing = |view: &RollView| evaluate_roll(&topology, &book.floor, view);
     let (before, after) = (standing(&before), standing(&after));

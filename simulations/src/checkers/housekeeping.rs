@@ -8,7 +8,7 @@ use safelight_proto::id::RollId;
 use safelight_proto::record::{Body, Record};
 
 use super::simulation::Simulation;
-use super::{Checkers, standing, tolerance};
+use super::{Checkers, meets_rule, tolerance};
 
 /// Looks at what a node wrote down in a tick.
 pub(super) fn check(world: &mut World<Checkers>, machine: usize, writes: &[Write]) {
@@ -30,7 +30,7 @@ fn joined(world: &mut World<Checkers>, machine: usize, new: RollId) {
     let body = world.node(machine).and_then(|node| node.manifest().body(&new));
     let Some(joins) = body.map(|body| body.joins.clone()).filter(|joins| !joins.is_empty()) else { return };
     let unknown = world.now.saturating_sub(tolerance(&world.machines[machine].settings));
-    if !standing(&world.book, new, &world.drives, &world.machines, None, unknown).0 {
+    if !meets_rule(&world.book, new, &world.drives, &world.machines, unknown) {
         let what =
             format!("machine {machine} gives up small rolls for roll {}, which is not safe", new.short());
         world.observer.report("joining", world.now, what);

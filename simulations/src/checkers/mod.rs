@@ -13,7 +13,7 @@ mod theft;
 mod told;
 mod verdict;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use safelight_core::event::{Effect, Event, Memory, Remake, Shard, Step, Write};
 use safelight_core::node::Node;
@@ -53,8 +53,8 @@ pub struct Checkers {
     dead: BTreeMap<(usize, RollId), u64>,
     /// Since which uptime a shard is surplus, by the machine's own word.
     surplus: BTreeMap<(usize, VolumeId, Hash), u64>,
-    /// Staged shards that a machine gives up in this step.
-    staged: BTreeSet<(usize, VolumeId, Hash)>,
+    /// Staged shards that a machine has given up and not yet unlinked, with the life in which it did.
+    staged: BTreeMap<(usize, VolumeId, Hash), u64>,
     /// Looks at verdicts so far.
     pub looks: u64,
     /// What people at the machines were told.
@@ -211,7 +211,7 @@ impl Checkers {
         let dead = over(self.dead.get(&(number, row.roll)));
         let surplus = self.surplus.get(&(number, volume, row.hash));
         if row.staged && !dead && surplus.is_none() {
-            self.staged.insert((number, volume, row.hash));
+            self.staged.insert((number, volume, row.hash), machine.life);
         }
         if !dead && !over(surplus) && !row.staged {
             let (roll, index, on) = (row.roll.short(), row.index, volume.short());
@@ -253,8 +253,13 @@ impl Checkers {
             return;
         }
         let unknown = now.saturating_sub(tolerance(&machine.settings));
-        if self.staged.remove(&(number, volume, hash))
-            && freed::is_missed((book, machines, drives), number, roll, (volume, hash), unknown)
+        let was_staged = self.staged.remove(&(number, volume, hash)).is_some();
+        let knowable = |without| self.knowable((book, machines, drives), number, roll, without, unknown);
+        let (Some(with), Some(without)) = (knowable(None), knowable(Some((volume, hash)))) else { return };
+        let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
+        let meets = |view: &RollView| evaluate_roll(&topology, &book.floor, view).met();
+        let breaks_rule = meets(&with) && !meets(&without);
+        if was_staged && freed::is_missed((book, machines, drives), number, volume, (with, without), unknown)
         {
             let (of, index, on) = (roll.short(), file.index, volume.short());
             let (there, counted) =
@@ -270,7 +275,6 @@ impl Checkers {
             let holding = |(index, volume): (u16, &VolumeId)| Holding { index, volume: *volume };
             let holdings: Vec<Holding> = (0u16..).zip(&layout.volumes).map(holding).collect();
             let codings = vec![CodingView { k: coding.k, known_anywhere: holdings.len() as u16, holdings }];
-            let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
             let view = RollView {
                 roll,
                 sealed_len: entry.sealed_len,
@@ -278,17 +282,21 @@ impl Checkers {
                 needs: Vec::new(),
                 codings,
             };
-            evaluate_roll(&topology, &book.floor, &view).met()
+            meets(&view)
         });
-        let before = standing(book, roll, drives, machines, None, unknown);
-        let after = standing(book, roll, drives, machines, Some((volume, hash)), unknown);
-        if before.0 && !after.0 && planned || before.1 && !after.1 {
+        let is_readable = |without| {
+            let view = book.view(roll, drives.values(), without, None);
+            view.is_some_and(|view| {
+                view.codings.iter().any(|coding| coding.known_anywhere >= coding.k.into())
+            })
+        };
+        let is_gone = is_readable(None) && !is_readable(Some((volume, hash)));
+        if breaks_rule && planned || is_gone {
             let (of, index, on) = (roll.short(), file.index, volume.short());
-            let (met, readable) = (before.0 && !after.0, before.1 && !after.1);
             let there = lying(drives, machines, roll);
             let counted = machine.node().map(|node| counted(node, &roll));
             let what = format!(
-                "machine {number} unlinks shard {index} of roll {of} on {on}: rule broken {met}, gone {readable}; there are \
+                "machine {number} unlinks shard {index} of roll {of} on {on}: rule broken {breaks_rule}, gone {is_gone}; there are \
                  {there}; it counts {counted:?}"
             );
             self.report("unlink", now, what);
@@ -338,24 +346,18 @@ pub fn tolerance(settings: &Settings) -> u64 {
     settings.scrub_period.max(2 * settings.audit_period) + settings.grace_site.max(settings.grace_node) + LAG
 }
 
-/// Whether a roll meets the default rule but for one shard, as far as anybody can know: what was taken since `unknown`
-/// counts, and so do machines that are off. And whether it can really be rebuilt.
-pub fn standing(
+/// Whether a roll meets the default rule, as far as anybody can know: what was taken since `unknown` counts, and so do
+/// machines that are off.
+pub fn meets_rule(
     book: &Book,
     roll: RollId,
     drives: &BTreeMap<VolumeId, Drive>,
     machines: &[Machine],
-    without: Option<(VolumeId, Hash)>,
     unknown: u64,
-) -> (bool, bool) {
+) -> bool {
     let topology = Topology::new(drives.values().map(|drive| view(drive, machines)));
-    let met = book
-        .view(roll, drives.values(), without, Some(unknown))
-        .is_some_and(|view| evaluate_roll(&topology, &book.floor, &view).met());
-    let readable = book
-        .view(roll, drives.values(), without, None)
-        .is_some_and(|view| view.codings.iter().any(|coding| coding.known_anywhere >= coding.k.into()));
-    (met, readable)
+    book.view(roll, drives.values(), None, Some(unknown))
+        .is_some_and(|view| evaluate_roll(&topology, &book.floor, &view).met())
 }
 
 /// A drive as it really stands.
