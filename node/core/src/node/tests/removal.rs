@@ -149,21 +149,6 @@ fn what_only_the_removed_machine_still_has_stays_deleted() {
     assert!(world.node(1).is_dead(&roll), "else it would be back as lost");
 }
 
-#[test]
-fn a_vault_keeps_nothing_that_no_studio_adopted() {
-    let mut world = three_sites();
-    world.part(1, 2);
-    world.part(1, 3);
-    let theirs = ingested(&mut world, 2, 60, 3);
-    world.pass(2_000);
-    assert!(world.node(3).manifest().roll(&theirs).is_some());
-    world.tell(1, remove(2, false));
-    world.meet(1, 3);
-    world.pass(30_000);
-    assert!(world.node(3).manifest().roll(&theirs).is_none());
-    assert!(alike(&world, 1, 3));
-}
-
 /// Lets in studio 5, which has no volume, beside the three sites. It meets studio 1 and vault 2.
 fn with_second_studio() -> World {
     let mut world = three_sites();
@@ -432,6 +417,9 @@ fn a_vault_keeps_a_roll_that_no_studio_knew_when_its_author_was_removed() {
     let manifest = world.node(1).manifest();
     assert_eq!(manifest.roll(&roll).map(|(_, author)| author), Some(id(3)));
     assert!(!manifest.codings(&roll).is_empty());
+    assert!(alike(&world, 1, 3));
+    let backdated = forge(&mut world, 2, 52, Hlc(3), 3, 1);
+    assert!(world.node(3).manifest().roll(&backdated).is_none());
 }
 
 #[test]
