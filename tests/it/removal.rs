@@ -119,6 +119,40 @@ fn a_removed_vault_is_made_up_for_and_cannot_come_back() {
 }
 
 #[test]
+fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.join("friend", &["nas", "usb"]);
+    for node in ["studio", "laptop", "friend"] {
+        cluster.until_online(node, 3);
+    }
+    cluster.stop("studio");
+    cluster.until_away("laptop", "studio");
+    let card = cluster.place("card");
+    let went = handful(&card, 22);
+    cluster.ingest("laptop", &card, "Smith");
+    cluster.until_safe("laptop", "Smith");
+    cluster.burn("laptop");
+    cluster.stop("friend");
+
+    cluster.start("studio");
+    let removed =
+        cluster.ask("studio", &words!["remove", "laptop", "--phrase-file", cluster.phrase()]).done();
+    assert_eq!(removed["may_miss_changes"], true);
+    // The friend hears of the removal while its drives are unplugged.
+    let drives = ["nas", "usb"].map(|media| (cluster.volume("friend", media), cluster.place(media)));
+    drives.iter().for_each(|(drive, away)| fs::rename(drive, away).expect("unplugged"));
+    cluster.start("friend");
+    cluster.introduce("studio", "friend");
+    shut_out(&cluster, "friend", "laptop", &removed["removed"]["id"]);
+    drives.iter().for_each(|(drive, away)| fs::rename(away, drive).expect("plugged in"));
+    cluster.until_safe("studio", "Smith");
+    assert_same(&went, &cluster.restore_all("studio", "back", &[]).join("Smith"));
+}
+
+#[test]
 fn a_removed_studios_photos_stay_and_so_do_those_it_let_in() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["hdd"]);

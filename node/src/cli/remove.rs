@@ -112,9 +112,7 @@ fn stays(document: &RemovalDoc) -> String {
         let names = some(&document.let_in);
         text.push_str(&format!("It had let in {names}, and they stay. Remove any that you do not know.\n"));
     }
-    if document.removed.role == "studio" {
-        text += "A vault that only it had let in is shut out, too, and has to be invited again; `safelight status` names it.\n";
-    }
+    text.extend(document.unheard().into_iter().flat_map(|line| [line, "\n"]));
     if !document.back.is_empty() {
         let names = some(&document.back);
         text.push_str(&format!("It had removed {names}. They belong to your library again.\n"));
@@ -236,6 +234,7 @@ mod tests {
             undeleted: 2,
             studios: 1,
             may_hold_unknown_work: false,
+            may_miss_changes: true,
             verdict: Verdict::CatchingUp,
             shoots: vec![fallen; 12],
         };
@@ -244,6 +243,7 @@ mod tests {
             "is removed",
             "read what it has",
             "come back",
+            "Look through the trash",
             "had let in nas",
             "attic lost",
             "barn. They belong",

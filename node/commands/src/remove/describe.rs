@@ -98,6 +98,9 @@ pub fn describe(
         undeleted: undone.len() as u64,
         studios: studios as u64,
         may_hold_unknown_work: volumes.any(|volume| node.may_hold_unknown_work(&volume)),
+        may_miss_changes: role == Role::Studio
+            && (!node.has_synced_with_all()
+                || node.silent().any(|other| other != *id && !node.tended_by(id).contains(&other))),
         verdict: Verdict::Safe,
         shoots: Vec::new(),
     })

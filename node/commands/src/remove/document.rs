@@ -53,6 +53,9 @@ pub struct RemovalDoc {
     /// Its drive or bucket may have work that the library lacks.
     #[serde(default)]
     pub may_hold_unknown_work: bool,
+    /// It is a studio, and another computer that may know of its last changes has not been heard.
+    #[serde(default)]
+    pub may_miss_changes: bool,
     /// The library's verdict without it.
     pub verdict: Verdict,
     /// The shoots that are not safe without it.
@@ -60,6 +63,21 @@ pub struct RemovalDoc {
 }
 
 impl RemovalDoc {
+    /// What may go with a studio because this computer has not heard of it, and how to keep that.
+    pub fn unheard(&self) -> Vec<&'static str> {
+        let vaults = "A vault that it let in, and that this computer has not heard of, is shut out too. Its drives may have photos \
+                      that your library lacks: add them on this computer first, then invite it again.";
+        let changes = if self.preview {
+            "Some computers have not answered, and may know of its last changes to folders and the trash. Turn them on first if \
+             you can, or those changes are left out."
+        } else {
+            "Some computers have not answered, so its last changes to folders and the trash may be left out. Look through the \
+             trash, and get its latest edits by restoring their shoots."
+        };
+        let told = [(self.removed.role == "studio", vaults), (self.may_miss_changes, changes)];
+        told.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
+    }
+
     /// What its owner has to know before erasing it.
     pub fn warning(&self) -> Option<&'static str> {
         self.may_hold_unknown_work.then_some(

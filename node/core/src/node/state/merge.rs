@@ -139,7 +139,7 @@ impl Writer<'_> {
         if self.am_studio() {
             self.say(Adopt::of(records).into_iter().map(Body::Adopt).collect());
         } else {
-            self.republish_held(records);
+            self.republish(records);
         }
     }
 }

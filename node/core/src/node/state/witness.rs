@@ -54,17 +54,16 @@ impl Writer<'_> {
         }
     }
 
-    /// Publishes under this vault's name the `fallen` rolls of which it holds shards. It may not adopt them, and perhaps no
-    /// studio has heard of them. A journal counts only from a studio.
-    pub(super) fn republish_held(&mut self, fallen: Vec<Record>) {
+    /// Publishes the `fallen` rolls under this vault's name. It may not adopt them, and perhaps no studio has heard of them.
+    /// Their shards may be elsewhere, or on a drive that is unplugged. A journal counts only from a studio.
+    pub(super) fn republish(&mut self, fallen: Vec<Record>) {
         let rolls = fallen.iter().filter_map(|record| match &record.body {
             Body::Roll(roll) if !is_journal(roll.shoot) => Some(roll.roll),
             _ => None,
         });
-        let held: BTreeSet<RollId> =
-            rolls.filter(|roll| self.ledger.of_roll(roll).next().is_some()).collect();
+        let rolls: BTreeSet<RollId> = rolls.collect();
         for record in fallen {
-            if record.key().roll().is_some_and(|roll| held.contains(roll)) {
+            if record.key().roll().is_some_and(|roll| rolls.contains(roll)) {
                 self.say_as_of(record.hlc.following(), record.body);
             }
         }

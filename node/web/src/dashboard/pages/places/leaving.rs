@@ -134,7 +134,7 @@ fn consequences(title: &str, removal: &RemovalDoc) -> Markup {
             "This cannot be undone. Without it" @if removal.preview { ", after repairs," } " your library is "
             (badge(verdict_words(removal.verdict)))
         }))
-        @if removal.removed.role == "studio" { p { "A computer that only it had let in is shut out too, and needs a new invite." } }
+        @for text in removal.unheard() { p { (text) } }
         @if removal.removed.role == "studio" && !removal.preview {
             section.card.stack.risk {
                 h2 { "One step is left" }
