@@ -33,6 +33,20 @@ fn a_friend_that_is_off_is_named_and_the_shoot_stays_safe() {
 }
 
 #[test]
+fn a_card_does_not_wait_for_a_friends_unplugged_drive() {
+    let mut cluster = with_a_safe_shoot();
+    cluster.stop("friend");
+    cluster.stop("cloud");
+    let card = cluster.place("next card");
+    handful(&card, 71);
+    cluster.ingest("studio", &card, "Jones");
+    fs::rename(cluster.volume("friend", "nas"), cluster.place("away")).expect("unplugged");
+    cluster.start("friend");
+    cluster.start("cloud");
+    cluster.until_safe("studio", "Jones");
+}
+
+#[test]
 fn a_computer_that_reaches_nobody_says_what_was_so() {
     let mut cluster = with_a_safe_shoot();
     cluster.kill("friend");

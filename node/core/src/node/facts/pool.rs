@@ -25,7 +25,7 @@ pub(crate) struct Pool {
     all: Topology,
     /// Of these the ones within reach, for rolls that cannot wait for anybody.
     near: Topology,
-    /// Volumes whose nodes have been out of reach for a while.
+    /// Volumes that have been out of reach for a while.
     silent: BTreeSet<VolumeId>,
     /// All that stay, with no room on the silent ones. Only made where there are such.
     answering: Topology,

@@ -248,9 +248,10 @@ impl State {
         self.trouble().failing().iter().map(|(volume, rolls)| (*volume, rolls.len()))
     }
 
-    /// The volumes of `topology` whose nodes have been out of reach for a while, or take nothing for now.
+    /// The volumes of `topology` that have been out of reach for a while, or take nothing for now.
     pub(crate) fn silent_volumes(&self, topology: &Topology) -> BTreeSet<VolumeId> {
-        topology.volumes().iter().filter(|view| self.is_silent(&view.node)).map(|view| view.id).collect()
+        let silent = topology.volumes().iter().filter(|view| self.is_silent(&view.node, &view.id));
+        silent.map(|view| view.id).collect()
     }
 
     /// Whether `node` has never answered, or has been out of reach for longer than one computer is waited for.
@@ -265,13 +266,20 @@ impl State {
         self.manifest().node(node).is_some_and(|info| info.paused_until > self.now().wall)
     }
 
-    fn is_silent(&self, node: &NodeId) -> bool {
+    fn is_silent(&self, node: &NodeId, volume: &VolumeId) -> bool {
+        // A vault's unplugged drive counts for weeks, and nobody there may notice it.
+        let is_unplugged = !self.is_studio(node)
+            && self.manifest().volume(volume).is_some_and(|(_, info)| {
+                info.absent != 0 && self.now().wall.abs_diff(info.absent) >= SILENT_AFTER_MS
+            });
         // A studio's cards wait no more for a paused computer than for one that is off.
         let holds_up = self.is_paused(node)
             && self.computer_of(*node) != self.id()
             && self.settings().within_hours
             && self.am_studio();
-        holds_up || !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
+        is_unplugged
+            || holds_up
+            || !self.is_near(node) && self.presence().away_for(node, self.now()) >= SILENT_AFTER_MS
     }
 
     /// Must cover all that [`Self::new_pool`] reads: the pool is kept for as long as this stays the same.
@@ -281,7 +289,7 @@ impl State {
             is_failing: self.is_failing(&info.volume),
             is_stopover: self.is_stopover(&info.volume),
             is_near: self.is_near(&host),
-            is_silent: self.is_silent(&host),
+            is_silent: self.is_silent(&host, &info.volume),
         };
         Inputs {
             volumes_version: self.manifest().volumes_version(),
