@@ -84,6 +84,8 @@ pub const ADDRESS_BYTES: usize = 256;
 pub const WAYS: usize = 16;
 /// Studios that a node record names as replaced.
 pub const PREDECESSORS: usize = 16;
+/// Cut-off vaults that a node record names. Others take their places when they are removed.
+pub const CUT_OFF_VAULTS: usize = 16;
 /// Ids of the shoot that a studio has put first.
 pub const FIRST_SHOOT_IDS: usize = 64;
 /// Nodes that a shard request names as possible feeders.

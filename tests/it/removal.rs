@@ -153,6 +153,53 @@ fn a_card_that_only_a_vault_knew_outlasts_the_removal_of_its_laptop() {
 }
 
 #[test]
+fn a_vault_that_only_a_stolen_laptop_knew_is_named_and_its_photos_come_back() {
+    let mut cluster = Cluster::new();
+    cluster.found("studio", &["hdd"]);
+    cluster.join_studio("laptop", &["ssd"]);
+    cluster.start("laptop");
+    cluster.until_online("laptop", 2);
+    cluster.until_online("studio", 2);
+    cluster.stop("studio");
+    cluster.until_away("laptop", "studio");
+    cluster.join_with("friend", &cluster.invite("laptop"), &["nas", "usb"]).done();
+    cluster.start("friend");
+    cluster.until("laptop", "it knows the friend's drives", |status| {
+        status["volumes"].as_array().is_some_and(|all| all.len() == 4)
+    });
+    let card = cluster.place("card");
+    let went = handful(&card, 23);
+    cluster.ingest("laptop", &card, "Smith");
+    cluster.until_safe("laptop", "Smith");
+    cluster.burn("laptop");
+    cluster.stop("friend");
+
+    cluster.start("studio");
+    cluster.ask("studio", &words!["remove", "laptop", "--phrase-file", cluster.phrase()]).done();
+    cluster.start("friend");
+    cluster.introduce("studio", "friend");
+    cluster.until("studio", "it names the friend", |status| status["has_cut_off_vault"] == true);
+    cluster.stop("friend");
+    cluster.stop("studio");
+    cluster.start("studio");
+    let status = cluster.status("studio");
+    assert_eq!(status["verdict"], "at-risk", "{status:#}");
+    let mut warnings = status["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let warning = warnings.find(|text| text.starts_with("friend is shut out")).expect("a warning");
+    let (_, id) = warning.rsplit_once("safelight remove ").expect("the next step");
+
+    let ([nas, usb], back) =
+        (["nas", "usb"].map(|media| cluster.volume("friend", media)), cluster.place("back"));
+    cluster.homeless(&words!["salvage", nas, usb, "--phrase-file", cluster.phrase(), "--to", back]).done();
+    assert_same(&went, &back.join("Smith"));
+    assert_eq!(cluster.ask("studio", &words!["remove", id]).done()["may_hold_unknown_work"], true);
+    assert_eq!(cluster.status("studio")["verdict"], "safe");
+    cluster.start("friend");
+    cluster.introduce("studio", "friend");
+    cluster.until("friend", "it knows that it was removed", knows_that_it_was_removed);
+}
+
+#[test]
 fn a_removed_studios_photos_stay_and_so_do_those_it_let_in() {
     let mut cluster = Cluster::new();
     cluster.found("studio", &["hdd"]);

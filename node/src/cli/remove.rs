@@ -183,7 +183,9 @@ fn next(document: &RemovalDoc) -> String {
     };
     let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "(sealed)".to_owned());
     let names: Vec<String> = document.shoots.iter().map(|shoot| name(&shoot.name)).collect();
-    format!("{safety} Not safe without it: {}.\nNext: safelight status\n", some(&names))
+    let fallen =
+        if names.is_empty() { String::new() } else { format!(" Not safe without it: {}.", some(&names)) };
+    format!("{safety}{fallen}\nNext: safelight status\n")
 }
 
 fn some(names: &[String]) -> String {

@@ -1,5 +1,7 @@
 //! What a node says of itself.
 
+use std::collections::BTreeMap;
+
 use super::convert::within;
 use super::{Hlc, RecordError};
 use crate::id::{NodeId, ShootId};
@@ -32,6 +34,8 @@ pub struct NodeInfo {
     pub paused_until: u64,
     /// The hours in which it copies, by UTC, as `21:00-06:00`; empty for all day.
     pub hours: String,
+    /// The vaults that it knows of and that only a removed studio had admitted, with their names.
+    pub cut_off: BTreeMap<NodeId, String>,
 }
 
 /// A way in which a node sends messages to people.
@@ -94,6 +98,8 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
     let way = |way: &Way| schema::Way { target: way.target, told: way.told.iter().map(told).collect() };
     let predecessor =
         |(node, since): &(NodeId, u64)| schema::Predecessor { node: node.0.to_vec(), since: *since };
+    let cut_off =
+        |(node, name): (&NodeId, &String)| schema::CutOffVault { node: node.0.to_vec(), name: name.clone() };
     schema::Node {
         name: b.name.clone(),
         addresses: b.addresses.clone(),
@@ -107,6 +113,7 @@ pub(super) fn to_schema(b: &NodeInfo) -> schema::Node {
         backlog_under_way: b.backlog.under_way,
         predecessors: b.predecessors.iter().map(predecessor).collect(),
         first: b.first.iter().map(|id| id.0.to_vec()).collect(),
+        cut_off: b.cut_off.iter().map(cut_off).collect(),
     }
 }
 
@@ -116,14 +123,20 @@ fn way_from_schema(way: schema::Way) -> Result<Way> {
     Ok(Way { target: way.target, told: told.collect() })
 }
 
+fn is_name(text: &str) -> bool {
+    (1..=limit::NAME_BYTES).contains(&text.len()) && !text.chars().any(char::is_control)
+}
+
+fn cut_off_from_schema(vault: schema::CutOffVault) -> Option<(NodeId, String)> {
+    NodeId::from_slice(&vault.node).ok().zip(is_name(&vault.name).then_some(vault.name))
+}
+
 pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
-    let name_fits = !b.name.is_empty() && !b.name.chars().any(char::is_control);
-    within(b.name.len(), limit::NAME_BYTES, "name")?;
     within(b.addresses.len(), limit::ADDRESSES, "number of addresses")?;
     for address in &b.addresses {
         within(address.len(), limit::ADDRESS_BYTES, "address")?;
     }
-    if !name_fits {
+    if !is_name(&b.name) {
         return Err(RecordError::Bounds("name"));
     }
     let process = b.process.filter(|process| process.number != 0).map(|process| Process {
@@ -134,7 +147,7 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
     });
     within(b.ways.len(), limit::WAYS, "number of ways")?;
     let ways = b.ways.into_iter().map(way_from_schema).collect::<Result<_>>()?;
-    // Versions that do not know this field accept the record whatever it holds, so this one has to as well.
+    // Versions that do not know the later fields accept the record whatever they hold, so this one has to as well.
     let predecessor = |one: &schema::Predecessor| Some((NodeId(one.node[..].try_into().ok()?), one.since));
     Ok(NodeInfo {
         name: b.name,
@@ -153,5 +166,6 @@ pub(super) fn from_schema(b: schema::Node) -> Result<NodeInfo> {
             .filter_map(|id| ShootId::from_slice(id).ok())
             .take(limit::FIRST_SHOOT_IDS)
             .collect(),
+        cut_off: b.cut_off.into_iter().filter_map(cut_off_from_schema).take(limit::CUT_OFF_VAULTS).collect(),
     })
 }

@@ -48,6 +48,9 @@ pub struct StatusDoc {
     /// A carried drive holds work that the library does not have.
     #[serde(default)]
     pub has_unknown_cargo: bool,
+    /// A vault that only a removed studio had let in may hold work that the library does not have.
+    #[serde(default)]
+    pub has_cut_off_vault: bool,
     /// The hosts that want to stop keeping photos of this library. They are among the warnings, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notices_given: Vec<Notice>,

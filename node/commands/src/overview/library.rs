@@ -70,10 +70,12 @@ pub fn status(
     tell_of_trash(node, &mut documents);
     let unknown = unknown_cargo(node);
     let has_unknown_cargo = !unknown.is_empty();
+    let cut_off = members::cut_off(node);
+    let has_cut_off_vault = !cut_off.is_empty();
     let verdict = documents
         .iter()
         .map(|shoot| shoot.verdict)
-        .chain(has_unknown_cargo.then_some(Verdict::AtRisk))
+        .chain((has_unknown_cargo || has_cut_off_vault).then_some(Verdict::AtRisk))
         .max()
         .unwrap_or(Verdict::Safe);
     // `nodes` and `volumes` ask for no shoot, and show nothing of this.
@@ -106,6 +108,7 @@ pub fn status(
         rule: node.manifest().rule(None).to_string(),
         verdict,
         has_unknown_cargo,
+        has_cut_off_vault,
         transfers,
         paused: engine.gate.pause().map(|pause| PauseDoc {
             until: (pause != Pause::UNTIL_RESUMED).then(|| pause.setting()),
@@ -121,6 +124,7 @@ pub fn status(
         }),
         warnings: warnings(node, &sight.judged, local)
             .into_iter()
+            .chain(cut_off)
             .chain(full(node, local, &volumes, verdict))
             .chain(aged(&volumes))
             .chain(behind)

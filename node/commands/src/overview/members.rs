@@ -5,23 +5,25 @@ use safelight_common::units::{moment, plain, rfc3339};
 use safelight_common::{Notice, Step, notice, wall_millis};
 use safelight_core::node::{Condition, Node};
 use safelight_engine::hosting::NOTICE_MS;
+use safelight_proto::id::NodeId;
 use safelight_proto::vocabulary::Role;
 
-/// Nodes that nobody who counts has let in any more: whether they are known is for the owner to say.
-pub fn cut_off(node: &Node) -> impl Iterator<Item = Notice> {
-    let cut_off = node.manifest().cut_off();
-    let others = cut_off.into_iter().filter(|(id, _)| *id != node.id() && node.belongs());
-    others.filter(|(id, _)| !node.manifest().members().is_removed(id)).map(|(id, name)| {
+/// Vaults that only a removed studio had admitted. The command has the whole id: a member may have the same name or short id.
+pub fn cut_off(node: &Node) -> Vec<Notice> {
+    let vaults = node.manifest().cut_off().into_iter().filter(|_| node.belongs());
+    let warning = |(id, name): (NodeId, &str)| {
         notice!(
             "member-cut-off",
-            "{} ({}) does not belong to your library any more: a computer that was removed had let it in. \
-             What is on its drives does not count. If you know it, invite it again, with a new data folder, \
-             and add its drives there: {}",
-            public(&name),
-            public(&id.short()),
-            Step::AddVolume.there()
+            "{} is shut out, because the computer that had let it in was removed. If it is yours, its drives may have \
+             photos that your library lacks. Add them on a studio (`{}`), or read them with `{}`. After that, or if it is not \
+             yours, run this on a studio: {}",
+            public(&plain(name)),
+            Step::AddVolume,
+            Step::Salvage,
+            Step::RemoveNode { node: id.to_string() }
         )
-    })
+    };
+    vaults.map(warning).collect()
 }
 
 /// A sentence for each node of whose home a copy ran lately.

@@ -35,7 +35,6 @@ pub fn warnings(node: &Node, topology: &Topology, local: &Local) -> Vec<Notice> 
     warnings.extend(unconfirmed_leavers(node));
     warnings.extend(kept_for_trash(node, local));
     warnings.extend(newcomers::waiting(node));
-    warnings.extend(members::cut_off(node));
     warnings.extend(members::twins(node));
     warnings.extend(failing(node).map(|text| text.offering(Step::Volumes)));
     warnings.extend(consent::warnings(node));

@@ -15,7 +15,7 @@ use safelight_proto::vocabulary::Role;
 use super::document::{RemovalDoc, SetRuleDoc};
 use super::error::RemoveError;
 use crate::overview::local::Local;
-use crate::overview::nodes;
+use crate::overview::nodes::{self, NodeDoc, NodeState};
 
 /// The nodes that `gone` had let in or removed, and that people say do not belong, by name or id.
 pub fn strangers_of(node: &Node, gone: &NodeId, texts: &[String]) -> Result<BTreeSet<NodeId>, Failure> {
@@ -44,7 +44,9 @@ pub fn describe(
 ) -> Result<RemovalDoc, Failure> {
     let manifest = node.manifest();
     let removed = nodes::nodes(node, here).into_iter().find(|doc| doc.id == id.to_string());
-    let removed = removed.ok_or_else(|| NameError::NoNode { node: id.short() })?;
+    let is_cut_off = removed.is_none();
+    let removed =
+        removed.or_else(|| cut_off_vault(node, id)).ok_or_else(|| NameError::NoNode { node: id.short() })?;
     let legacy = node.legacy(id);
     let own = || legacy.iter().filter(|record| record.author == *id);
     let let_in: BTreeSet<NodeId> = own().filter_map(admitted).collect();
@@ -66,7 +68,11 @@ pub fn describe(
     let (shards, bytes) = on_volumes_of(node, id);
     let studios =
         members.iter().filter(|(other, member)| member.role == Role::Studio && *other != id).count();
-    let (mut can, cannot) = plainly(role, shards, bytes);
+    let holds = match is_cut_off {
+        true => "the pieces on its drives".to_owned(),
+        false => format!("{} ({})", units::counted(shards, "piece", "pieces"), units::bytes(bytes)),
+    };
+    let (mut can, cannot) = plainly(role, &holds);
     let names: BTreeSet<String> = buckets.iter().map(|bucket| node.name_of(bucket)).collect();
     can.extend(names.iter().map(|name| {
         notice!(
@@ -97,12 +103,26 @@ pub fn describe(
         deletions: deleted.len() as u64,
         undeleted: undone.len() as u64,
         studios: studios as u64,
-        may_hold_unknown_work: volumes.any(|volume| node.may_hold_unknown_work(&volume)),
+        may_hold_unknown_work: is_cut_off || volumes.any(|volume| node.may_hold_unknown_work(&volume)),
         may_miss_changes: role == Role::Studio
             && (!node.has_synced_with_all()
                 || node.silent().any(|other| other != *id && !node.tended_by(id).contains(&other))),
         verdict: Verdict::Safe,
         shoots: Vec::new(),
+    })
+}
+
+fn cut_off_vault(node: &Node, id: &NodeId) -> Option<NodeDoc> {
+    Some(NodeDoc {
+        id: id.to_string(),
+        name: node.manifest().cut_off().remove(id)?.to_owned(),
+        site: "an unknown place".into(),
+        role: Role::Vault.to_string(),
+        state: NodeState::Unseen,
+        leaving: false,
+        addresses: Vec::new(),
+        way: None,
+        version: None,
     })
 }
 
@@ -119,9 +139,9 @@ fn with_id(node: &Node, id: &NodeId) -> String {
 
 /// A node that is no member now: its name is known to those alone who knew it as one.
 fn named_anyhow(node: &Node, id: &NodeId) -> String {
-    let cut_off = node.manifest().cut_off();
+    let former = node.manifest().former_members().find(|(former, _)| former == id);
     let site = node.manifest().members().ever(id).map(|member| format!(" at {}", member.site));
-    let name = cut_off.get(id).map_or_else(|| node.name_of(id), |name| (*name).to_owned());
+    let name = former.map_or_else(|| node.name_of(id), |(_, name)| name.to_owned());
     format!("{name}{}", site.unwrap_or_default())
 }
 
@@ -185,8 +205,7 @@ fn on_volumes_of(node: &Node, id: &NodeId) -> (u64, u64) {
 }
 
 /// What whoever has the machine can still do, and what not.
-fn plainly(role: Role, shards: u64, bytes: u64) -> (Vec<Notice>, Vec<Notice>) {
-    let holds = format!("{} ({})", units::counted(shards, "piece", "pieces"), units::bytes(bytes));
+fn plainly(role: Role, holds: &str) -> (Vec<Notice>, Vec<Notice>) {
     let can = match role {
         Role::Vault => vec![
             notice!("keep {}, which it cannot read: the key was never on it", public(&holds)),

@@ -66,7 +66,7 @@ impl RemovalDoc {
     /// What may go with a studio because this computer has not heard of it, and how to keep that.
     pub fn unheard(&self) -> Vec<&'static str> {
         let vaults = "A vault that it let in, and that this computer has not heard of, is shut out too. Its drives may have photos \
-                      that your library lacks: add them on this computer first, then invite it again with a new data folder.";
+                      that your library lacks. The status names it once it calls one of your computers.";
         let changes = if self.preview {
             "Some computers have not answered, and may know of its last changes to folders and the trash. Turn them on first if \
              you can, or those changes are left out."

@@ -10,7 +10,8 @@ use safelight_common::{Failure, Outcome, PhraseText, Reporter, Step, Verdict, no
 use safelight_core::event::{Confirmed, Event};
 use safelight_core::node::Node;
 use safelight_engine::Engine;
-use safelight_engine::resolve::{LostSubject, NameError, resolve_nodes};
+use safelight_engine::names::normal_name;
+use safelight_engine::resolve::{NameError, nodes_named, unknown_node};
 use safelight_engine::rights::studio_only;
 use safelight_engine::settings::web::WebSettings;
 use safelight_library::shoots::all_shoots;
@@ -124,22 +125,30 @@ async fn end_its_links(app: &App, studio: NodeId, reporter: &Reporter) {
 }
 
 async fn node_to_remove(engine: &Arc<Engine>, text: &str) -> Result<NodeId, Failure> {
-    let (what, prefix) = (LostSubject::Node(text.to_owned()), Prefix::parse(text));
-    let found = engine.core.ask(move |node| match resolve_nodes(node, &what) {
-        Err(_) if prefix.is_some_and(|prefix| was_removed(node, &prefix)) => {
-            Err(RemoveError::RemovedBefore.into())
-        }
-        found => found,
-    });
-    let id = found.await??.first().copied().ok_or_else(|| NameError::NoNode { node: text.to_owned() })?;
+    let text = text.to_owned();
+    let id = engine.core.ask(move |node| resolve(node, text)).await??;
     if id == engine.me {
         return Err(RemoveError::ItIsThisOne.into());
     }
     Ok(id)
 }
 
-fn was_removed(node: &Node, prefix: &Prefix) -> bool {
-    node.manifest().members().removed().any(|id| prefix.matches(id))
+/// The member that `text` names, or else the cut-off vault.
+fn resolve(node: &Node, text: String) -> Result<NodeId, Failure> {
+    let prefix = Prefix::parse(&text);
+    let has_prefix = |id: &NodeId| prefix.as_ref().is_some_and(|prefix| prefix.matches(id));
+    let mut found = nodes_named(node, &text);
+    if found.is_empty() {
+        let is_meant =
+            |(id, name): &(NodeId, &str)| has_prefix(id) || normal_name(name) == normal_name(&text);
+        found.extend(node.manifest().cut_off().into_iter().filter(is_meant).map(|(id, _)| id));
+    }
+    match found[..] {
+        [id] => Ok(id),
+        [] if node.manifest().members().removed().any(has_prefix) => Err(RemoveError::RemovedBefore.into()),
+        [] => Err(unknown_node(node, &text)),
+        _ => Err(NameError::SeveralNodes { node: text }.into()),
+    }
 }
 
 /// What it takes to remove a node.

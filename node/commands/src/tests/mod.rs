@@ -148,6 +148,7 @@ fn status() {
     let document = StatusDoc {
         notices_given: vec![],
         has_unknown_cargo: false,
+        has_cut_off_vault: false,
         buckets: vec![],
         damaged_folders: Vec::new(),
         unreadable: Vec::new(),
@@ -220,7 +221,7 @@ fn status() {
             "hours": {"limit": "22:00-07:00", "within": false, "begins": "22:00" },
             "home": {"path": "/home/anna/.safelight", "free_bytes": 1, "total_bytes": 2, "state": "held-up",
                      "refused": ["ingest"], "needed_bytes": 3},
-            "buckets": [], "has_unknown_cargo": false,
+            "buckets": [], "has_unknown_cargo": false, "has_cut_off_vault": false,
             "drills": [{"without": "studio", "passed": true, "at": "2026-11-22T10:00:00Z", "age_seconds": 7,
                         "files_tested": 1, "files": 3, "bytes": 10, "failed": 0, "covers_all": false, "outdated": false,
                         "by": "tom"}],

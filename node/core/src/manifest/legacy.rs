@@ -1,6 +1,6 @@
 //! The records of a removed node that are worth keeping.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use safelight_proto::id::{Hash, NodeId, RollId, ShootId, VolumeId};
@@ -40,16 +40,6 @@ impl Manifest {
             let last = self.last(Key::Rule(said.shoot, LOW_NODE)..=Key::Rule(said.shoot, HIGH_NODE))?;
             (entry.author == *node && last.id == entry.id).then_some(said)
         })
-    }
-
-    /// Nodes that belonged here and were not removed, with their names: who let them in was, and whoever removed it had
-    /// not heard of them. What they said is kept, and stands again when they are let in again.
-    pub fn cut_off(&self) -> BTreeMap<NodeId, &str> {
-        let said = self.resting.iter().filter_map(|(_, entry)| match &entry.body {
-            Body::Node(info) => Some((entry.author, info.name.as_str())),
-            _ => None,
-        });
-        said.filter(|(node, _)| self.members().get(node).is_none()).collect()
     }
 
     /// By which record `node` was let in before whoever had let it in was removed.

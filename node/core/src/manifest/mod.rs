@@ -25,6 +25,7 @@ use index::Index;
 
 mod archived;
 mod concurrent;
+mod cut_off;
 mod drill;
 mod entries;
 mod erased;

@@ -260,6 +260,7 @@ impl Router {
             .drop_all(state, forgotten)
             .into_iter()
             .for_each(|effect| state.context::<catalogs::Catalogs>().emit(effect));
+        admission::report_cut_off(&mut state.context(), BTreeMap::new());
         self.twin.tick(&mut state.context(), |version| self.exchange.has_compared(version));
     }
 

@@ -167,6 +167,11 @@ impl State {
         self.process.announced() == Some(info)
     }
 
+    /// The node record that this process last published, without what the core adds to it.
+    pub(crate) fn announced(&self) -> Option<&NodeInfo> {
+        self.process.announced()
+    }
+
     /// Grows with every change that bears on a roll.
     pub fn serial(&self) -> u64 {
         self.dirty.serial()

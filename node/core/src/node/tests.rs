@@ -23,6 +23,7 @@ mod audits;
 mod buckets;
 mod concurrent;
 mod consent;
+mod cut_off;
 mod drill;
 mod economy;
 mod forecast;

@@ -59,7 +59,8 @@ pub async fn publish_node_record(engine: &Arc<Engine>) -> Result<(), Stopped> {
         first: settings::first_shoot(&engine.store),
         paused_until: gate.and_then(|gate| gate.pause()).map_or(0, |pause| pause.until_ms),
         hours: gate.and_then(|gate| gate.hours()).map(|hours| hours.to_utc()).unwrap_or_default(),
-        process: None,
+        // The core adds the rest.
+        ..NodeInfo::default()
     };
     let body = Body::from(info.clone());
     if !engine.core.ask(move |node| node.has_announced(&info)).await? {

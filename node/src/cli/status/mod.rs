@@ -98,6 +98,9 @@ fn sentence(document: &StatusDoc) -> String {
         (_, 0, 0) if document.has_unknown_cargo => {
             "AT RISK: a carried drive holds work that your library does not have.".into()
         }
+        (_, 0, 0) if document.has_cut_off_vault => {
+            "AT RISK: a computer that is shut out may hold work that your library does not have.".into()
+        }
         (_, 0, 0) if !document.unreadable.is_empty() => format!(
             "AT RISK: this computer cannot read some of its settings or history. Safe: {safe} of {shoots}."
         ),

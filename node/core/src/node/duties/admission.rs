@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use safelight_proto::id::{Hash, LibraryId, NodeId};
 use safelight_proto::invite::ShortCode;
 use safelight_proto::message::{Comparison, JoinReply, JoinRequest, Proof};
-use safelight_proto::record::{Admit, Body, Delegate, Record};
+use safelight_proto::record::{Admit, Body, Delegate, NodeInfo, Record};
 use safelight_proto::vocabulary::Role;
 
 use crate::event::{Effect, Ending, InviteState, Newcomer, Token};
@@ -75,7 +75,7 @@ impl Invites {
             Proof::Admit(_) if cx.manifest().members().is_removed(&from) => {
                 Ok(JoinReply::Welcome { records: cx.manifest().members().ending(&from), reading_key: None })
             }
-            Proof::Admit(record) => admit_by_record(cx, from, record),
+            Proof::Admit(record) => admit_by_record(cx, from, &request.name, record),
             Proof::Invite(secret) => self.redeem(cx, from, secret, &request),
         };
         cx.emit(Effect::Welcome(token, reply.unwrap_or_else(JoinReply::Refused)));
@@ -246,10 +246,18 @@ fn ending_message(ending: Ending) -> &'static str {
 
 /// Lets in who shows its admission by somebody who may admit it: the authority, as a recovering node does, or a studio
 /// that was lost before it could tell of its newcomer. What is known of that one's photos may be known there alone.
-fn admit_by_record(cx: &mut Context<Invites>, from: NodeId, bytes: &[u8]) -> Result<JoinReply, String> {
+fn admit_by_record(
+    cx: &mut Context<Invites>,
+    from: NodeId,
+    name: &str,
+    bytes: &[u8],
+) -> Result<JoinReply, String> {
     let record = Record::parse(cx.library(), bytes).map_err(|error| error.to_string())?;
     let admits = matches!(&record.body, Body::Admit(admit) if admit.node == from);
     let permission = cx.manifest().members().may(&record.id, &record.author, &record.body);
+    if admits && permission == Permission::Void {
+        report_cut_off(cx, [(from, name.to_owned())].into());
+    }
     if !admits || permission != Permission::Yes {
         return Err("the admission is for another computer, or by one that may not let it in".into());
     }
@@ -257,6 +265,16 @@ fn admit_by_record(cx: &mut Context<Invites>, from: NodeId, bytes: &[u8]) -> Res
     cx.receive(record);
     let records = cx.manifest().members().proofs([&cx.id(), &from]);
     Ok(JoinReply::Welcome { records, reading_key: None })
+}
+
+/// Tells all members of the cut-off vaults known here, if that is news. Such a vault cannot reach a studio behind a router.
+pub(crate) fn report_cut_off(cx: &mut Context<Invites>, callers: BTreeMap<NodeId, String>) {
+    let cut_off = cx.manifest().cut_off_report(&cx.id(), &callers);
+    if cx.manifest().node(&cx.id()).is_some_and(|published| published.cut_off != cut_off)
+        && let Some(own) = cx.announced().cloned()
+    {
+        cx.publish(vec![Body::from(NodeInfo { cut_off, ..own })]);
+    }
 }
 
 fn is_of_the_authority(state: &State, record: &[u8]) -> bool {

@@ -49,7 +49,11 @@ impl ThisProcess {
 
     /// Adds this process to a node record. `began` and `twin_seen` count for the first one only.
     pub(crate) fn announce(&mut self, info: NodeInfo, began: Hlc, twin_seen: u64) -> NodeInfo {
-        if self.announced.replace(NodeInfo { process: None, ..info.clone() }).is_none() {
+        if self
+            .announced
+            .replace(NodeInfo { process: None, cut_off: Default::default(), ..info.clone() })
+            .is_none()
+        {
             (self.own.began, self.own.twin_seen) = (began, twin_seen);
         }
         NodeInfo { process: Some(self.own), ..info }

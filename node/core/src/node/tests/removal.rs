@@ -11,7 +11,7 @@ pub(super) fn remove(n: u8, with_phrase: bool) -> Event {
 }
 
 /// Studios 1 to 3, each with a volume of its own number, all connected.
-fn studios() -> World {
+pub(super) fn studios() -> World {
     let mut world = World::default();
     let say = |body| Record::sign(library(), Hlc(2), body, &key(AUTHORITY));
     let mut records = founding(1);
@@ -33,7 +33,7 @@ fn studios() -> World {
 }
 
 /// A roll that node `n` says at `at`, sent by whom ever to node `to`, in every way there is.
-fn forge(world: &mut World, n: u8, seed: u8, at: Hlc, to: u8, by: u8) -> RollId {
+pub(super) fn forge(world: &mut World, n: u8, seed: u8, at: Hlc, to: u8, by: u8) -> RollId {
     let roll = RollId([seed; 32]);
     let record = Record::sign(library(), at, ingested_body(roll, seed), &key(n));
     world.tell(to, Event::Gossip { bytes: record.bytes.to_vec(), token: Token(0) });
@@ -150,7 +150,7 @@ fn what_only_the_removed_machine_still_has_stays_deleted() {
 }
 
 /// Lets in studio 5, which has no volume, beside the three sites. It meets studio 1 and vault 2.
-fn with_second_studio() -> World {
+pub(super) fn with_second_studio() -> World {
     let mut world = three_sites();
     let say = |body| Record::sign(library(), Hlc(2), body, &key(AUTHORITY));
     let records = [
@@ -322,86 +322,6 @@ fn a_layout_for_a_coding_that_a_thief_made_up_is_passed_over() {
 }
 
 #[test]
-fn a_vault_that_only_a_studio_apart_knew_is_cut_off_until_it_is_let_in_again() {
-    let mut world = studios();
-    world.part(1, 2);
-    world.part(1, 3);
-    let admit = || Body::Admit(Admit { node: id(4), role: Role::Vault, site: site("attic") });
-    world.tell(3, Event::Say(vec![admit()]));
-    let known = world.records(3);
-    world.add(4, known);
-    world.tell(
-        4,
-        Event::Say(vec![Body::from(NodeInfo {
-            name: "attic".into(),
-            addresses: vec![],
-            ..NodeInfo::default()
-        })]),
-    );
-    world.tell(4, Event::Say(vec![volume_info(4, Media::Nas)]));
-    world.meet(3, 4);
-    world.meet(2, 4);
-    world.pass(2_000);
-    assert!(world.node(2).manifest().cut_off().is_empty());
-    assert_eq!(world.node(2).manifest().host_of(&volume(4)), Some(id(4)));
-    world.tell(1, remove(3, true));
-    world.meet(1, 2);
-    world.pass(30_000);
-    assert_eq!(world.node(2).condition(&id(4)), None, "a thief may have let it in");
-    assert_eq!(world.node(2).manifest().cut_off(), [(id(4), "attic")].into());
-    assert!(world.node(1).manifest().cut_off().is_empty(), "it never heard of it");
-    let published = world.observer.published;
-    world.meet(3, 4);
-    let known = world.record_bytes(2);
-    world.tell(4, Event::Told(known));
-    assert!(!world.node(4).belongs() && !world.node(4).is_removed());
-    for _ in 0..10 {
-        world.tell(4, Event::Say(vec![volume_info(5, Media::Usb)]));
-    }
-    assert_eq!(world.observer.published, published, "a stranger says nothing, or it would say it for ever");
-    world.restart(2);
-    assert_eq!(world.node(2).manifest().cut_off().len(), 1);
-    world.meet(1, 2);
-    world.tell(1, Event::Say(vec![admit()]));
-    world.pass(30_000);
-    assert!(world.node(2).manifest().cut_off().is_empty());
-    assert_eq!(world.node(2).manifest().host_of(&volume(4)), Some(id(4)), "what it said stands again");
-}
-
-#[test]
-fn what_a_vault_took_in_stays_when_it_is_cut_off() {
-    let mut world = studios();
-    world.part(1, 2);
-    world.part(1, 3);
-    world.tell(
-        3,
-        Event::Say(vec![Body::Admit(Admit { node: id(4), role: Role::Vault, site: site("attic") })]),
-    );
-    let known = world.records(3);
-    world.add(4, known);
-    world.tell(4, Event::Say(vec![volume_info(4, Media::Nas)]));
-    world.tell(4, Event::VolumeOpened { volume: volume(4), shards: vec![] });
-    let roll = ingested(&mut world, 4, 50, 4);
-    world.pass(2_000);
-    world.meet(2, 4);
-    world.pass(10_000);
-    assert!(world.node(2).manifest().roll(&roll).is_some());
-
-    world.tell(1, remove(3, true));
-    world.meet(1, 2);
-    world.pass(30_000);
-    let backdated = forge(&mut world, 4, 51, Hlc(3), 2, 1);
-    for n in [1, 2] {
-        world.restart(n);
-        let manifest = world.node(n).manifest();
-        assert!(manifest.members().get(&id(4)).is_none() && manifest.roll(&backdated).is_none());
-        assert_eq!(manifest.roll(&roll).map(|(_, author)| author), Some(id(4)), "at {n}");
-        assert!(!manifest.codings(&roll).is_empty());
-        assert_eq!(manifest.unaccepted_from(&roll), Some(id(4)), "it is still a vault's");
-    }
-}
-
-#[test]
 fn a_vault_keeps_a_roll_that_no_studio_knew_when_its_author_was_removed() {
     let mut world = three_sites();
     world.part(1, 2);
@@ -420,29 +340,6 @@ fn a_vault_keeps_a_roll_that_no_studio_knew_when_its_author_was_removed() {
     assert!(alike(&world, 1, 3));
     let backdated = forge(&mut world, 2, 52, Hlc(3), 3, 1);
     assert!(world.node(3).manifest().roll(&backdated).is_none());
-}
-
-#[test]
-fn a_vault_gets_in_by_a_studio_that_nobody_else_heard_of_unless_that_was_removed() {
-    for was_removed in [false, true] {
-        let mut world = three_sites();
-        let say = |by, body| Record::sign(library(), Hlc(2), body, &key(by));
-        let mut records = founding(1);
-        records.extend([
-            say(AUTHORITY, Body::Admit(Admit { node: id(5), role: Role::Studio, site: site("home") })),
-            say(AUTHORITY, Body::Delegate(Delegate { node: id(5) })),
-            say(5, Body::Admit(Admit { node: id(4), role: Role::Vault, site: site("attic") })),
-        ]);
-        world.add(4, records);
-        let request = world.node(4).knock(&id(1)).expect("it takes itself for a member");
-        if was_removed {
-            world.tell(1, remove(5, true));
-        }
-        world.tell(1, Event::Join { from: id(4), request, token: Token(1) });
-        let is_welcome = matches!(world.seen(1).replies.last(), Some(JoinReply::Welcome { .. }));
-        assert_eq!(is_welcome, !was_removed);
-        assert_eq!(world.node(1).manifest().members().get(&id(4)).is_some(), !was_removed);
-    }
 }
 
 #[test]

@@ -140,18 +140,16 @@ fn with_unreadable(status: &StatusDoc, sentence: Sentence) -> Sentence {
 
 /// Files that are not in the library come first, unless what is in it is in danger.
 fn with_backlog(status: &StatusDoc, sentence: Sentence) -> Sentence {
-    if status.has_unknown_work() && sentence.tone != Tone::Risk {
-        let about = "Keep the bucket, and see below how to bring that work back.".into();
-        return Sentence { tone: Tone::Risk, lead: "Some work is".into(), answer: "only in a bucket", about };
-    }
-    if status.has_unknown_cargo && sentence.tone != Tone::Risk {
-        let about = "Keep that drive, and see below how to bring the work back.".into();
-        return Sentence {
-            tone: Tone::Risk,
-            lead: "Some work is".into(),
-            answer: "only on a carried drive",
-            about,
-        };
+    let outside = [
+        (status.has_unknown_work(), "Some work is", "only in a bucket", "the bucket"),
+        (status.has_unknown_cargo, "Some work is", "only on a carried drive", "that drive"),
+        (status.has_cut_off_vault, "Some work may be", "only on a shut-out computer", "its drives"),
+    ];
+    if let Some((_, lead, answer, what)) = outside.into_iter().find(|(applies, ..)| *applies)
+        && sentence.tone != Tone::Risk
+    {
+        let about = format!("Keep {what}, and see below how to bring that work back.");
+        return Sentence { tone: Tone::Risk, lead: lead.into(), answer, about };
     }
     let backlog = &status.not_backed_up;
     if backlog.files == 0 || sentence.tone == Tone::Risk {
